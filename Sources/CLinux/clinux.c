@@ -16,6 +16,12 @@ struct clinux_origin clinux_origin(int descriptor) {
     return origin;
 }
 
+int clinux_is_removed(int descriptor) {
+    struct statx found;
+    if (statx(descriptor, "", AT_EMPTY_PATH, STATX_NLINK, &found) != 0) return 0;
+    return (found.stx_mask & STATX_NLINK) && found.stx_nlink == 0;
+}
+
 int clinux_accept(int listener) {
     return accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 }

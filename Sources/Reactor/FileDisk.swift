@@ -1,3 +1,4 @@
+import CLinux
 import Glibc
 package import Journal
 
@@ -143,6 +144,10 @@ package struct FileDisk: Disk, Sendable {
         case .sync(let file):
             let number = try open(file).descriptor.number
             _ = try perform("sync \(file)") { fdatasync(number) }
+            // Somebody has removed it: no start would find what was written.
+            guard clinux_is_removed(number) == 0 else {
+                throw DiskError(operation: "sync \(file)", code: ENOENT)
+            }
         case .syncDirectory:
             let number = directory.descriptor.number
             _ = try perform("sync of the directory") { fsync(number) }

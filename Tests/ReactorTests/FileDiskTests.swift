@@ -34,6 +34,23 @@ struct FileDiskTests {
         #expect(try disk.list() == [])
     }
 
+    @Test(
+        "nothing is durable in a file that another removed or replaced",
+        arguments: [false, true]
+    )
+    func syncOfRemoved(isReplaced: Bool) throws {
+        let directory = try TemporaryDirectory()
+        var disk = try FileDisk(directory: directory.path)
+        var other = try FileDisk(directory: directory.path)
+        try disk.perform(.create(file: "a", size: 7))
+        try disk.perform(.sync(file: "a"))
+        try other.perform(.create(file: "b", size: 7))
+        try other.perform(isReplaced ? .rename(from: "b", to: "a") : .remove(file: "a"))
+        try disk.perform(.write(file: "a", offset: 0, bytes: [1]))
+        let error = #expect(throws: DiskError.self) { try disk.perform(.sync(file: "a")) }
+        #expect(error?.code == ENOENT)
+    }
+
     @Test("who only reads sees what another removes and makes anew, and needs no right to write")
     func onlyReading() throws {
         let directory = try TemporaryDirectory()

@@ -35,6 +35,10 @@ struct clinux_origin {
 };
 struct clinux_origin clinux_origin(int descriptor);
 
+/// 1 if an open file is known to have no name any more, else 0. Unlike fstat it asks for no times:
+/// once they were looked at, the next write has to change the inode (Linux 6.13 and later).
+int clinux_is_removed(int descriptor);
+
 /// epoll_ctl with a 64-bit token.
 int clinux_epoll_control(int epoll, int operation, int descriptor, uint32_t mask, uint64_t token);
 
