@@ -276,7 +276,14 @@ extension ReplicaNode {
             if piece.isEmpty, case .log(let from, _) = done.part {
                 // Its segment was given up or made again meanwhile.
                 guard let read = journal.planRead(from: from, maxBytes: ReplicaNode.backupPiece)
-                else { throw .missing(file: done.read.file) }
+                else {
+                    // The backup lacks it; that says nothing new of the file.
+                    let gone = JournalError.missing(file: done.read.file)
+                    output.backupPieces.append(
+                        BackupPiece(context: done.context, result: .failure(gone))
+                    )
+                    return true
+                }
                 begin(read, done.part, of: done.backup, done.context)
                 return true
             }

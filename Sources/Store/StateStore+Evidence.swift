@@ -6,7 +6,8 @@ package import Raft
 /// It is a checkpoint of its own that no start goes by. As long as it is there its runs are, too, also when the
 /// replica's state has been built anew; there is one at most, the newest.
 struct KeptState: Sendable {
-    let entry: EntryID
+    /// `nil` if its checkpoint cannot be read.
+    let entry: EntryID?
     /// Numbers from here on are no run's of it.
     let nextRun: UInt64
     let files: Set<String>
@@ -17,19 +18,38 @@ struct KeptState: Sendable {
         files = Set(manifest.runs.map(\.file))
     }
 
-    /// - Returns: `nil` if there is none, or none that can be read.
-    init?(on disk: inout some Disk) throws(JournalError) {
-        do {
-            guard try disk.list().contains(RunName.keptManifest) else { return nil }
-        } catch {
-            throw .disk(error)
+    /// One whose checkpoint cannot be read, which a later start may: it has all runs that can be its own.
+    ///
+    /// Those are none behind the newest that was set aside, so that they do not become more with each start.
+    private init(among names: [String]) {
+        let aside: [UInt64] = names.compactMap { RunName.keptRun($0) }.compactMap {
+            RunName.sequence($0)
         }
+        let others: [UInt64] = names.compactMap { RunName.sequence($0) }
+        let last: UInt64 = aside.max() ?? others.max() ?? 0
+        let runs: [UInt64] = aside + others.filter { $0 <= last }
+        entry = nil
+        nextRun = last &+ 1
+        files = Set(runs.map { RunName.file($0) })
+    }
+
+    /// - Returns: `nil` if there is none.
+    init?(on disk: inout some Disk) throws(JournalError) {
+        let names: [String]
+        do { names = try disk.list() } catch { throw .disk(error) }
+        guard names.contains(RunName.keptManifest) else { return nil }
+        var manifest: Manifest?
         do throws(JournalError) {
-            self.init(try Manifest.read(RunName.keptManifest, on: &disk).manifest)
+            manifest = try Manifest.read(RunName.keptManifest, on: &disk).manifest
         } catch {
             // No start fails for what is only to be looked at.
             if case .disk = error { throw error }
-            return nil
+        }
+        if let manifest {
+            self.init(manifest)
+        } else {
+            let fetched = try FetchFile.files(on: &disk)
+            self.init(among: names.filter { !fetched.contains($0) })
         }
     }
 }

@@ -282,6 +282,56 @@ struct IntakeFileTests {
         #expect(try Self.recover(&disk, salt: 12).records.map(\.number) == taken)
     }
 
+    /// A start that cannot read a page of the only file, and the last try at that page.
+    private static func recover(
+        _ disk: CrashDisk,
+        withoutPage page: Int,
+        comesBack: Bool
+    ) throws -> (numbers: [UInt64], damage: [IntakePlace]) {
+        let offset = page * 4096
+        var away = DiskWithout(base: disk, files: files(disk), range: offset..<offset + 4096)
+        var found = try IntakeJournal.recover(from: &away, configuration: configuration(salt: 8))
+        let part = try #require(found.journal.unread.first)
+        var bytes = try disk.contents(part.place.file)
+        if !comesBack { for at in away.range { bytes[at] = UnreadIntake.filler } }
+        let late = try found.journal.read(
+            Array(bytes[part.place.range]),
+            of: part,
+            isWhole: comesBack,
+            isLast: true
+        )
+        let records = found.records + late.records
+        return (records.map(\.number), found.damage + late.damage)
+    }
+
+    @Test(
+        "a last frame with one copy damaged and one unread is found late, or said to be lost",
+        arguments: [0, 1]
+    )
+    func unreadLast(page: Int) throws {
+        var disk = CrashDisk()
+        var journal = try Self.recover(&disk).journal
+        let numbers = try Self.take(5, into: &journal, on: &disk)
+        let file = try #require(Self.files(disk).first)
+        let fifth: Int = 4 * 512 + 100
+        disk.flip(file, at: page == 0 ? 4096 + fifth : fifth)
+        let back = try Self.recover(disk, withoutPage: page, comesBack: true)
+        #expect(back.numbers == numbers && back.damage.isEmpty)
+        let lost = try Self.recover(disk, withoutPage: page, comesBack: false)
+        #expect(lost.numbers.count == 4 && !lost.damage.isEmpty)
+    }
+
+    @Test("one page that is unreadable for good is not told as a loss", arguments: [300, 5000])
+    func unreadForGood(size: Int) throws {
+        var disk = CrashDisk()
+        var journal = try Self.recover(&disk).journal
+        let numbers = try Self.take(2, into: &journal, on: &disk, size: size)
+        for page in 0..<10 {
+            let found = try Self.recover(disk, withoutPage: page, comesBack: false)
+            #expect(found.numbers == numbers && found.damage.isEmpty, "page \(page)")
+        }
+    }
+
     @Test("of another node are refused")
     func strangers() throws {
         var disk = CrashDisk()
@@ -313,10 +363,14 @@ struct IntakeFileTests {
 private struct DiskWithout: Disk {
     var base: CrashDisk
     let files: [String]
+    /// Which bytes of them.
+    var range: Range<Int> = 0..<Int.max
     func list() throws(DiskError) -> [String] { base.list() }
     func size(of file: String) throws(DiskError) -> Int { try base.size(of: file) }
     mutating func read(_ file: String, at offset: Int, count: Int) throws(DiskError) -> [UInt8] {
-        guard !files.contains(file) else { throw DiskError(operation: "read \(file)", code: 5) }
+        guard !files.contains(file) || !range.overlaps(offset..<offset + count) else {
+            throw DiskError(operation: "read \(file)", code: 5)
+        }
         return try base.read(file, at: offset, count: count)
     }
     mutating func perform(_ operation: DiskOperation) throws(DiskError) {

@@ -110,6 +110,35 @@ struct BackupGapTests {
         #expect(try contents(cluster, at: 2).firstIndex == LogIndex(1))
     }
 
+    @Test("that opens while a piece is read fails, and no file is taken for removed")
+    func givenUpWhileRead() throws {
+        let cluster = try cluster()
+        #expect(begin(cluster, at: 1, allowsGap: false) == nil)
+        _ = try contents(cluster, at: 1)
+        cluster.intercept = { _, _, message in
+            if case .pull = message { return nil }
+            return message
+        }
+        cluster.run(for: .milliseconds(100))
+        let file = "log-0000000000000001.seg"
+        let size = try cluster.members[1].disk.size(of: file)
+        let zeroes = [UInt8](repeating: 0, count: size)
+        try cluster.members[1].disk.perform(.write(file: file, offset: 0, bytes: zeroes))
+        // The first read finds the damage, the second that the segment was given up.
+        let now = cluster.now
+        for context in UInt64(1)...2 {
+            let reading = cluster.with(1) {
+                $0.readBackupLog(7, from: 1, context: context, at: now)
+            }
+            #expect(reading == .begun)
+        }
+        cluster.run(for: .milliseconds(100))
+        let piece = try #require(cluster.backupPieces[2])
+        #expect(throws: JournalError.self) { try piece.get() }
+        let isMissed = cluster.notices.contains { "\($0.notice)".contains("\(file) is missing") }
+        #expect(!isMissed)
+    }
+
     private func view(_ cluster: Cluster, at node: Int) -> BackupView? {
         let now = cluster.now
         return cluster.with(node) { $0.backup(7, at: now) } ?? nil

@@ -47,6 +47,33 @@ struct EvidenceTests {
         #expect(try KeptStateView(of: left) == nil)
     }
 
+    @Test("outlasts starts that cannot read its checkpoint", arguments: [false, true])
+    func unreadCheckpoint(isFirstStart: Bool) throws {
+        var life = Life()
+        try life.live(0)
+        #expect(life.checkpoint() == nil)
+        try life.live(1)
+        life.begin(asEvidence: true)
+        #expect(life.finish() == nil)
+        let sum = try #require(try kept(life.disk).digest)
+        if !isFirstStart { life = try Life(on: life.disk) }
+
+        let file = RunName.keptManifest
+        let whole = try life.disk.read(file, at: 0, count: life.disk.size(of: file))
+        let zeroes = [UInt8](repeating: 0, count: whole.count)
+        try life.disk.perform(.write(file: file, offset: 0, bytes: zeroes))
+        for round in 2..<5 {
+            life = try Life(on: life.disk)
+            try life.live(round)
+            #expect(life.checkpoint() == nil)
+            try life.merge(Array(0..<life.store.runCount))
+        }
+        try life.disk.perform(.write(file: file, offset: 0, bytes: whole))
+        life = try Life(on: life.disk)
+        #expect(try kept(life.disk).digest == sum)
+        #expect(try kept(life.disk).damage.isEmpty)
+    }
+
     @Test("is kept once: the next one takes its place, files and all")
     func once() throws {
         var life = Life()

@@ -18,6 +18,10 @@ package struct UnreadIntake: Hashable, Sendable {
     fileprivate var salt: UInt64?
     /// Nothing whole stands behind it: it may hold an unfinished write.
     fileprivate var endsFile: Bool
+    /// The last copy in the file is not whole, and its frame may stand here.
+    fileprivate var mayHoldLast: Bool
+    /// Where the copies lie of the last block that the start has found.
+    fileprivate var copies: Range<Int>
     /// A page of it stands in a place of its own.
     package static var pageSize: Int { UnreadablePage.size }
     /// Stands for a byte that is missing.
@@ -79,14 +83,17 @@ extension IntakeJournal {
                             place: place,
                             sequence: sequence,
                             salt: found.salt,
-                            endsFile: endsFile
+                            endsFile: endsFile,
+                            mayHoldLast: found.mayHoldLast(range, of: bytes),
+                            copies: found.copies
                         )
                     )
-                } else if !endsFile {
+                } else if found.damage.contains(range) {
                     damage.append(place)
                 }
             }
-            for range in found.damage { note(range, endsFile: false) }
+            // Also where no number is lacking: nothing tells of the last frame but itself.
+            for range in found.gaps { note(range, endsFile: false) }
             if let end = found.torn { note(end, endsFile: true) }
         }
         journal.nextNumber = max(journal.nextNumber, journal.nextSequence * numbersPerFile)
@@ -165,8 +172,10 @@ extension IntakeJournal {
         if unread.isEmpty { known = [] }
         var damage = found.gaps
         if let end = found.torn, !part.endsFile || !isWhole { damage.append(end) }
+        let mayLackLast =
+            part.endsFile ? found.spoiledPlaces(in: bytes, of: part) > 1 : part.mayHoldLast
         // What is nowhere else shows once all parts of the file were tried.
-        if let numbers = frames[part.sequence], !numbers.isEmpty, !part.endsFile || isWhole {
+        if let numbers = frames[part.sequence], !numbers.isEmpty, isWhole || !mayLackLast {
             let isOver = !unread.contains { $0.sequence == part.sequence }
             damage = isOver && FoundFrames.lacksAny(numbers) ? [part.place.range] : []
             if isOver { frames[part.sequence] = nil }
@@ -185,6 +194,8 @@ private struct FoundFrames {
     var salt: UInt64?
     /// The numbers of frames of which a copy is whole; earlier versions gave them none, and wrote each once.
     var numbers: Set<UInt64> = []
+    /// The pages with the copies of the last block whose first frame is whole.
+    var copies: Range<Int> = 0..<0
     /// Those of the gaps that are not all zeroes.
     private var filled: [Range<Int>] = []
 
@@ -198,6 +209,33 @@ private struct FoundFrames {
     /// Whether neither copy is there of a frame before the last one.
     static func lacksAny(_ numbers: Set<UInt64>) -> Bool {
         UInt64(numbers.count) < numbers.max() ?? 0
+    }
+
+    /// Whether a gap of a whole file may hold a frame whose copy stands, spoiled, behind the last whole one.
+    func mayHoldLast(_ gap: Range<Int>, of bytes: [UInt8]) -> Bool {
+        guard let end = torn?.lowerBound, end % UnreadablePage.size != 0,
+            !bytes[end..<min(end + Sector.size, bytes.count)].isBlank
+        else { return false }
+        return gap == gaps.last || gap.contains(end - UnreadablePage.size)
+    }
+
+    /// How many pages of a part hold what is neither a frame nor zeroes; the copies of the last block count as one.
+    ///
+    /// A frame that is lost leaves two.
+    func spoiledPlaces(in bytes: [UInt8], of part: UnreadIntake) -> Int {
+        let start = part.place.range.lowerBound
+        let last = copies.isEmpty ? part.copies : copies
+        var ranges = gaps
+        if let torn { ranges.append(torn) }
+        var pages: Set<Int> = []
+        for range in ranges {
+            for at in stride(from: range.lowerBound, to: range.upperBound, by: Sector.size) {
+                let from = at - start
+                if bytes[from..<min(from + Sector.size, bytes.count)].isBlank { continue }
+                pages.insert((last.contains(at) ? last.lowerBound : at) / UnreadablePage.size)
+            }
+        }
+        return pages.count
     }
 
     /// Reads frame after frame; the file is that of `sequence`, and its salt `known` or that of the first frame.
@@ -240,6 +278,13 @@ private struct FoundFrames {
             torn = nil
             salt = frame.salt
             if frame.position.frame > 0 { numbers.insert(frame.position.frame) }
+            // Only the first frame of a block begins a page.
+            if !frame.position.isCopy, (start + offset) % UnreadablePage.size == 0 {
+                let pages = (size + UnreadablePage.size - 1) / UnreadablePage.size
+                let block = pages * UnreadablePage.size
+                let blockEnd = start + offset + block
+                copies = blockEnd..<blockEnd + block
+            }
             items += frame.items
             offset += size
         }

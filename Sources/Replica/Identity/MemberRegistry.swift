@@ -338,7 +338,7 @@ final class MemberRegistry {
     /// What was noted shall be on the disk soon.
     func keepNotes() { if isNoted { needsWrite = true } }
 
-    /// Writes the file again, in the place of the older copy.
+    /// Writes the file again: both slots, one after the other.
     func renew() { needsWrite = true }
 
     /// This node takes full part again.
