@@ -21,7 +21,13 @@ extension LogJournal {
                 firstSegment: promise.firstSegment
             )
             var operations: [DiskOperation] = []
-            promise.append(to: &operations, node: configuration.node, wholePages: true)
+            // In turn: two torn copies would look like a newer vote that is lost.
+            promise.append(
+                to: &operations,
+                node: configuration.node,
+                inTurn: true,
+                wholePages: true
+            )
             return housekeeping(.renewsPromise, operations)
         }
         // This makes room, and needs none.
@@ -30,6 +36,11 @@ extension LogJournal {
         guard !keepingHouseWaits || rebuilding.leftover != nil else { return nil }
         return rebuildBatch().map { housekeeping(.rebuilds, $0) }
     }
+
+    /// Whether the promise names the newest batch, or will once the batch under way is done.
+    ///
+    /// Only then can a start tell damage to that batch from an unfinished write.
+    package var isEndPromised: Bool { promise.batch + 1 >= nextNumber }
 
     /// A checkpoint, durable, stands for the entries through this one.
     package mutating func checkpointed(through index: LogIndex) {

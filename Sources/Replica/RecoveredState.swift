@@ -19,6 +19,8 @@ struct RecoveredState: ~Copyable {
     let damage: [LogDamage]
     /// Why there is no state, though there is a checkpoint and the log after it, if so.
     var stateFault: String?
+    /// The damage that is the reason, if any is.
+    var stateDamage: JournalError?
     /// It differs from the others'.
     var hasDiffered = false
     /// An operator wanted another one before this start, which has none yet.
@@ -63,7 +65,7 @@ extension RecoveredState {
             if try !mayReplay(without: file, on: &disk, configuration) {
                 // Nobody has it again: what is there is left as it is.
                 if configuration.isAlone { throw error }
-                return try attempt(from: &disk, configuration, &intake, stateFault: "\(error)")
+                return try attempt(from: &disk, configuration, &intake, stateDamage: error)
             }
             do {
                 try StateStore.setAside(on: &disk)
@@ -123,7 +125,7 @@ extension RecoveredState {
         _ configuration: ReplicaConfiguration,
         _ intake: inout Intake,
         setAside: String? = nil,
-        stateFault damage: String? = nil
+        stateDamage: JournalError? = nil
     ) throws(JournalError) -> RecoveredState {
         var store = try StateStore.open(
             on: &disk,
@@ -132,7 +134,8 @@ extension RecoveredState {
             pieceSize: configuration.state.pieceSize
         )
         let isGivenUp = !configuration.isAlone && store.manifest?.isGivenUp == true
-        var stateFault = damage ?? (isGivenUp ? "it was to be built anew" : nil)
+        var stateFault =
+            stateDamage.map { "\($0)" } ?? (isGivenUp ? "it was to be built anew" : nil)
         var machine =
             stateFault == nil
             ? try restore(&store, from: &disk, configuration) : empty(configuration)
@@ -197,6 +200,7 @@ extension RecoveredState {
             tornTail: tornTail,
             damage: logDamage,
             stateFault: stateFault,
+            stateDamage: stateDamage,
             journal: recovered.takeJournal(),
             machine: machine
         )

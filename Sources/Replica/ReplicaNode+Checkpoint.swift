@@ -137,6 +137,7 @@ extension ReplicaNode {
             hasSetAside = true
             return store.setAsideBatch()
         }
+        if let batch = nextRepairBatch() { return batch }
         let entry = checkpointing.entry
         return store.nextBatch(
             mayPublish: raft.durableIndex >= entry.index && raft.term(at: entry.index) == entry.term
@@ -184,6 +185,7 @@ extension ReplicaNode {
             journal.keepsPlaces = false
             mergePublished()
         case .marked: journal.keepsPlaces = false
+        case .repaired: repairWritten(isDurable: true, at: now)
         case .setAside:
             retire()
             output.notices.append(.digest(.startsAnew))
@@ -191,6 +193,7 @@ extension ReplicaNode {
             counters.storeFailures += 1
             output.notices.append(.storeFailed("\(work)", error))
             if work == .merge { abandonMerge(at: now, forLackOfRoom: error.isLackOfRoom) }
+            if work == .repair { repairWritten(isDurable: false, at: now) }
             if work == .mark {
                 checkpointing.retryAt = now.advanced(by: configuration.state.retryAfter)
             }

@@ -5,7 +5,7 @@ import Store
 /// A checkpoint that is fetched from another node.
 ///
 /// Nothing of it counts until its manifest takes the place of the own one, in one step; a process that ends before
-/// leaves runs that no manifest names, which the next start removes.
+/// leaves runs that no manifest names, with which the next one goes on.
 struct Installing {
     enum Phase {
         case manifest(bytes: [UInt8])
@@ -57,6 +57,8 @@ extension ReplicaNode {
     static var maxRefusedCopies: Int { 12 }
     /// And so many while somebody is there who takes its own for whole, and has not found the damage in it yet.
     private static let maxRefusedForOthers = 120
+    /// And so many by a node that may have the last whole copy of the record, which the source asks for meanwhile.
+    private static let maxRefusedForRepair = 3
     /// More than flows, runs and terms of any cluster take.
     private static let maxManifestBytes = 64 * 1024 * 1024
 
@@ -307,7 +309,10 @@ extension ReplicaNode {
             let limit =
                 others.contains { $0.condition == .healthy }
                 ? ReplicaNode.maxRefusedForOthers
-                : isRebuilding && !areAllThere ? ReplicaNode.maxRefusedCopies : 0
+                : isRebuilding && !areAllThere
+                    ? ReplicaNode.maxRefusedCopies
+                    : store.runCount > 0 || appliedIndex > .zero
+                        ? ReplicaNode.maxRefusedForRepair : 0
             if damagedFetches < limit { return reason }
             install.scan = nil
             if case .run(let at, _) = install.phase { install.unsound.insert(at) }

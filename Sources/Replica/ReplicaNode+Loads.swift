@@ -100,7 +100,7 @@ extension ReplicaNode {
             let record = try StateStore.record(in: bytes, of: load.read)
             try machine.load(record, from: load.place)
         } catch {
-            loadFailed(load, "\(error)", at: now)
+            loadFailed(load, "\(error)", isChecksumWrong: error is JournalError, at: now)
             return true
         }
         for waiter in load.waiters { goOn(waiter) }
@@ -131,13 +131,20 @@ extension ReplicaNode {
         servedBefore = served.count
     }
 
-    private mutating func loadFailed(_ load: LoadTable.Load, _ reason: String, at now: Instant) {
+    private mutating func loadFailed(
+        _ load: LoadTable.Load,
+        _ reason: String,
+        isChecksumWrong: Bool,
+        at now: Instant
+    ) {
         // It may have been moved by a merge in the meantime, and is asked for where it is now.
         guard machine.wants(load.place) else {
             for waiter in load.waiters { goOn(waiter) }
             return
         }
-        guard load.failures + 1 < ReplicaNode.maxLoadFailures else {
+        let isRepairing =
+            isChecksumWrong && repairRecord(in: load.read.file, at: load.read.offset, at: now)
+        guard isRepairing || load.failures + 1 < ReplicaNode.maxLoadFailures else {
             for waiter in load.waiters { tell(waiter, isReady: false) }
             // Nothing is applied any more, and another state is on its way.
             guard !isStateUseless else { return }

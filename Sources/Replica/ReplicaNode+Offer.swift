@@ -92,6 +92,7 @@ extension ReplicaNode {
             if let run = before.lastRun {
                 // Who begins anew in the middle of a run may have found it damaged.
                 scrubbing.state.urgent = run
+                askForRecords(peer, at: now)
             } else if before.manifest.entry == store.manifest?.entry {
                 // Who had the manifest and asked for nothing more may have a log that begins behind it.
                 checkpointing.isWanted = true

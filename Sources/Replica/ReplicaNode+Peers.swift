@@ -109,6 +109,7 @@ extension ReplicaNode {
         raft.peerConnected(peer, at: now, into: &actions)
         settle(at: now)
         pullFromNewcomer()
+        askForRecords(peer, at: now)
         // Forwards on the old link may be lost.
         if raft.leader == peer {
             requests.requeueAll()
@@ -247,7 +248,8 @@ extension ReplicaNode {
         if pulled(number, result) || logScrubbed(number, result) { return }
         if intakeReadCompleted(number, result, at: now) { return }
         if loadCompleted(number, result, at: now) || mergeReadCompleted(number, result, at: now)
-            || stateScrubbed(number, result, at: now)
+            || stateScrubbed(number, result, at: now) || recordExamined(number, result, at: now)
+            || copyRead(number, result)
         {
             return
         }

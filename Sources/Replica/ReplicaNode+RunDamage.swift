@@ -15,7 +15,8 @@ extension ReplicaNode {
     /// - What nobody needs (a record of which another run has a newer version, zeroes behind a record, header and
     ///   trailer) goes with the run, which is merged.
     /// - What is in memory is written again, after which the place is one that nobody needs.
-    /// - What only the others still have is kept, and the peers are told: this node is `damaged`. A leader hands over to
+    /// - A record that only the others still have is asked of them (`repairRecord`).
+    /// - What that does not bring is kept, and the peers are told: this node is `damaged`. A leader hands over to
     ///   one that is not. Then a whole state is fetched, if that can be done (`mayGiveUp`); else it is asked again in the
     ///   next round: perhaps nobody will ever read that record, and an entry that needs it has the state given up all
     ///   the same (`loadFailed`).
@@ -25,6 +26,8 @@ extension ReplicaNode {
         if case .settling = checkpointing.phase { return }
         if case .moving = merging.phase { return }
         guard let run = store.run(scrubbing.state.handle) else { return endRunScrub() }
+        guard !awaitsRepairs(in: run, at: now) else { return }
+        guard !scrubbing.state.findings.isEmpty else { return endRunScrub() }
         var mending = StateStore.Mending.merge
         var kept: String?
         for finding in scrubbing.state.findings {
@@ -33,8 +36,8 @@ extension ReplicaNode {
             if remedy == .writtenAgain { checkpointing.isWanted = true }
             if remedy == .kept { kept = finding.failure.reason }
             let place = StateScrub.Place(run: run.sequence, offset: finding.offset)
+            scrubbing.state.count(run, at: finding.offset)
             let before = scrubbing.state.known.updateValue(remedy, forKey: place)
-            if before == nil { scrubbing.state.counts.damages += 1 }
             guard before != remedy else { continue }
             output.notices.append(.runDamaged(finding.failure.reason, remedy))
         }
@@ -59,6 +62,19 @@ extension ReplicaNode {
         endRunScrub()
         retire()
         output.notices.append(.digest(.startsAnew))
+    }
+
+    /// Asks the others for the records that only they still have.
+    private mutating func awaitsRepairs(in run: Run, at now: Instant) -> Bool {
+        var awaits = false
+        for finding in scrubbing.state.findings
+        where finding.failure.part == .record && !finding.failure.isUnread {
+            if remedy(of: finding) == .kept, repairRecord(in: run.file, at: finding.offset, at: now)
+            {
+                awaits = true
+            }
+        }
+        return awaits
     }
 
     /// Whether all that is damaged is one list of records, of which every record is whole: a start makes it again.

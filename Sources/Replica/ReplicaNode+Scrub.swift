@@ -11,6 +11,8 @@ struct Scrubbing {
     var log: DiskRead?
     /// When the round of the log began that is under way, or was the last one.
     var logBegan: Instant?
+    /// Since when the log has had batches that the promise does not name.
+    var unpromisedSince: Instant?
     var state = StateScrub()
     var manifest = ManifestScrub()
 }
@@ -44,6 +46,7 @@ extension ReplicaNode {
     mutating func scrub(at now: Instant) {
         let rate = configuration.scrubBytesPerSecond
         guard rate > 0 else { return }
+        promiseEnd(at: now)
         scrubbing.budget = min(scrubbing.budget + rate / 10, rate)
         for _ in 0..<2 where scrubbing.budget > 0 {
             if scrubbing.isStatesTurn { scrubState(at: now) } else { scrubLog(at: now) }
@@ -52,6 +55,16 @@ extension ReplicaNode {
     }
 
     // MARK: The log
+
+    /// Has the promise name the end of the log, a second late: to have each commit wait for that would double what it takes.
+    private mutating func promiseEnd(at now: Instant) {
+        scrubbing.unpromisedSince = journal.isEndPromised ? nil : scrubbing.unpromisedSince ?? now
+        guard let since = scrubbing.unpromisedSince, since.advanced(by: .seconds(1)) <= now else {
+            return
+        }
+        scrubbing.unpromisedSince = nil
+        journal.renewsPromise = true
+    }
 
     private mutating func scrubLog(at now: Instant) {
         guard scrubbing.log == nil else { return }
@@ -62,7 +75,7 @@ extension ReplicaNode {
                 return
             }
             scrubbing.logBegan = now
-            // They are small, and read at starts only: written again, one copy each time, they cannot all rot meanwhile.
+            // They are small, and read at starts only: written again, their copies cannot all rot meanwhile.
             journal.renewsPromise = true
             registry?.renew()
         }

@@ -69,6 +69,11 @@ struct StateScrub {
 
     @inline(__always)
     var keepsDamage: Bool { keptSince != nil }
+
+    /// Counts a damaged place, unless it is known.
+    mutating func count(_ run: Run, at offset: Int) {
+        if known[Place(run: run.sequence, offset: offset)] == nil { counts.damages += 1 }
+    }
 }
 
 extension ReplicaNode {

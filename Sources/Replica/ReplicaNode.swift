@@ -93,6 +93,8 @@ package struct ReplicaNode: ~Copyable {
     var checkpointing = Checkpointing()
     var merging = Merging()
     var scrubbing = Scrubbing()
+    var repairs: [RecordRepair] = []
+    var copies = RecordCopies()
     var loads = LoadTable()
     /// No request is held longer.
     var holdsEndAt = Instant.distantFuture
@@ -234,6 +236,9 @@ package struct ReplicaNode: ~Copyable {
             isStateOfNoUse = true
             hasDiffered = start.hasDiffered
             giveUpState(fault, isDamaged: !start.isGivenUp)
+        }
+        if case .damaged(let file, let offset, _) = start.stateDamage {
+            repairRecord(in: file, at: offset, at: now)
         }
         isBehindEvidence = isShortOfEvidence
         refreshRoom()
@@ -490,6 +495,8 @@ package struct ReplicaNode: ~Copyable {
         keepLog(at: now)
         pull(at: now)
         scrub(at: now)
+        keepRepairing(at: now)
+        lookForCopy()
         keepInstalling(at: now)
         startAnewWithoutHelp(at: now)
         rebuildBeforeMemoryEnds(at: now)

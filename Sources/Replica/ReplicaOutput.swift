@@ -172,6 +172,8 @@ package enum RunRemedy: Hashable, Sendable {
     case merged
     /// It is in memory, and is written again with the next checkpoint.
     case writtenAgain
+    /// Another node's copy of the record was written in its place.
+    case repaired
     /// Only other nodes have it, and they are not all well: it is kept until they are.
     case kept
     /// A list of records, which the records themselves have made again.

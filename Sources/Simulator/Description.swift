@@ -1,6 +1,7 @@
 internal import Journal
 internal import Raft
 internal import Replica
+internal import Store
 internal import Verification
 
 extension WorldPlan {
@@ -65,6 +66,8 @@ func describe(_ message: PullMessage) -> String {
     case .entries(let from, let first, let entries):
         "\(entries.count) entries from \(from), has \(first)"
     case .checkpointOffered(let entry): "a checkpoint at \(entry) is here"
+    case .recordWanted(let trace): "record \(trace.ordinal)?"
+    case .record(let trace, let payload): "record \(trace.ordinal): \(payload?.count ?? 0) bytes"
     case .comparisonWanted(let index): "states compared as of \(index)?"
     case .fileWanted(let file, let offset, _): "\(file) from \(offset)?"
     case .file(let file, let offset, let bytes):

@@ -303,10 +303,15 @@ struct DomainOracle {
         return decision.answer == expected.answer
     }
 
-    /// A node's directory is another one, or damaged: what it took in may be gone.
+    /// A node's directory is another one: what it took in may be gone.
     mutating func replaced(_ node: Int) {
+        for attempt in facts.indices { facts[attempt].takenIn.removeAll { $0.node == node } }
+        forgot(node)
+    }
+
+    /// A node has lost the end of its log: what came there from its intake is new to it once more.
+    mutating func forgot(_ node: Int) {
         for attempt in facts.indices {
-            facts[attempt].takenIn.removeAll { $0.node == node }
             facts[attempt].held.removeAll { $0.node == node }
             facts[attempt].lateTold.removeAll { $0.node == node }
         }

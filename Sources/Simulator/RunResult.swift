@@ -40,8 +40,8 @@ package struct RunStatistics: Hashable, Sendable {
     /// Bits that flipped in runs of a state, and what was found and mended without a fetched checkpoint.
     package var rottenRuns: UInt64 = 0
     package var foundByScrub: UInt64 = 0
-    /// Worlds that lost what their log, kept for seconds only, could have made good.
-    package var pastSaving: UInt64 = 0
+    /// Records that were made whole from a peer's copy.
+    package var repairedRecords: UInt64 = 0
     /// Backups that were taken whole, and nodes that started on one.
     package var backups: UInt64 = 0
     package var restored: UInt64 = 0

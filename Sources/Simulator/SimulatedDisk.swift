@@ -20,8 +20,11 @@ struct SimulatedDisk: Disk {
         /// Where the newest write that was synced began: damage above it cannot be told from an
         /// unfinished write (FAST'18, protocol-aware recovery).
         var lastWrite = 0
+        var lastWriteEnd = 0
         /// Bits that were flipped behind everyone's back.
         var flips: [(offset: Int, mask: UInt8)] = []
+        /// Those that were written over, and that a power cut may bring back.
+        var hiddenFlips: [(offset: Int, mask: UInt8, damaged: UInt8)] = []
         /// Another one from each change of `now` on, flips aside.
         var version: UInt64 = 0
         /// A sync failed: `now` is not what a power cut leaves, though all seems written.
@@ -132,6 +135,10 @@ struct SimulatedDisk: Disk {
                 throw DiskError(operation: "write \(name)", code: SimulatedDisk.ioError)
             }
             if offset + bytes.count > files[file].now.count { try takeRoom("write \(name)") }
+            for (at, mask) in files[file].flips
+            where (offset..<offset + bytes.count).contains(at) && name.hasPrefix("state-") {
+                files[file].hiddenFlips.append((at, mask, files[file].now[at]))
+            }
             files[file].now.lay(bytes[...], at: offset)
             changed(file)
             files[file].flips.removeAll { (offset..<offset + bytes.count).contains($0.offset) }
@@ -235,11 +242,18 @@ struct SimulatedDisk: Disk {
     private mutating func flush(_ file: Int) {
         let size = files[file].now.count
         files[file].durable.resize(to: size)
-        let written = files[file].unsynced.filter { !$0.isEmpty }
-        if let first = written.map(\.lowerBound).min() { files[file].lastWrite = first }
-        for range in written {
+        var written: Range<Int>?
+        for range in files[file].unsynced where !range.isEmpty {
+            let before = written ?? range
+            written =
+                min(before.lowerBound, range.lowerBound)..<max(before.upperBound, range.upperBound)
             let range = range.clamped(to: 0..<size)
             files[file].durable.replaceSubrange(range, with: files[file].now[range])
+            files[file].hiddenFlips.removeAll { range.contains($0.offset) }
+        }
+        if let written {
+            files[file].lastWrite = written.lowerBound
+            files[file].lastWriteEnd = written.upperBound
         }
         files[file].unsynced = []
     }
@@ -266,6 +280,11 @@ struct SimulatedDisk: Disk {
             files[file].now = files[file].durable
             files[file].unsynced = []
             files[file].isAdrift = false
+            for (at, mask, damaged) in files[file].hiddenFlips where files[file].now[at] == damaged
+            {
+                files[file].flips.append((at, mask))
+            }
+            files[file].hiddenFlips = []
             changed(file)
         }
     }
@@ -366,6 +385,13 @@ struct SimulatedDisk: Disk {
         }
     }
 
+    /// Another file says where the log ends: damage need not spare its newest writes.
+    mutating func exposeEndOfLog() {
+        for name in durableNames where name.isOfLog && name.name.hasSuffix(".seg") {
+            files[name.file].lastWrite = files[name.file].lastWriteEnd
+        }
+    }
+
     /// How much of a file may be damaged: what was written before its newest write, and all of what is replaced as a whole.
     ///
     /// Of a run the header only: whoever damages a record has to say what it was (`rotRun`).
@@ -414,19 +440,24 @@ struct SimulatedDisk: Disk {
         guard limit > 0, files[file].unsynced.isEmpty else { return nil }
         let length = min(end, limit)
         let offset = limit - length + random.below(length)
-        let mask: UInt8 = 1 << UInt8(random.below(8))
-        files[file].durable[offset] ^= mask
-        files[file].flips.append((offset, mask))
-        files[file].now[offset] = files[file].durable[offset]
-        if files[file].isAdrift { changed(file) }
+        flipBit(of: file, at: offset, &random)
         return "a bit flips in \(name) at \(offset)"
     }
 
-    /// A bit flips in a run of the state, wherever in it.
+    private mutating func flipBit(of file: Int, at offset: Int, _ random: inout SeededRandom) {
+        let mask: UInt8 = 1 << UInt8(random.below(8))
+        files[file].durable[offset] ^= mask
+        files[file].now[offset] = files[file].durable[offset]
+        files[file].flips.append((offset, mask))
+        if files[file].isAdrift { changed(file) }
+    }
+
+    /// A bit flips in a run of the state, wherever in it; `withChecksum`, another one in the checksum of its record.
     ///
     /// - Returns: where, and the record that it is in as it is now and as it was; `nil` if there is no run.
     mutating func rotRun(
-        _ random: inout SeededRandom
+        _ random: inout SeededRandom,
+        withChecksum: Bool
     ) -> (file: String, offset: Int, damaged: [UInt8]?, original: [UInt8])? {
         let runs = durableNames.filter {
             $0.isRun && files[$0.file].unsynced.isEmpty && !files[$0.file].durable.isEmpty
@@ -435,11 +466,7 @@ struct SimulatedDisk: Disk {
         let (name, file) = { ($0.name, $0.file) }(random.pick(runs))
         let before = files[file].now
         let offset = random.below(before.count)
-        let mask: UInt8 = 1 << UInt8(random.below(8))
-        files[file].durable[offset] ^= mask
-        files[file].now[offset] = files[file].durable[offset]
-        files[file].flips.append((offset, mask))
-        if files[file].isAdrift { changed(file) }
+        flipBit(of: file, at: offset, &random)
         // Records follow each other behind a header of 64 bytes, each with its length.
         var start = 64
         while start + 8 <= before.count {
@@ -447,6 +474,7 @@ struct SimulatedDisk: Disk {
             let end = start + (8 + length + 7) / 8 * 8
             guard end <= before.count else { break }
             if (start..<end).contains(offset) {
+                if withChecksum, offset >= start + 4 { flipBit(of: file, at: start, &random) }
                 let record = start..<end
                 return (name, offset, Array(files[file].now[record]), Array(before[record]))
             }
@@ -455,23 +483,14 @@ struct SimulatedDisk: Disk {
         return (name, offset, nil, [])
     }
 
-    /// Whether a run has a record of these bytes; records stand at multiples of 8 behind a header of 64 bytes.
-    func holds(_ record: [UInt8]) -> Bool {
-        names.contains { name in
-            guard name.isRun else { return false }
-            let bytes = files[name.file].now
-            return stride(from: 64, through: bytes.count - record.count, by: 8).contains {
-                bytes[$0..<$0 + record.count].elementsEqual(record)
-            }
-        }
-    }
-
     /// Runs of the state in which bits flipped.
     var damagedRuns: [String] {
         names.filter { $0.isRun && !files[$0.file].flips.isEmpty }.map(\.name)
     }
     private var hasDamagedRuns: Bool {
-        names.contains { $0.isRun && !files[$0.file].flips.isEmpty }
+        names.contains {
+            $0.isRun && !(files[$0.file].flips.isEmpty && files[$0.file].hiddenFlips.isEmpty)
+        }
     }
     /// What it has of the state was fetched where that was damaged.
     var hasFetchedDamage = false

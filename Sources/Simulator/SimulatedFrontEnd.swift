@@ -536,8 +536,7 @@ extension World {
             }),
             // Piece by piece, over a long way, that may take longer than any patience.
             hosts[request.node].process?.replica.isFetchingCheckpoint == false,
-            !awaitsState(hosts[request.node]),
-            !isPastSaving
+            !awaitsState(hosts[request.node])
         else { return }
         checker.fail(
             "available in calm",

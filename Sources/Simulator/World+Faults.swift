@@ -205,7 +205,7 @@ extension World {
         goOn(host, [.background, .intake, .log])
     }
 
-    private func unhangLog(_ host: Host) {
+    func unhangLog(_ host: Host) {
         host.isLogHung = false
         goOn(host, [.log])
     }
@@ -240,6 +240,9 @@ extension World {
         guard !host.isOut, !hosts.contains(where: { $0.isCorrupt || $0.disk.isStateDamaged }),
             lost < mostDamagedLogs || checker.records[host.number].isRotten
         else { return }
+        if host[.log].batch == nil, host.process?.replica.journal.isEndPromised == true {
+            host.disk.exposeEndOfLog()
+        }
         cutPower(host.number)
         restartLater(host, after: duration)
         let what = isOfEnd ? host.disk.rotEnd(&host.random) : host.disk.rot(&host.random)
@@ -250,17 +253,23 @@ extension World {
         trace.note(now, "n\(host.number + 1): \(what)")
     }
 
-    /// A bit flips in a run of the state while a node runs; never at two nodes at a time, so that what is damaged
-    /// at one can be had from the others.
+    /// A bit flips in a run of the state while a node runs; at a minority at most, so that what is damaged can be had
+    /// from the others.
+    ///
+    /// Where the log is kept for good the record's checksum may go as well, so that it takes a whole state to mend it.
     private func rotRun(_ host: Host) {
-        guard hosts.count > 2, host.process?.replica.isServing == true,
+        let damaged = hosts.count { $0.disk.isStateDamaged }
+        let leavesNoTrace =
+            plan.keepsLog && plan.retentions.isEmpty && host.directories.chance(percent: 50)
+        guard damaged < (hosts.count - 1) / 2, !host.disk.isStateDamaged,
+            host.process?.replica.isServing == true,
             !hosts.contains(where: { other in
                 other.isCorrupt || other.isOut || isMending(other)
-                    || other.disk.failingReads > 0 || other.disk.isStateDamaged
+                    || other.disk.failingReads > 0
                     || checker.records[other.number].isRotten
                     || other.process?.replica.isServing == false
             }),
-            let rot = host.disk.rotRun(&host.directories)
+            let rot = host.disk.rotRun(&host.directories, withChecksum: leavesNoTrace)
         else { return }
         statistics.rottenRuns += 1
         for other in hosts
@@ -301,256 +310,5 @@ extension World {
             let delay = isLate ? time + random.below(20 * WorldPlan.second) : random.below(time + 1)
             queue.schedule(.learnSecret(node: host.number, generation: secret), at: now + delay)
         }
-    }
-
-    /// Every fault ends: now the cluster has to recover, completely and in bounded time.
-    func heal() {
-        isHealing = true
-        calmSince = now
-        activeFaults = 0
-        trace.note(now, "HEALING begins")
-        network.unblockAll()
-        lookAtClocks()
-        for host in hosts { host.repairClock(at: now) }
-        lookAtClocks()
-        for host in hosts {
-            host.disk.clearFaults()
-            host.slowFactor = 1
-            host.secret = secret
-            resume(host)
-            unhang(host)
-            unhangLog(host)
-            host.areReadsHung = false
-            if host.process == nil {
-                restartLater(host, after: host.random.below(WorldPlan.second))
-            }
-        }
-        for from in hosts.indices {
-            for to in hosts.indices where to != from { release(from: from, to: to) }
-        }
-        askLastQuestions()
-    }
-
-    /// In the calm at the end every node is asked once more for attempts that do not exist, which it
-    /// cannot say without the others.
-    private func askLastQuestions() {
-        let last = now + plan.patience + WorldPlan.second
-        let unknown = plan.attempts.indices.filter { attempt in
-            !plan.attempts[attempt].isOpened && !plan.attempts[attempt].posts.isEmpty
-        }
-        for attempt in unknown.prefix(8) {
-            for node in hosts.indices { ask(attempt, node, at: last) }
-        }
-        lastQuestionsUntil = last + plan.requestHold + WorldPlan.second
-    }
-
-    /// Compares whole states now and then; after the healing began, looks whether all is well.
-    func inspect() {
-        for host in hosts {
-            guard let process = host.process else { continue }
-            // In the calm it is looked at every second, and seldom anything has moved.
-            if isHealing, now < plan.endsAt, now < host.comparedAt + 5 * WorldPlan.second {
-                continue
-            }
-            host.comparedAt = now
-            let closely = host.number == Int(now / (20 * WorldPlan.second)) % hosts.count
-            checker.compareAll(host.number, &process.replica, closely: closely, at: now)
-        }
-        guard isHealing else {
-            checkTakenIn()
-            queue.schedule(.inspect, at: now + 20 * WorldPlan.second)
-            return
-        }
-        if let ailment = findAilment() {
-            self.ailment = ailment
-        } else {
-            lastSoundAt = now
-            if healedAt == nil { rest() }
-        }
-        guard now >= plan.endsAt else {
-            queue.schedule(.inspect, at: min(now + WorldPlan.second, plan.endsAt))
-            return
-        }
-        // A deadline may pass at the very end, and its entry be with one node sooner than with another.
-        if lastSoundAt == now { return finish() }
-        if healedAt == nil, isPastSaving {
-            statistics.pastSaving += 1
-            trace.note(now, "PAST SAVING")
-            isDone = true
-            return
-        }
-        guard healedAt != nil, now < plan.endsAt + 10 * WorldPlan.second else {
-            checker.fail("heals", "the cluster has not healed: \(ailment)\(standing)", at: now)
-            return
-        }
-        queue.schedule(.inspect, at: now + WorldPlan.second / 10)
-    }
-
-    /// Whether a record is lost for a reason that only worlds have whose log is kept for seconds, if at all.
-    ///
-    /// Who was away for longer cannot catch up with such a log. If only such a node has a record whole that is damaged
-    /// elsewhere, it gets the damaged one with the others' checkpoint; or an entry needs it before, and nobody has a state any
-    /// more that the log goes on from. What the disks hold decides, so that nodes which only wait for each other are a finding.
-    var isPastSaving: Bool {
-        guard !plan.keepsLog || !plan.retentions.isEmpty else { return false }
-        return damagedRecords.contains { record in
-            guard hosts.contains(where: { $0.disk.holds(record.damaged) }) else { return false }
-            let whole = hosts.filter { $0.disk.holds(record.original) }
-            let conditions = hosts.filter { host in !whole.contains { $0 === host } }
-                .map { $0.process?.replica.condition }
-            guard !whole.isEmpty else {
-                return conditions.allSatisfy { $0 == .damaged || $0 == .rebuilding }
-            }
-            return conditions.allSatisfy { $0 == .rebuilding } && whole.allSatisfy(isLeftBehind)
-        }
-    }
-
-    /// Whether no other node's log has the entry after a node's last one.
-    private func isLeftBehind(_ host: Host) -> Bool {
-        guard let next = host.process?.replica.raft.lastIndex.next else { return false }
-        return hosts.allSatisfy {
-            $0 === host || $0.process?.replica.journal.lacks(next) == true
-        }
-    }
-
-    /// What became of each node, a line for each.
-    private var standing: String {
-        hosts.map { host in
-            let name = "\n  n\(host.number + 1)"
-            guard let process = host.process else { return "\(name) is down" }
-            return name + World.standing(process.replica) + World.standing(process.replica.raft)
-        }.joined()
-    }
-
-    private static func standing(_ replica: borrowing ReplicaNode) -> String {
-        " is \(replica.condition), serves: \(replica.isServing), applied \(replica.appliedIndex), "
-    }
-
-    private static func standing(_ raft: borrowing RaftNode) -> String {
-        "\(raft.role) in term \(raft.currentTerm), \(raft.participation), may campaign: "
-            + "\(raft.mayCampaign), log through \(raft.lastIndex), committed \(raft.commitIndex), "
-            + "disk stuck: \(raft.isDiskStuck)"
-    }
-
-    /// All is well: until the end of the run a few more people call.
-    private func rest() {
-        healedAt = now
-        trace.note(now, "HEALED")
-        if now < plan.restEnds {
-            let attempts = plan.restAttempts..<plan.attempts.count
-            schedulePosts(of: attempts, from: now, until: plan.restEnds)
-        }
-        takeLastBackup()
-    }
-
-    private func findAilment() -> String? {
-        if now < lastQuestionsUntil { return "the last questions are under way" }
-        if unanswered > 0 { return "\(unanswered) posts were never answered" }
-        let newest = checker.committed.count
-        var leaders = 0
-        for host in hosts {
-            if host.isOut { return "n\(host.number + 1) does not count again" }
-            if host.isCorrupt { return "n\(host.number + 1)'s state is wrong" }
-            guard let process = host.process else { return "n\(host.number + 1) is down" }
-            if process.replica.raft.role == .leader { leaders += 1 }
-            let depth = process.replica.intakeDepth(wall: host.wall(at: now))
-            if depth.records > 0 {
-                return "n\(host.number + 1) has \(depth.records) callbacks in its intake"
-            }
-            if let ailment = damage(host, process) { return ailment }
-            if let page = neededPage(of: host) {
-                return
-                    "n\(host.number + 1) has \(page.file), which cannot be read at \(page.offset)"
-            }
-            let applied = process.replica.appliedIndex.number
-            if applied != UInt64(newest) {
-                return "n\(host.number + 1) has applied \(applied) of \(newest)"
-            }
-            if process.replica.raft.lastIndex.number != UInt64(newest) {
-                return "n\(host.number + 1) has entries that are not committed"
-            }
-            if process.replica.diskRoom != .enough || process.replica.isDiskStalled {
-                return "n\(host.number + 1) takes its disk for full or stalled"
-            }
-        }
-        guard leaders == 1 else { return "\(leaders) nodes lead" }
-        return overdue()
-    }
-
-    /// What is damaged of a state is found by itself, and mended while another node has a better copy.
-    private func damage(_ host: Host, _ process: Process) -> String? {
-        let known = process.replica.knownDamages
-        let hasBetter = hosts.contains { $0 !== host && !$0.disk.isStateDamaged }
-        if known.kept > 0, hasBetter { return "n\(host.number + 1) keeps a damaged state" }
-        guard known.all == 0 else { return nil }
-        return host.disk.damagedRuns.first { process.replica.hasRun($0) }
-            .map { "n\(host.number + 1) has not found that \($0) is damaged" }
-    }
-
-    /// Attempts whose deadline has passed by every clock, and that are open all the same.
-    private func overdue() -> String? {
-        let wall = hosts[0].wall(at: now).milliseconds
-        let last = checker.committed.last?.time ?? 0
-        let passed = checker.timePassed(at: now)
-        for plan in plan.attempts {
-            guard let attempt = checker.model.attempts[plan.id], let deadline = attempt.deadline
-            else { continue }
-            if deadline <= max(wall, last, passed) {
-                return "\(plan.id) is open behind its deadline"
-            }
-        }
-        return nil
-    }
-
-    /// What an intake has given to the log is in the timelines, also of attempts of which details are gone by the end.
-    private func checkTakenIn() {
-        let newest = UInt64(checker.committed.count)
-        let host = hosts.first { host in
-            !host.isOut && !host.isCorrupt && !host.disk.isStateDamaged
-                && host.process?.replica.isServing == true
-                && host.process?.replica.appliedIndex.number == newest
-        }
-        guard let host, let process = host.process else { return }
-        let drained = hosts.filter { $0.process?.replica.hasDrainedIntake == true }.map(\.number)
-        let lost = oracle.lost(
-            in: { process.replica.timeline($0, reading: view(of: host)) },
-            plan.attempts,
-            checker.model,
-            takenInBy: Set(drained)
-        )
-        guard let lost else { return }
-        checker.fail(
-            "nothing acknowledged is lost",
-            "missing at n\(host.number + 1): \(lost)",
-            at: now
-        )
-    }
-
-    private func finish() {
-        let committed = checker.committedRequests()
-        for host in hosts {
-            guard let process = host.process else { continue }
-            let missing = oracle.missing(
-                in: { id in
-                    process.replica.timeline(id, reading: view(of: host))
-                },
-                plan.attempts,
-                checker.model,
-                committed: committed
-            )
-            if let missing {
-                checker.fail(
-                    "nothing acknowledged is lost",
-                    "missing at n\(host.number + 1): \(missing)",
-                    at: now
-                )
-            }
-        }
-        checkPlacement()
-        checkBackups()
-        checkLogs()
-        checkDirectories()
-        trace.note(now, "END")
-        isDone = true
     }
 }

@@ -349,7 +349,7 @@ extension World {
         case .logDamaged(let damage):
             statistics.damaged += 1
             // With the end of its log it has forgotten what had come there from its intake.
-            if damage.endsLog { oracle.replaced(host.number) }
+            if damage.endsLog { oracle.forgot(host.number) }
             trace.note(now, "n\(host.number + 1) found damage: \(damage.error)")
         case .logIncomplete(let missing):
             trace.note(now, "n\(host.number + 1) lacks \(missing) entries of the log")
@@ -396,7 +396,8 @@ extension World {
             statistics.foundByScrub += 1
             trace.note(now, "n\(host.number + 1)'s state is damaged: \(what): \(remedy)")
             // What was made again is on the disk by now.
-            if remedy != .madeAgain { checkThatDamaged(host, what) }
+            if remedy == .repaired { statistics.repairedRecords += 1 }
+            if remedy != .madeAgain, remedy != .repaired { checkThatDamaged(host, what) }
         case .undecodableEntry(let index, let what):
             checker.fail(
                 "no entry from nowhere",

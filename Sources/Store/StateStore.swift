@@ -21,6 +21,8 @@ package struct StateStore: Sendable {
         case setAside
         /// The checkpoint says now whether a start may go by it.
         case marked
+        /// A damaged record is what it was, durably.
+        case repaired
         /// The checkpoint, or the merge, was given up; the newest durable one still holds.
         case failed(Work, DiskError)
     }
@@ -31,6 +33,7 @@ package struct StateStore: Sendable {
         case removal
         case setAside
         case mark
+        case repair
     }
 
     struct Held: Sendable {
@@ -274,6 +277,18 @@ package struct StateStore: Sendable {
         return batch(StateStore.setAside, .setAside)
     }
 
+    /// Writes a record's own bytes over its damaged ones: torn, that leaves nothing worse than there was.
+    ///
+    /// - Returns: `nil` if another batch is under way, or the newest checkpoint has no such run.
+    package mutating func repairBatch(_ record: [UInt8], in run: Run, at offset: Int) -> DiskBatch?
+    {
+        guard underWay == nil, manifest?.runs.contains(run) == true else { return nil }
+        return batch(
+            [.write(file: run.file, offset: offset, bytes: record), .sync(file: run.file)],
+            .repair
+        )
+    }
+
     package var isBatchUnderWay: Bool { underWay != nil }
 
     /// Replacing the manifest has failed, and perhaps only the news of it: the disk may have either.
@@ -367,12 +382,12 @@ package struct StateStore: Sendable {
         if done.work == .setAside { return .setAside }
         switch result {
         case .success:
-            guard done.isPublication else { return .wrote }
+            guard done.isPublication else { return done.work == .repair ? .repaired : .wrote }
             return published(done.work)
         case .failure(let error):
             // What is to go may never have come.
             if done.work == .removal, error.isNoSuchFile { return .wrote }
-            if done.work != .removal { giveUp(done) }
+            if done.work != .removal, done.work != .repair { giveUp(done) }
             return .failed(done.work, error)
         }
     }

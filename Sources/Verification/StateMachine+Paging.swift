@@ -136,6 +136,17 @@ extension StateMachine {
         return peek(id, hash(id), { decode(read($0)) }, { $0.timeline })
     }
 
+    /// The record of an attempt in memory, as a run would hold it; takes a walk through all that are.
+    package func residentRecord(ordinal: UInt64) -> [UInt8]? {
+        let position = (0..<attempts.end).first {
+            attempts[$0].ordinal == ordinal && !attempts.residences[$0].isFree
+        }
+        guard let position else { return nil }
+        var bytes: [UInt8] = []
+        attempts[position].encode(into: &bytes)
+        return bytes
+    }
+
     // MARK: Loading
 
     /// Whether an attempt can be asked for; counts as a use of it.

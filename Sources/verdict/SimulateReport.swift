@@ -20,7 +20,7 @@ struct RunReport {
         "rotten runs", "found by scrub", "backups", "restored", "broken links",
         "journal reads", "accepted", "repeated", "mismatched", "late", "contradicted", "stale",
         "verified", "rejected", "abandoned", "unreachable", "expired", "cancelled",
-        "without details", "too old", "past saving",
+        "without details", "too old", "repaired records",
     ]
 
     init(seed: UInt64) { self.seed = seed }
@@ -43,7 +43,7 @@ struct RunReport {
         ]
         counts += s.dispositions[1...6].map { UInt64($0) }
         counts += s.outcomes[1...6].map { UInt64($0) }
-        counts += [UInt64(s.withoutDetails), UInt64(s.tooOld), s.pastSaving]
+        counts += [UInt64(s.withoutDetails), UInt64(s.tooOld), s.repairedRecords]
     }
 
     /// One line for the parent.
@@ -90,7 +90,7 @@ struct RunReport {
             \(count("crashes") + count("power cuts")) crashes, \(count("retries")) retries
             """
         guard let violation else {
-            return text + (count("past saving") == 0 ? "  ok" : "  past saving")
+            return text + "  ok"
         }
         return text + "  VIOLATION of \(violation.checker)"
     }
@@ -124,7 +124,7 @@ struct RunTotals {
             """
         let parts = zip(RunReport.names, counts).map { "\($1) \($0)" }
         text += parts.joined(separator: ", ")
-        let unseen = zip(RunReport.names, counts).filter { $1 == 0 && $0 != "past saving" }.map(\.0)
+        let unseen = zip(RunReport.names, counts).filter { $1 == 0 }.map(\.0)
         if !unseen.isEmpty { text += "\nnever happened: " + unseen.joined(separator: ", ") }
         return text
     }

@@ -139,6 +139,60 @@ extension ClusterTests {
             }
         }
 
+        @Test(
+            "a flipped bit in the state of every node at once, each in another record, loses nothing"
+        )
+        func stateOfAllNodes() throws {
+            try withCluster(starts: false) { cluster in
+                try cluster.configure(state: "checkpoint_attempts: 100")
+                for node in cluster.numbers { try cluster.start(node) }
+                try cluster.awaitReady()
+                let digits = TwilioCallback.gathered(LocalCluster.digits)
+                var answers: [String: [UInt8]] = [:]
+                for attempt in ["harmed-1", "harmed-2", "harmed-3", "spared"] {
+                    try #require(try cluster.open(attempt, at: 1).status == 201)
+                    let decided = try cluster.twilio(digits, of: attempt, at: 1)
+                    try #require(decided.disposition == "accepted")
+                    answers[attempt] = decided.body
+                }
+                let opened = try (0..<100).map { try cluster.open("va_\($0)", at: 1).body }
+                for node in cluster.numbers { try cluster.awaitLog("checkpoint made", at: node) }
+
+                for node in cluster.numbers { cluster.kill(node) }
+                for node in cluster.numbers {
+                    try NodeFiles(cluster, node).change("state-0000000000000001.run") { bytes in
+                        let name: Range<Int>? = bytes.firstRange(of: Array("harmed-\(node)".utf8))
+                        let end = try #require(name).upperBound
+                        bytes[end + 8] ^= 0x10
+                    }
+                }
+                // In the first of its two copies (docs/formats.md).
+                try NodeFiles(cluster, 2).change("CHECKPOINT") { $0[4096 + 40] ^= 0x01 }
+                for node in cluster.numbers { try cluster.start(node) }
+
+                // Nobody has asked for these attempts: the scrub finds them.
+                let repaired = "a damaged record of the state was repaired from another node"
+                for node in cluster.numbers { try cluster.awaitLog(repaired, at: node) }
+                try cluster.awaitLog("CHECKPOINT is damaged", at: 2)
+                try cluster.awaitReady()
+                for node in cluster.numbers {
+                    try cluster.awaitCondition("healthy", at: node)
+                    for (attempt, body) in answers {
+                        let again = try cluster.twilio(digits, of: attempt, at: node)
+                        #expect(again.disposition == "repeated" && again.body == body, "\(attempt)")
+                    }
+                    for (number, body) in opened.enumerated() {
+                        let again = try cluster.open("va_\(number)", at: node)
+                        #expect(again.status == 200 && again.body == body, "va_\(number)")
+                    }
+                    let log = try cluster.log(node)
+                    for words in ["checkpoint is fetched", "starts anew", "moved aside"] {
+                        #expect(!log.contains(words), "\(log)")
+                    }
+                }
+            }
+        }
+
         @Test("a node that has to mend its log on a nearly full disk has the reserve for it")
         func mendsFromReserve() throws {
             try unlessNotHere {
@@ -207,21 +261,12 @@ extension ClusterTests {
 
         // MARK: Helpers
 
-        private static let body = {
-            // Long, so that few of them fill a segment.
-            let url = "https://bank.example/ivr/" + String(repeating: "x", count: 1_900)
-            let targets = ["verified", "rejected", "abandoned", "unreachable", "expired"]
-                .map { #""\#($0)":"\#(url)""# }.joined(separator: ",")
-            let challenge = #""challenge":{"digits":"\#(LocalCluster.digits)","max_tries":3}"#
-            return #"{"flow":"login","subject":"user",\#(challenge),"targets":{\#(targets)}}"#
-        }()
-
         private func request(_ attempt: String, _ cluster: LocalCluster) -> String {
             Wire.request(
                 "PUT",
                 "/v1/attempts/\(attempt)",
                 token: cluster.document.tokens.ingest,
-                body: Damage.body
+                body: LocalCluster.longOpenBody
             )
         }
 

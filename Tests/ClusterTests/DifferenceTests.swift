@@ -44,6 +44,8 @@ extension ClusterTests {
                     try cluster.log(3).contains("the state that differs is kept")
                 }
                 #expect(try cluster.log(3).contains("it stops serving (verdict rebuild)"))
+                try cluster.awaitCondition("quarantined", at: 3)
+                for node in [1, 2] { try cluster.awaitCondition("healthy", at: node) }
                 let refused = try cluster.get("/v1/attempts/va_odd", at: 3)
                 #expect(refused.status == 503 && refused.problem?.name == "quarantined")
                 // Its log is sound: with it the others need no third node.
@@ -56,6 +58,7 @@ extension ClusterTests {
                 let rebuild = try cluster.command(["rebuild", "3"] + at)
                 #expect(rebuild.status == 0, "\(rebuild.errors)")
                 try cluster.awaitReady([3])
+                try cluster.awaitCondition("healthy", at: 3)
                 let again = try cluster.twilio(
                     .gathered(LocalCluster.digits),
                     of: "va_odd",

@@ -1,3 +1,4 @@
+import FoundationEssentials
 import Glibc
 import HTTP
 import Testing
@@ -15,13 +16,15 @@ extension ClusterTests {
             try cluster.get("/metrics", at: node, token: nil).text
         }
 
-        // MARK: Syncs
+        // MARK: Syncs and writes
 
         private func withFaultyDisks(
+            state: String? = nil,
             _ scenario: (LocalCluster, FaultyDisk) throws -> Void
         ) throws {
             try unlessNotHere {
                 try withCluster(timers: Disks.timers, starts: false) { cluster in
+                    if let state { try cluster.configure(state: state) }
                     let faulty = try FaultyDisk(in: cluster.directory)
                     for node in cluster.numbers {
                         try cluster.start(node, variables: faulty.variables(for: node))
@@ -32,21 +35,30 @@ extension ClusterTests {
             }
         }
 
-        @Test("a failed sync stops the process with a clear message; a restart has lost nothing")
+        @Test(
+            "a failed sync or write stops the process with a clear message; a restart has lost nothing"
+        )
         func failedSync() throws {
             try withFaultyDisks { cluster, faulty in
                 #expect(try cluster.open("before", at: 1).status == 201)
-                let leader = try cluster.leader()
-                for failing in [leader, try cluster.leader() % 3 + 1] {
+                for (call, leads) in [("sync", true), ("sync", false), ("write", true)] {
+                    let leader = try cluster.leader()
+                    let failing = leads ? leader : leader % 3 + 1
+                    let saidBefore = try cluster.log(failing).count
                     let others = cluster.numbers.filter { $0 != failing }
-                    try faulty.fail(failing)
+                    if call == "sync" {
+                        try faulty.fail(failing)
+                    } else {
+                        try faulty.failLogWrites(failing)
+                    }
                     // The others commit it whether or not this node dies of it.
-                    let attempt = "during-\(failing)"
+                    let attempt = "during-\(call)-\(leads)"
                     #expect(try cluster.open(attempt, at: others[0]).status == 201)
                     #expect(try cluster.child(failing).exitStatus() == 1)
-                    let log = try cluster.log(failing)
+                    let log = String(try cluster.log(failing).dropFirst(saidBefore))
                     #expect(log.contains("writing the log failed; the node stops"))
-                    #expect(log.contains("sync log-0000000000000001.seg"))
+                    let operation = call == "sync" ? "sync" : "bytes to"
+                    #expect(log.contains("\(operation) log-0000000000000001.seg"), "\(log)")
                     _ = try cluster.leader(accordingTo: others)
                     let decided = try cluster.twilio(
                         .gathered(LocalCluster.digits),
@@ -65,6 +77,54 @@ extension ClusterTests {
                     )
                     #expect(again.disposition == "repeated" && again.body == decided.body)
                     #expect(try cluster.open("before", at: failing).status == 200)
+                }
+            }
+        }
+
+        @Test("a node killed in the middle of a checkpoint goes on from the one before")
+        func killedInCheckpoint() throws {
+            try withFaultyDisks(state: "checkpoint_attempts: 100") { cluster, faulty in
+                let leader = try cluster.leader()
+                let node = leader % 3 + 1
+                var opened: [[UInt8]] = []
+                func openHundred() throws {
+                    for _ in 0..<100 {
+                        let answer = try cluster.open("va_\(opened.count)", at: leader)
+                        try #require(answer.status == 201, "\(answer.text)")
+                        opened.append(answer.body)
+                    }
+                }
+                try openHundred()
+                try cluster.awaitLog("checkpoint made", at: node)
+                let manifest = URL(filePath: cluster.dataDirectory(of: node) + "/CHECKPOINT")
+                let old = try Data(contentsOf: manifest)
+
+                try faulty.hangRuns(node)
+                // It is open in the old checkpoint, and decided in the one that is never finished.
+                let digits = TwilioCallback.gathered(LocalCluster.digits)
+                let decided = try cluster.twilio(digits, of: "va_0", at: leader)
+                #expect(decided.disposition == "accepted")
+                try openHundred()
+                try eventually("the next checkpoint is under way") { faulty.hangsInRun(node) }
+                cluster.kill(node)
+                #expect(try Data(contentsOf: manifest) == old)
+
+                faulty.mend(node)
+                try cluster.start(node)
+                try cluster.awaitReady()
+                try cluster.awaitCondition("healthy", at: node)
+                let repeated = try cluster.twilio(digits, of: "va_0", at: node)
+                #expect(repeated.disposition == "repeated" && repeated.body == decided.body)
+                for number in 1..<opened.count {
+                    let again = try cluster.open("va_\(number)", at: node)
+                    #expect(again.status == 200 && again.body == opened[number], "va_\(number)")
+                }
+                try eventually("the checkpoint is made after all") {
+                    try Data(contentsOf: manifest) != old
+                }
+                let log = try cluster.log(node)
+                for words in ["damaged", "moved aside", "checkpoint is fetched"] {
+                    #expect(!log.contains(words), "\(log)")
                 }
             }
         }

@@ -11,14 +11,9 @@ extension ClusterTests {
         )
         func days() throws {
             try withCluster(starts: false) { cluster in
-                for node in cluster.numbers {
-                    try cluster.edit(cluster.configuration(of: node)) { text in
-                        text.replacingFirst(
-                            "journal: {",
-                            with: "state: { retention_days: 1, forget_after_days: 2 }, journal: {"
-                        )
-                    }
-                }
+                try cluster.configure(
+                    state: "retention_days: 1, forget_after_days: 2, checkpoint_attempts: 100"
+                )
                 let clock = try WrongClock(in: cluster.directory)
                 for node in cluster.numbers { try cluster.start(node, variables: clock.variables) }
                 try cluster.awaitReady()
@@ -26,6 +21,15 @@ extension ClusterTests {
                 let answer = try cluster.twilio(.gathered(LocalCluster.digits), of: "old", at: 1)
                 #expect(answer.disposition == "accepted")
                 #expect(try cluster.timeline("old", at: 2).entries.count > 1)
+                let dated = datedID()
+                let digits = TwilioCallback.gathered(LocalCluster.digits)
+                #expect(try cluster.open(dated, at: 1).status == 201)
+                #expect(try cluster.twilio(digits, of: dated, at: 1).disposition == "accepted")
+                // The first segment never goes without the second.
+                try fill(cluster, untilSealed: 2)
+                for node in cluster.numbers {
+                    #expect(try cluster.files(of: node).contains("log-0000000000000001.seg"))
+                }
 
                 try clock.advance(hours: 36)
                 try awaitTime(cluster) {
@@ -39,16 +43,109 @@ extension ClusterTests {
                     )
                     #expect(again.status == 200 && again.body == answer.body, "\(again.text)")
                 }
+                try awaitTime(cluster) { node in
+                    try cluster.files(of: node).allSatisfy { name in
+                        !name.hasPrefix("log-0000000000000001")
+                            && !name.hasPrefix("log-0000000000000002")
+                    }
+                }
                 // Whoever starts from the disk keeps no more and no less.
                 cluster.kill(3)
                 try cluster.start(3, variables: clock.variables)
                 try cluster.awaitReady()
                 #expect(try cluster.timeline("old", at: 3).entries.count == 1)
 
+                try comesInBySnapshot(cluster, clock)
+
                 try clock.advance(hours: 60)
                 try awaitTime(cluster) { try cluster.get("/v1/attempts/old", at: $0).status == 404 }
                 #expect(try cluster.open("old", at: 2).status == 201)
+                // An ID that carries a time below the low-water mark is never run again.
+                for node in cluster.numbers {
+                    let reopened = try cluster.open(dated, at: node)
+                    #expect(reopened.status == 410 && reopened.problem?.name == "too-old")
+                    let late = try cluster.twilio(digits, of: dated, at: node)
+                    #expect(late.status == 410 && late.problem?.name == "too-old")
+                }
             }
+        }
+
+        /// Node 3 loses its disk when no log has its beginning any more: it gets a checkpoint, and then the log before it.
+        private func comesInBySnapshot(_ cluster: LocalCluster, _ clock: WrongClock) throws {
+            #expect(try cluster.open("recent", at: 1).status == 201)
+            let decided = try cluster.twilio(.gathered(LocalCluster.digits), of: "recent", at: 1)
+            #expect(decided.disposition == "accepted")
+            let timeline = try cluster.timeline("recent", at: 1)
+            try #require(timeline.entries.count > 1)
+            let first = timeline.entries[0].index
+            let shown = try cluster.timelineResponse("recent", at: 1)
+            cluster.kill(3)
+            try FileManager.default.removeItem(atPath: cluster.dataDirectory(of: 3))
+            // More than a segment, and more than lies between two checkpoints.
+            for number in 1...120 {
+                let opened = try cluster.open(
+                    "later-\(number)",
+                    at: 1,
+                    body: LocalCluster.longOpenBody
+                )
+                try #require(opened.status == 201, "\(opened.text)")
+            }
+            for node in [1, 2] {
+                try eventually("node \(node) has a checkpoint that includes the attempt") {
+                    try checkpointIndex(cluster, node) > first
+                }
+            }
+            // Else the leader would still have so short a log in memory, from its first entry on.
+            for node in cluster.numbers { try cluster.start(node, variables: clock.variables) }
+            try cluster.awaitReady([1, 2])
+            try cluster.awaitLog("this node takes no part", at: 3)
+            try eventually("node 3 is let in") {
+                try cluster.command("readmit", "3", "--cluster", cluster.clusterFile).status == 0
+            }
+            try cluster.awaitLog("a fetched checkpoint is in place", at: 3)
+            try cluster.awaitCondition("healthy", at: 3)
+            try cluster.awaitReady()
+            #expect(try cluster.timelineResponse("recent", at: 3, isLocal: true).body == shown.body)
+            #expect(try cluster.timeline("old", at: 3, isLocal: true).entries.count == 1)
+            try eventually("node 3 has the older segments") {
+                try cluster.hasMetric("verdict_log_missing_entries 0", at: 3)
+            }
+            let inspect = [
+                "inspect", cluster.dataDirectory(of: 3), "--entries", "\(first)-\(first)",
+            ]
+            try eventually("an entry from before the checkpoint is on its disk") {
+                try cluster.command(inspect).output.contains("open recent")
+            }
+        }
+
+        private func checkpointIndex(_ cluster: LocalCluster, _ node: Int) throws -> UInt64 {
+            let name = "\nverdict_checkpoint_index "
+            let text = try cluster.get("/metrics", at: node, token: nil).text
+            guard let range = text.firstRange(of: name) else { return 0 }
+            return UInt64(text[range.upperBound...].prefix(while: \.isNumber)) ?? 0
+        }
+
+        /// Opens attempts until each node has sealed so many segments.
+        private func fill(_ cluster: LocalCluster, untilSealed count: Int) throws {
+            var number = 0
+            for node in cluster.numbers {
+                while try cluster.files(of: node).count(where: { $0.hasSuffix(".idx") }) < count {
+                    number += 1
+                    let opened = try cluster.open(
+                        "early-\(number)",
+                        at: node,
+                        body: LocalCluster.longOpenBody
+                    )
+                    try #require(opened.status == 201 && number < 1000, "\(number): \(opened.text)")
+                }
+            }
+        }
+
+        /// An ID that ends with a UUIDv7 of now.
+        private func datedID() -> String {
+            let digits = String(UInt64(Date().timeIntervalSince1970 * 1000), radix: 16)
+            let time = String(repeating: "0", count: 12 - digits.count) + digits
+            return "va_\(time.prefix(8))-\(time.suffix(4))-7000-8000-000000000000"
         }
 
         /// Time passes with what comes; then something holds at each node.

@@ -1,5 +1,6 @@
 import Journal
 import Raft
+import Store
 import Replica
 import Store
 import Verification
@@ -110,6 +111,9 @@ enum FrameSamples {
         .file(RunName.file(1), offset: 4096, []),
         .file(RunName.file(1), offset: 4096, [UInt8](repeating: 0xA5, count: 300)),
         .comparisonWanted(LogIndex(.max)),
+        .recordWanted(RecordTrace(ordinal: .max, stored: 1, computed: .max)),
+        .record(RecordTrace(ordinal: 7, stored: .max, computed: 0), [1, 2, 3]),
+        .record(RecordTrace(ordinal: 0, stored: 2, computed: 3), nil),
     ]
 
     private static let definedForward = Forward(

@@ -234,7 +234,7 @@ struct FrameTests {
     @Test("another version, another protocol and a frame over the limit are told apart")
     func headers() {
         var bytes = PeerFrame.message(.readIndex(round: 1)).encoded
-        for version in [0, 1, 2, 3, 5] as [UInt8] {
+        for version in [0, 1, 2, 3, 4, 6] as [UInt8] {
             bytes[4] = version
             #expect(FrameTests.decode(bytes).error == .badVersion(version))
         }

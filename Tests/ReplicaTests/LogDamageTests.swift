@@ -55,6 +55,29 @@ struct LogDamageTests {
         #expect(evidence.count == 1)
     }
 
+    @Test("in its very last page is no torn tail, once that has been on the disk for a second")
+    func lastPage() throws {
+        let cluster = try Cluster { $0.scrubBytesPerSecond = 1 << 20 }
+        try cluster.elect(0)
+        cluster.crash(2)
+        try cluster.open("acknowledged", at: 0)
+        cluster.run(for: .milliseconds(2500))
+        for node in 0..<2 { cluster.crash(node) }
+        let marker = Array("acknowledged".utf8)
+        for (file, bytes) in cluster.members[1].disk.files where file.hasSuffix(".seg") {
+            guard let place = bytes.firstRange(of: marker)?.lowerBound else { continue }
+            let start = place / 512 * 512
+            let zeroes = [UInt8](repeating: 0, count: bytes.count - start)
+            try cluster.members[1].disk.perform(.write(file: file, offset: start, bytes: zeroes))
+        }
+        // Neither has the entry: they must not elect one of them.
+        for node in 1..<3 { try cluster.start(node) }
+        #expect(!cluster.run(atMost: .seconds(10)) { cluster.leader != nil })
+        try cluster.start(0)
+        cluster.run(for: .seconds(10))
+        for node in 0..<3 { #expect(cluster.view("acknowledged", at: node) != nil) }
+    }
+
     @Test("that only the lagging peer could help to mend does not keep it from the log")
     func uncommittedBehind() throws {
         let (cluster, newest) = try lagging()
@@ -73,7 +96,7 @@ struct LogDamageTests {
         #expect(try cluster.decides("new", at: 2))
     }
 
-    @Test("a segment whose file somebody removes is made again, also the newest one")
+    @Test("a segment whose file somebody removes is made again, if nothing more is written to it")
     func removed() throws {
         let cluster = try Cluster {
             $0.keepLittleLog()

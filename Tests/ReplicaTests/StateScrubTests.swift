@@ -25,7 +25,7 @@ struct StateScrubTests {
     }
 
     /// One in which all is decided and in runs, on all nodes.
-    private func settled(
+    func settled(
         _ change: @escaping (inout ReplicaConfiguration) -> Void = { _ in }
     ) throws -> Cluster {
         let cluster = try cluster(change)
@@ -34,7 +34,7 @@ struct StateScrubTests {
         return cluster
     }
 
-    private func decide(_ numbers: Range<Int>, _ cluster: Cluster, at node: Int = 0) throws {
+    func decide(_ numbers: Range<Int>, _ cluster: Cluster, at node: Int = 0) throws {
         for number in numbers {
             try cluster.open("a\(number)", at: node)
             let right = Example.callback("a\(number)", .digits, digits: Example.right)
@@ -50,34 +50,34 @@ struct StateScrubTests {
         }
     }
 
-    private func runs(_ cluster: Cluster, _ node: Int) throws -> [String] {
+    func runs(_ cluster: Cluster, _ node: Int) throws -> [String] {
         try cluster.members[node].disk.list().filter { RunName.sequence($0) != nil }
     }
 
-    /// Changes the first record of the first run of a node; `at` is in its payload.
+    /// Changes a byte of the first run of a node, and the checksum of a record that it is in: no copy can be known to be the
+    /// same then. The same again undoes it.
     private func rot(_ cluster: Cluster, _ node: Int, at offset: Int = 64 + 8 + 5) throws -> String
     {
         let file = try #require(try runs(cluster, node).first)
-        let byte = try cluster.members[node].disk.read(file, at: offset, count: 1)
-        try cluster.members[node].disk.perform(
-            .write(file: file, offset: offset, bytes: [byte[0] ^ 4])
-        )
+        let hit = try records(cluster, node).last { ($0.offset..<$0.offset + $0.length) ~= offset }
+        if let hit { try cluster.members[node].disk.flip(file, at: hit.offset) }
+        try cluster.members[node].disk.flip(file, at: offset)
         return file
     }
 
-    private func remedies(_ cluster: Cluster, _ node: Int) -> [RunRemedy] {
+    func remedies(_ cluster: Cluster, _ node: Int) -> [RunRemedy] {
         cluster.notices.compactMap { from, notice in
             if from == node, case .runDamaged(_, let remedy) = notice { remedy } else { nil }
         }
     }
 
-    private func hasGivenUp(_ cluster: Cluster, _ node: Int) -> Bool {
+    func hasGivenUp(_ cluster: Cluster, _ node: Int) -> Bool {
         cluster.notices.contains { from, notice in
             if from == node, case .stateDamaged = notice { true } else { false }
         }
     }
 
-    private func damage(_ cluster: Cluster, _ node: Int) throws -> [String] {
+    func damage(_ cluster: Cluster, _ node: Int) throws -> [String] {
         var disk = cluster.members[node].disk
         return try StateInspection(&disk).damage.map(\.file)
     }
@@ -137,17 +137,13 @@ struct StateScrubTests {
     func onceWrong() throws {
         let cluster = try settled()
         let rounds = try #require(cluster.look(2) { $0.stateScrubCounts.rounds })
-        let file = try rot(cluster, 2)
+        _ = try rot(cluster, 2)
         // As soon as it was read once it is whole again.
         let bytes = try #require(cluster.look(2) { $0.stateScrubCounts.bytes })
         cluster.run(atMost: .seconds(10)) {
             cluster.look(2) { $0.stateScrubCounts.bytes > bytes } == true
         }
-        let offset = 64 + 8 + 5
-        let byte = try cluster.members[2].disk.read(file, at: offset, count: 1)
-        try cluster.members[2].disk.perform(
-            .write(file: file, offset: offset, bytes: [byte[0] ^ 4])
-        )
+        _ = try rot(cluster, 2)
         cluster.run(for: .seconds(10))
         #expect(cluster.look(2) { $0.stateScrubCounts.rounds } ?? 0 > rounds + 1)
         #expect(cluster.look(2) { $0.stateScrubCounts.damages } == 0)
@@ -333,14 +329,18 @@ struct StateScrubTests {
     }
 
     /// Where the record of an attempt lies in the first run, by the order of opening.
-    private func record(_ ordinal: UInt64, _ cluster: Cluster, _ node: Int) throws -> FooterEntry {
+    func record(_ ordinal: UInt64, _ cluster: Cluster, _ node: Int) throws -> FooterEntry {
+        try #require(try records(cluster, node).first { $0.ordinal == ordinal })
+    }
+
+    private func records(_ cluster: Cluster, _ node: Int) throws -> [FooterEntry] {
         var disk = cluster.members[node].disk
         let manifest = try Manifest.read(RunName.manifest, on: &disk).manifest
         var scan = FooterScan(try #require(manifest.runs.first))
         while let (offset, count) = scan.next {
             try scan.take(try disk.read(scan.run.file, at: offset, count: count))
         }
-        return try #require(scan.entries.first { $0.ordinal == ordinal })
+        return scan.entries
     }
 
     @Test("a leader whose run a peer refuses looks through it at once, and hands over")

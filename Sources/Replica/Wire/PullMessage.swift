@@ -1,4 +1,5 @@
 package import Raft
+package import Store
 
 /// What nodes fetch from one another: entries that one of them lacks on its disk.
 ///
@@ -20,6 +21,26 @@ package enum PullMessage: Hashable, Sendable {
     case file(String, offset: UInt64, [UInt8]?)
     /// Asks the leader to have states compared as of this entry or a later one: a backup waits for it.
     case comparisonWanted(LogIndex)
+    /// Asks for a copy of a record that is damaged at the sender.
+    case recordWanted(RecordTrace)
+    /// Its payload; nil if the sender has not got that very version.
+    case record(RecordTrace, [UInt8]?)
+}
+
+extension RecordTrace {
+    fileprivate func encode(into out: inout [UInt8]) {
+        out.append(little: ordinal)
+        out.append(little: stored)
+        out.append(little: computed)
+    }
+
+    fileprivate init(from reader: inout ByteReader) throws(WireError) {
+        self.init(
+            ordinal: try reader.uint64(),
+            stored: try reader.uint32(),
+            computed: try reader.uint32()
+        )
+    }
 }
 
 extension PullMessage {
@@ -30,6 +51,8 @@ extension PullMessage {
         static let fileWanted: UInt8 = 4
         static let file: UInt8 = 5
         static let comparisonWanted: UInt8 = 6
+        static let recordWanted: UInt8 = 7
+        static let record: UInt8 = 8
     }
 
     /// Longest name of a file, in bytes.
@@ -63,6 +86,13 @@ extension PullMessage {
         case .comparisonWanted(let index):
             out.append(Tag.comparisonWanted)
             out.append(little: index.number)
+        case .recordWanted(let trace):
+            out.append(Tag.recordWanted)
+            trace.encode(into: &out)
+        case .record(let trace, let payload):
+            out.append(Tag.record)
+            trace.encode(into: &out)
+            out.append(block: payload ?? [])
         }
     }
 
@@ -96,6 +126,11 @@ extension PullMessage {
             self = .file(file, offset: offset, isThere ? bytes : nil)
         case Tag.comparisonWanted:
             self = .comparisonWanted(LogIndex(try reader.uint64()))
+        case Tag.recordWanted: self = .recordWanted(try RecordTrace(from: &reader))
+        case Tag.record:
+            let trace = try RecordTrace(from: &reader)
+            let payload = try reader.block(limit: PeerFrame.maxPayloadLength, field: "record")
+            self = .record(trace, payload.isEmpty ? nil : payload)
         default: throw .invalid(field: "pull message type")
         }
     }

@@ -99,16 +99,25 @@ extension NodeLoop {
                 "the state is damaged where memory has it whole: it is written again",
                 fields
             )
+        case .repaired:
+            log.warning(
+                "state",
+                "a damaged record of the state was repaired from another node",
+                ["place": .text(reason)]
+            )
         case .kept:
             log.error(
                 "state",
-                "the state is damaged, and not all other nodes are well: it is kept until they are",
+                """
+                the state is damaged, and is kept until other nodes can give a whole one: start those that are down; \
+                if all stay damaged, see "A record that no node has" in docs/operations.md
+                """,
                 fields
             )
         case .madeAgain:
             log.warning(
                 "state",
-                "a list of records was damaged: the records themselves have made it again",
+                "a list of records, a header or a copy of CHECKPOINT was damaged: it is made again from the rest",
                 fields
             )
         }

@@ -156,6 +156,20 @@ final class LocalCluster {
         }
     }
 
+    /// Gives all nodes these settings of the state, for their next start.
+    func configure(state: String) throws {
+        for node in numbers {
+            try edit(configuration(of: node)) { text in
+                text.replacingFirst("journal: {", with: "state: { \(state) }, journal: {")
+            }
+        }
+    }
+
+    /// Names in a node's data directory.
+    func files(of node: Int) throws -> [String] {
+        try FileManager.default.contentsOfDirectory(atPath: dataDirectory(of: node))
+    }
+
     // MARK: What it says of itself
 
     func awaitReady(_ some: [Int]? = nil) throws {
@@ -190,6 +204,21 @@ final class LocalCluster {
             throw Child.Failure(description: "node \(node) does not know its commit index")
         }
         return index
+    }
+
+    /// Whether a node's metrics have this line.
+    func hasMetric(_ sample: String, at node: Int) throws -> Bool {
+        try get("/metrics", at: node, token: nil).text.contains("\n\(sample)\n")
+    }
+
+    func awaitCondition(_ condition: String, at node: Int) throws {
+        try eventually("node \(node) is \(condition)") {
+            try hasMetric("verdict_node_condition{condition=\"\(condition)\"} 1", at: node)
+        }
+    }
+
+    func awaitLog(_ text: String, at node: Int) throws {
+        try eventually("node \(node) says: \(text)") { try log(node).contains(text) }
     }
 
     // MARK: Requests
@@ -235,9 +264,19 @@ final class LocalCluster {
         "targets":{"verified":"https://bank.example/ivr/ok","rejected":"https://bank.example/ivr/no"}}
         """
 
+    static let longOpenBody = {
+        // Long, so that few of them fill a segment.
+        let url = "https://bank.example/ivr/" + String(repeating: "x", count: 1_900)
+        let targets = ["verified", "rejected", "abandoned", "unreachable", "expired"]
+            .map { #""\#($0)":"\#(url)""# }.joined(separator: ",")
+        let challenge = #""challenge":{"digits":"\#(LocalCluster.digits)","max_tries":3}"#
+        return #"{"flow":"login","subject":"user",\#(challenge),"targets":{\#(targets)}}"#
+    }()
+
     func open(
         _ attempt: String,
         at node: Int,
+        body: String = LocalCluster.openBody,
         within limit: Duration = .seconds(15)
     ) throws -> Response {
         try send(
@@ -245,7 +284,7 @@ final class LocalCluster {
             "/v1/attempts/\(attempt)",
             at: node,
             token: document.tokens.ingest,
-            body: LocalCluster.openBody,
+            body: body,
             within: limit
         )
     }

@@ -75,7 +75,7 @@ final class SmallFileSystem {
     }
 }
 
-/// A library that makes a process's syncs fail, hang or take long while a file is there.
+/// A library that makes a process's syncs fail, hang or take long, or its writes fail, while a file is there.
 struct FaultyDisk {
     private let directory: String
     private let library: String
@@ -108,6 +108,9 @@ struct FaultyDisk {
         [
             "LD_PRELOAD": library, "FAULTY_DISK_FAILS": file("fails", node),
             "FAULTY_DISK_HANGS": file("hangs", node), "FAULTY_DISK_IS_SLOW": file("slow", node),
+            "FAULTY_DISK_LOG_FAILS": file("log-fails", node),
+            "FAULTY_DISK_RUN_HANGS": file("run-hangs", node),
+            "FAULTY_DISK_RUN_HUNG": file("run-hung", node),
         ]
     }
 
@@ -117,15 +120,32 @@ struct FaultyDisk {
     func hang(_ node: Int) throws { try Data().write(to: URL(filePath: file("hangs", node))) }
     /// Each sync takes 20 ms longer.
     func slow(_ node: Int) throws { try Data().write(to: URL(filePath: file("slow", node))) }
+    /// Writes to segments of the log fail; syncs do not.
+    func failLogWrites(_ node: Int) throws {
+        try Data().write(to: URL(filePath: file("log-fails", node)))
+    }
+    /// Only syncs of the state's runs hang.
+    func hangRuns(_ node: Int) throws {
+        try Data().write(to: URL(filePath: file("run-hangs", node)))
+    }
+    /// Whether a node has come to such a sync.
+    func hangsInRun(_ node: Int) -> Bool {
+        FileManager.default.fileExists(atPath: file("run-hung", node))
+    }
     func mend(_ node: Int) {
-        for what in ["fails", "hangs", "slow"] { unsafe _ = unlink(file(what, node)) }
+        for what in ["fails", "hangs", "slow", "log-fails", "run-hangs", "run-hung"] {
+            unsafe _ = unlink(file(what, node))
+        }
     }
 
     private static let source = """
         #define _GNU_SOURCE
         #include <dlfcn.h>
         #include <errno.h>
+        #include <fcntl.h>
+        #include <stdio.h>
         #include <stdlib.h>
+        #include <string.h>
         #include <unistd.h>
 
         static int is_there(const char *variable) {
@@ -133,10 +153,31 @@ struct FaultyDisk {
             return path && access(path, F_OK) == 0;
         }
 
+        static int is_named(int descriptor, const char *prefix) {
+            char link[64], path[4096] = {0};
+            snprintf(link, sizeof link, "/proc/self/fd/%d", descriptor);
+            if (readlink(link, path, sizeof path - 1) < 0) return 0;
+            const char *slash = strrchr(path, '/');
+            return slash && strncmp(slash + 1, prefix, strlen(prefix)) == 0;
+        }
+
+        ssize_t pwrite(int descriptor, const void *bytes, size_t count, off_t offset) {
+            ssize_t (*real)(int, const void *, size_t, off_t) = dlsym(RTLD_NEXT, "pwrite");
+            if (is_there("FAULTY_DISK_LOG_FAILS") && is_named(descriptor, "log-")) {
+                errno = EIO;
+                return -1;
+            }
+            return real(descriptor, bytes, count, offset);
+        }
+
         static int faulty(const char *name, int descriptor) {
             int (*real)(int) = (int (*)(int))dlsym(RTLD_NEXT, name);
             if (is_there("FAULTY_DISK_IS_SLOW")) usleep(20000);
             while (is_there("FAULTY_DISK_HANGS")) usleep(10000);
+            if (is_there("FAULTY_DISK_RUN_HANGS") && is_named(descriptor, "state-")) {
+                close(creat(getenv("FAULTY_DISK_RUN_HUNG"), 0600));
+                while (is_there("FAULTY_DISK_RUN_HANGS")) usleep(10000);
+            }
             if (is_there("FAULTY_DISK_FAILS")) {
                 errno = EIO;
                 return -1;

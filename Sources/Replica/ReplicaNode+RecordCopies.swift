@@ -1,0 +1,82 @@
+import Journal
+import Raft
+import Store
+import Verification
+
+/// Peers' questions for records that are damaged there; one is looked into at a time.
+struct RecordCopies {
+    struct Wish: Hashable {
+        var peer: NodeID
+        var trace: RecordTrace
+    }
+    var wishes: [Wish] = []
+    /// For the first of them.
+    var underWay: (search: RecordSearch, read: DiskRead)?
+    /// The runs that are looked through, pinned in the store.
+    var handles: [Int] = []
+}
+
+/// Copies of single records, for peers that repair theirs.
+///
+/// Also a node that lags, differs or has no state gives them: a copy counts only if it has the very bytes that were lost.
+extension ReplicaNode {
+    mutating func serveRecord(_ trace: RecordTrace, to peer: NodeID) {
+        let wish = RecordCopies.Wish(peer: peer, trace: trace)
+        guard !copies.wishes.contains(wish),
+            copies.wishes.count(where: { $0.peer == peer }) < ReplicaNode.maxRecordRepairs
+        else { return }
+        copies.wishes.append(wish)
+    }
+
+    /// Part of the house-keeping: turns to the next wish.
+    mutating func lookForCopy() {
+        guard copies.underWay == nil, let trace = copies.wishes.first?.trace else { return }
+        if let payload = machine.residentRecord(ordinal: trace.ordinal),
+            trace.record(of: payload[...]) != nil
+        {
+            return answerWish(payload)
+        }
+        copies.handles = store.pinCheckpoint()
+        goOn(with: RecordSearch(for: .ordinal(trace.ordinal), in: store.manifest?.runs ?? []))
+    }
+
+    /// - Returns: whether the read was for a peer's wish.
+    mutating func copyRead(_ number: UInt64, _ result: Result<[UInt8], DiskError>) -> Bool {
+        guard case (var search, let read)? = copies.underWay, read.number == number else {
+            return false
+        }
+        // What is damaged here as well is for this node's own scrub to tell.
+        let bytes = try? result.get()
+        if search.take(bytes) != nil, let bytes,
+            let payload = try? StateStore.record(in: bytes, of: read),
+            copies.wishes[0].trace.record(of: payload) != nil
+        {
+            answerWish(Array(payload))
+        } else {
+            goOn(with: search)
+        }
+        return true
+    }
+
+    private mutating func goOn(with search: RecordSearch) {
+        guard let read = read(for: search) else { return answerWish(nil) }
+        copies.underWay = (search, read)
+    }
+
+    private mutating func answerWish(_ payload: [UInt8]?) {
+        let wish = copies.wishes.removeFirst()
+        output.messages.append(.init(to: wish.peer, message: .pull(.record(wish.trace, payload))))
+        for handle in copies.handles { store.unpin(handle) }
+        copies.handles = []
+        copies.underWay = nil
+    }
+
+    /// Has the next piece of a search read; `nil` if the search is over.
+    mutating func read(for search: RecordSearch) -> DiskRead? {
+        guard let (file, offset, count) = search.wanted else { return nil }
+        let read = DiskRead(number: nextDiskReadNumber, file: file, offset: offset, count: count)
+        nextDiskReadNumber += 1
+        output.loads.append(read)
+        return read
+    }
+}
