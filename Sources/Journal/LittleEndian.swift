@@ -8,15 +8,16 @@ extension [UInt8] {
 
     @inlinable
     package mutating func append(littleEndian value: UInt32) {
-        for shift in stride(from: UInt32(0), to: 32, by: 8) {
-            append(UInt8(truncatingIfNeeded: value >> shift))
+        append(addingCapacity: 4) { bytes in
+            for byte in 0..<4 { bytes.append(UInt8(truncatingIfNeeded: value &>> (8 &* byte))) }
         }
     }
 
     @inlinable
     package mutating func append(littleEndian value: UInt64) {
-        append(littleEndian: UInt32(truncatingIfNeeded: value))
-        append(littleEndian: UInt32(truncatingIfNeeded: value >> 32))
+        append(addingCapacity: 8) { bytes in
+            for byte in 0..<8 { bytes.append(UInt8(truncatingIfNeeded: value &>> (8 &* byte))) }
+        }
     }
 
     @inlinable
@@ -37,7 +38,7 @@ extension [UInt8] {
         UInt16(self[offset]) | UInt16(self[offset + 1]) << 8
     }
 
-    @inlinable
+    @inlinable @inline(__always)
     package func uint32(at offset: Int) -> UInt32 {
         UInt32(self[offset]) | UInt32(self[offset + 1]) << 8 | UInt32(self[offset + 2]) << 16
             | UInt32(self[offset + 3]) << 24

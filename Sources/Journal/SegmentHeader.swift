@@ -151,22 +151,14 @@ package enum SegmentName {
     /// How many sequence numbers are left free before a segment in which the log begins anew.
     static let restartDistance: UInt64 = 1 << 16
 
-    package static func file(_ sequence: UInt64) -> String {
-        let digits = String(sequence, radix: 16)
-        return "log-" + String(repeating: "0", count: 16 - digits.count) + digits + ".seg"
-    }
+    private static let segments = NumberedName("log-", ".seg")
+    private static let indexes = NumberedName("log-", ".idx")
+
+    package static func file(_ sequence: UInt64) -> String { segments.file(sequence) }
 
     /// The file beside a segment that says where its entries are.
-    static func index(_ sequence: UInt64) -> String {
-        String(file(sequence).dropLast(4)) + ".idx"
-    }
+    static func index(_ sequence: UInt64) -> String { indexes.file(sequence) }
 
     /// The sequence number in a name; nil if another kind of file has it.
-    static func sequence(_ file: String) -> UInt64? {
-        guard file.utf8.count == 24, file.hasPrefix("log-"), file.hasSuffix(".seg") else {
-            return nil
-        }
-        guard let sequence = UInt64(file.dropFirst(4).dropLast(4), radix: 16) else { return nil }
-        return self.file(sequence) == file ? sequence : nil
-    }
+    static func sequence(_ file: String) -> UInt64? { segments.number(of: file) }
 }

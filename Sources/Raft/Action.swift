@@ -35,7 +35,7 @@ package struct RoleChange: Hashable, Sendable {
     }
 }
 
-package enum Role: String, Hashable, Sendable {
+public enum Role: String, Hashable, Sendable {
     case follower
     case preCandidate = "pre_candidate"
     case candidate
@@ -46,7 +46,7 @@ package enum Role: String, Hashable, Sendable {
 }
 
 /// Why a proposal was not taken.
-package enum ProposalRefusal: Hashable, Sendable {
+public enum ProposalRefusal: Hashable, Sendable {
     case notLeader(known: NodeID?)
     /// Leadership is being handed over.
     case transferring(to: NodeID)

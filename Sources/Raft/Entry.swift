@@ -1,17 +1,17 @@
 /// The term and index of an entry: what two logs compare (Log Matching, dissertation §3.5).
-package struct EntryID: Hashable, Comparable, Sendable, CustomStringConvertible {
-    package var term: Term
-    package var index: LogIndex
-    @inlinable package init(term: Term, index: LogIndex) {
+public struct EntryID: Hashable, Comparable, Sendable, CustomStringConvertible {
+    public var term: Term
+    public var index: LogIndex
+    public init(term: Term, index: LogIndex) {
         self.term = term
         self.index = index
     }
-    package static let zero = EntryID(term: .zero, index: .zero)
+    public static let zero = EntryID(term: .zero, index: .zero)
     /// Orders by how up-to-date a log ending here is (dissertation §3.6.1).
-    @inlinable package static func < (a: EntryID, b: EntryID) -> Bool {
+    @inlinable public static func < (a: EntryID, b: EntryID) -> Bool {
         a.term != b.term ? a.term < b.term : a.index < b.index
     }
-    package var description: String { "\(term)/\(index)" }
+    public var description: String { "\(term)/\(index)" }
 }
 
 /// One record of the replicated log.

@@ -3,7 +3,7 @@
 /// A node that has lost what it promised (its votes, or entries that it acknowledged) must not
 /// promise anew as if nothing had happened: it could elect a leader that lacks committed entries.
 /// docs/protocol.md has the argument for how it comes back.
-package enum Participation: Hashable, Sendable {
+public enum Participation: Hashable, Sendable {
     case full
     /// Takes entries in, but neither votes nor campaigns nor acknowledges, until its log is durable
     /// through an index which its leader announced since it knows of the repair (its commit index, or what is

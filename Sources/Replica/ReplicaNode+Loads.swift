@@ -126,6 +126,7 @@ extension ReplicaNode {
 
     /// Part of the turn, after evictions: those told before it were served behind the turn before.
     mutating func releaseServed() {
+        guard !served.isEmpty else { return }
         for attempt in served[..<servedBefore] { machine.release(attempt) }
         served.removeFirst(servedBefore)
         servedBefore = served.count

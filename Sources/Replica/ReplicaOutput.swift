@@ -39,18 +39,18 @@ package struct ReplicaOutput: ~Copyable {
 
     /// Empties all parts, keeping their memory.
     package mutating func removeAll() {
-        messages.removeAll(keepingCapacity: true)
-        completions.removeAll(keepingCapacity: true)
-        reads.removeAll(keepingCapacity: true)
+        messages.empty()
+        completions.empty()
+        reads.empty()
         batch = nil
         intake = nil
-        diskReads.removeAll(keepingCapacity: true)
+        diskReads.empty()
         background = nil
-        loads.removeAll(keepingCapacity: true)
-        loaded.removeAll(keepingCapacity: true)
-        backupPieces.removeAll(keepingCapacity: true)
-        notices.removeAll(keepingCapacity: true)
-        disconnects.removeAll(keepingCapacity: true)
+        loads.empty()
+        loaded.empty()
+        backupPieces.empty()
+        notices.empty()
+        disconnects.empty()
     }
 
     package var isEmpty: Bool {
@@ -58,6 +58,12 @@ package struct ReplicaOutput: ~Copyable {
             && diskReads.isEmpty && background == nil && loads.isEmpty && loaded.isEmpty
             && backupPieces.isEmpty && intake == nil && notices.isEmpty && disconnects.isEmpty
     }
+}
+
+extension Array {
+    /// Keeps the memory; most parts are empty in most turns, and one that never had any would allocate.
+    @inline(__always)
+    fileprivate mutating func empty() { if !isEmpty { removeAll(keepingCapacity: true) } }
 }
 
 /// A request has its result.

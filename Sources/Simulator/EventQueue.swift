@@ -1,5 +1,7 @@
+internal import Raft
+
 /// What is going to happen, ordered by virtual time; ties go by the order of scheduling.
-struct EventQueue<Event> {
+struct EventQueue {
     private struct Key {
         var time: UInt64
         var order: UInt64
@@ -41,8 +43,8 @@ struct EventQueue<Event> {
         later[span].append(key)
     }
 
-    /// Takes out the next event.
-    mutating func next() -> (time: UInt64, event: Event)? {
+    /// Takes out the next event, and sets the clock to its time.
+    mutating func next(advancing now: inout UInt64) -> Event? {
         while heap.isEmpty {
             guard current + 1 < later.count else { return nil }
             current += 1
@@ -59,7 +61,9 @@ struct EventQueue<Event> {
             fatalError("invariant broken: event slot \(first.slot) is empty")
         }
         free.append(first.slot)
-        return (first.time, event)
+        invariant(first.time >= now, "an event of \(first.time) comes after \(now)")
+        now = first.time
+        return event
     }
 
     private mutating func push(_ key: Key) {

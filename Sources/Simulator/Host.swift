@@ -6,6 +6,8 @@ internal import Verification
 /// A running node: what a crash takes away.
 final class Process {
     var replica: ReplicaNode
+    /// What its last turn put out; the two take turns, so that neither allocates.
+    var output = ReplicaOutput()
     let run: Int
     /// Requests of clients that wait in the replica, by context.
     var frontEnd = SimulatedFrontEnd()
@@ -133,8 +135,8 @@ final class Host {
     }
 
     subscript(name: DiskQueue.Name) -> DiskQueue {
-        get { queues[name.rawValue] }
-        set { queues[name.rawValue] = newValue }
+        _read { yield queues[name.rawValue] }
+        _modify { yield &queues[name.rawValue] }
     }
 
     func meet(_ directory: DirectoryID) {

@@ -37,12 +37,20 @@ struct DurableState: Hashable {
 
 /// Every entry that was ever in any log, by term and index (Log Matching, dissertation §3.6.3).
 struct LogBook {
-    struct Facts {
-        var previous: EntryID
-        var entry: Entry
+    /// An object, so that whoever looks one up copies nothing.
+    final class Facts {
+        let previous: EntryID
+        let entry: Entry
         /// Decoded once, when the entry first stands anywhere.
-        var command: Result<Command?, any Error>
-        var fingerprint: UInt64
+        let command: Result<Command?, any Error>
+        let fingerprint: UInt64
+
+        init(_ entry: Entry, after previous: EntryID, fingerprint: UInt64) {
+            self.previous = previous
+            self.entry = entry
+            command = Result { entry.kind == .command ? try Command(decoding: entry.payload) : nil }
+            self.fingerprint = fingerprint
+        }
     }
     /// Looked up only, never walked: its order differs from process to process.
     private var facts: [EntryID: Facts] = [:]
@@ -59,14 +67,7 @@ struct LogBook {
         fingerprint.fold(entry.time.milliseconds)
         fingerprint.fold(UInt64(entry.kind.rawValue))
         guard let known = facts[entry.id] else {
-            facts[entry.id] = Facts(
-                previous: previous,
-                entry: entry,
-                command: Result {
-                    entry.kind == .command ? try Command(decoding: entry.payload) : nil
-                },
-                fingerprint: fingerprint.value
-            )
+            facts[entry.id] = Facts(entry, after: previous, fingerprint: fingerprint.value)
             return nil
         }
         if known.fingerprint != fingerprint.value {

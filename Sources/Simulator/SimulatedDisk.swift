@@ -135,13 +135,11 @@ struct SimulatedDisk: Disk {
                 throw DiskError(operation: "write \(name)", code: SimulatedDisk.ioError)
             }
             if offset + bytes.count > files[file].now.count { try takeRoom("write \(name)") }
-            for (at, mask) in files[file].flips
-            where (offset..<offset + bytes.count).contains(at) && name.hasPrefix("state-") {
-                files[file].hiddenFlips.append((at, mask, files[file].now[at]))
+            if !files[file].flips.isEmpty {
+                hideFlips(in: offset..<offset + bytes.count, name, file)
             }
             files[file].now.lay(bytes[...], at: offset)
             changed(file)
-            files[file].flips.removeAll { (offset..<offset + bytes.count).contains($0.offset) }
             files[file].unsynced.append(offset..<offset + bytes.count)
         case .sync(let name):
             let file = try number(of: name)
@@ -158,11 +156,12 @@ struct SimulatedDisk: Disk {
             durableNames = names
         case .rename(let from, let to):
             let file = try number(of: from)
-            names.removeAll { $0.name == from || $0.name == to }
+            names.remove(at: place(of: from))
+            if let replaced = position(of: to) { names.remove(at: replaced) }
             names.insert(Name(to, file), at: place(of: to))
         case .remove(let name):
             _ = try number(of: name)
-            names.removeAll { $0.name == name }
+            names.remove(at: place(of: name))
         case .truncate(let name, let size):
             let file = try number(of: name)
             let old = files[file].now.count
@@ -174,6 +173,14 @@ struct SimulatedDisk: Disk {
             files[file].unsynced.append(min(size, old)..<size)
             changed(file)
         }
+    }
+
+    /// Part of a file is written over.
+    private mutating func hideFlips(in range: Range<Int>, _ name: String, _ file: Int) {
+        for (at, mask) in files[file].flips where range.contains(at) && name.hasPrefix("state-") {
+            files[file].hiddenFlips.append((at, mask, files[file].now[at]))
+        }
+        files[file].flips.removeAll { range.contains($0.offset) }
     }
 
     /// A file's content is another one from now on.
@@ -249,13 +256,14 @@ struct SimulatedDisk: Disk {
                 min(before.lowerBound, range.lowerBound)..<max(before.upperBound, range.upperBound)
             let range = range.clamped(to: 0..<size)
             files[file].durable.replaceSubrange(range, with: files[file].now[range])
+            guard !files[file].hiddenFlips.isEmpty else { continue }
             files[file].hiddenFlips.removeAll { range.contains($0.offset) }
         }
         if let written {
             files[file].lastWrite = written.lowerBound
             files[file].lastWriteEnd = written.upperBound
         }
-        files[file].unsynced = []
+        files[file].unsynced.removeAll(keepingCapacity: true)
     }
 
     // MARK: Faults
@@ -537,11 +545,12 @@ extension [UInt8] {
         if size < count {
             removeLast(count - size)
         } else if size > count {
-            append(contentsOf: repeatElement(0, count: size - count))
+            append(contentsOf: [UInt8](repeating: 0, count: size - count))
         }
     }
 
     fileprivate mutating func lay(_ bytes: ArraySlice<UInt8>, at offset: Int) {
+        guard offset != count else { return append(contentsOf: bytes) }
         if offset + bytes.count > count { resize(to: offset + bytes.count) }
         replaceSubrange(offset..<offset + bytes.count, with: bytes)
     }

@@ -243,7 +243,13 @@ extension World {
     /// - Returns: whether there was anything.
     private func carryOut(_ host: Host, _ process: Process) -> Bool {
         guard !process.replica.output.isEmpty else { return false }
-        let output = process.replica.takeOutput()
+        swap(&process.output, &process.replica.output)
+        carryOut(&process.output, host, process)
+        process.output.removeAll()
+        return true
+    }
+
+    private func carryOut(_ output: inout ReplicaOutput, _ host: Host, _ process: Process) {
         if let batch = output.batch { begin(batch, on: .log, host, process) }
         if let batch = output.intake { begin(batch, on: .intake, host, process) }
         for envelope in output.messages {
@@ -273,13 +279,12 @@ extension World {
         for notice in output.notices {
             note(notice, host)
             // It cannot be used any more: the process ends, and a restart goes by the log.
-            guard host.process === process else { return true }
+            guard host.process === process else { return }
         }
         for completion in output.completions { completed(completion, process) }
         for read in output.reads { readCompleted(read, process) }
         for load in output.loaded { loadCompleted(load, process) }
         for piece in output.backupPieces { backupPieceIsRead(piece) }
-        return true
     }
 
     /// Whether so many nodes have a state that they could agree on one: without that a state is handed on unseen.

@@ -8,7 +8,7 @@ package final class World {
     let plan: WorldPlan
     /// Virtual nanoseconds since the start.
     var now: UInt64 = 0
-    var queue = EventQueue<Event>()
+    var queue = EventQueue()
     let hosts: [Host]
     var network: Network
     var checker: ClusterChecker
@@ -113,11 +113,9 @@ package final class World {
         trace.note(0, "\(plan.summary)")
         lookAtClocks()
         let stepLimit = World.stepsPerMinute * UInt64(options.minutes + 1)
-        while checker.violation == nil, !isDone, let (time, event) = queue.next() {
-            invariant(time >= now, "an event of \(time) comes after \(now)")
-            now = time
+        while checker.violation == nil, !isDone, let event = queue.next(advancing: &now) {
             statistics.steps += 1
-            trace.fold(time)
+            trace.fold(now)
             let committed = checker.committed.count
             happen(event)
             if checker.committed.count != committed {

@@ -90,36 +90,22 @@ package struct Run: Hashable, Sendable {
 
 /// Names of the state store's files.
 package enum RunName {
-    private static let prefix = "state-"
-    private static let suffix = ".run"
     package static let manifest = "CHECKPOINT"
-    private static let temporary = "CHECKPOINT-"
+    private static let runs = NumberedName("state-", ".run")
+    private static let temporaryPrefix = "CHECKPOINT-"
+    private static let temporaries = NumberedName(temporaryPrefix)
 
-    package static func file(_ sequence: UInt64) -> String {
-        prefix + hexadecimal(sequence) + suffix
-    }
+    package static func file(_ sequence: UInt64) -> String { runs.file(sequence) }
 
     /// The manifest in the making; each try has its own.
-    package static func temporary(_ number: UInt64) -> String { temporary + hexadecimal(number) }
+    package static func temporary(_ number: UInt64) -> String { temporaries.file(number) }
 
     package static func isTemporary(_ name: String) -> Bool {
-        name.hasPrefix(temporary) && name.utf8.count == temporary.utf8.count + 16
+        name.utf8.count == temporaryPrefix.utf8.count + 16 && name.hasPrefix(temporaryPrefix)
     }
 
     /// - Returns: `nil` if the name is not a run's.
-    package static func sequence(_ name: String) -> UInt64? {
-        guard name.hasPrefix(prefix), name.hasSuffix(suffix) else { return nil }
-        let digits = name.dropFirst(prefix.count).dropLast(suffix.count)
-        guard digits.utf8.count == 16, let number = UInt64(digits, radix: 16),
-            file(number) == name
-        else { return nil }
-        return number
-    }
-
-    private static func hexadecimal(_ number: UInt64) -> String {
-        let digits = String(number, radix: 16)
-        return String(repeating: "0", count: 16 - digits.utf8.count) + digits
-    }
+    package static func sequence(_ name: String) -> UInt64? { runs.number(of: name) }
 }
 
 enum RunHeader {

@@ -1,25 +1,32 @@
 /// Where attempts in memory are in the slab, by ID.
 ///
-/// Split into shards so that growing never rehashes more than a sliver of it at once. Never iterated,
+/// Split into shards so that growing never rehashes more than a sliver of it at once. Only looked up,
 /// so the order of hashing shows nowhere.
 struct AttemptIndex: Sendable {
     private static let shardCount = 1024
-    private var shards = [[AttemptID: Int]](repeating: [:], count: shardCount)
+    /// Up to so many attempts are in a single shard.
+    private static let maxUnsplit = 1024
+    private var shards: [[AttemptID: Int]] = [[:]]
 
-    subscript(id: AttemptID) -> Int? { shards[AttemptIndex.shard(of: id)][id] }
+    subscript(id: AttemptID) -> Int? { shards[shard(of: id)][id] }
 
     /// Puts an attempt in; one that is forgotten, but was still held, may have had the ID.
     mutating func set(_ id: AttemptID, at position: Int) {
-        shards[AttemptIndex.shard(of: id)][id] = position
+        shards[shard(of: id)][id] = position
+        guard shards.count == 1, shards[0].count > AttemptIndex.maxUnsplit else { return }
+        let all = shards[0]
+        shards = [[AttemptID: Int]](repeating: [:], count: AttemptIndex.shardCount)
+        for (id, position) in all { set(id, at: position) }
     }
 
-    mutating func remove(_ id: AttemptID) { shards[AttemptIndex.shard(of: id)][id] = nil }
+    mutating func remove(_ id: AttemptID) { shards[shard(of: id)][id] = nil }
 
     /// FNV-1a, 32 bits.
-    private static func shard(of id: AttemptID) -> Int {
+    private func shard(of id: AttemptID) -> Int {
+        guard shards.count > 1 else { return 0 }
         var hash: UInt32 = 2_166_136_261
         for byte in id.text.utf8 { hash = (hash ^ UInt32(byte)) &* 16_777_619 }
-        return Int(hash ^ (hash >> 16)) & (shardCount - 1)
+        return Int(hash ^ (hash >> 16)) & (shards.count - 1)
     }
 }
 

@@ -31,13 +31,21 @@ struct ByteReader {
 
     var remaining: Int { bytes.endIndex - position }
 
+    @inline(__always)
     mutating func byte() throws(CommandDecodeError) -> UInt8 {
         guard position < bytes.endIndex else { throw .truncated }
         defer { position += 1 }
         return bytes[position]
     }
 
+    @inline(__always)
     mutating func varint() throws(CommandDecodeError) -> UInt64 {
+        // Most are small.
+        guard position < bytes.endIndex, bytes[position] < 0x80 else { return try longVarint() }
+        return UInt64(try byte())
+    }
+
+    private mutating func longVarint() throws(CommandDecodeError) -> UInt64 {
         var value: UInt64 = 0
         var shift: UInt64 = 0
         while true {
@@ -71,6 +79,7 @@ struct ByteReader {
     }
 
     /// A count of items that take at least `minimum` bytes each, so that it is no more than fits.
+    @inline(__always)
     mutating func count(ofAtLeast minimum: Int) throws(CommandDecodeError) -> Int {
         let count = try varint()
         guard count <= UInt64(remaining / minimum) else { throw .truncated }
@@ -84,13 +93,16 @@ struct ByteReader {
     }
 
     mutating func text(_ field: String) throws(CommandDecodeError) -> String {
-        let bytes = try counted()
-        // Nearly all text is ASCII, which needs no validation; that takes most of the time of decoding.
-        if bytes.allSatisfy({ $0 < 0x80 }) { return String(decoding: bytes, as: UTF8.self) }
-        guard let text = String(validating: bytes, as: UTF8.self) else {
+        let count = try count(ofAtLeast: 1)
+        let start = position - bytes.startIndex
+        position += count
+        do {
+            return String(
+                copying: try UTF8Span(validating: bytes.span.extracting(start..<start + count))
+            )
+        } catch {
             throw .invalid(field: field)
         }
-        return text
     }
 
     mutating func attempt() throws(CommandDecodeError) -> AttemptID {

@@ -15,8 +15,8 @@ extension [UInt8] {
     }
 
     mutating func append(fixed value: UInt64) {
-        for shift in stride(from: 0, to: 64, by: 8) {
-            append(UInt8(truncatingIfNeeded: value >> UInt64(shift)))
+        append(addingCapacity: 8) { bytes in
+            for byte in 0..<8 { bytes.append(UInt8(truncatingIfNeeded: value &>> (8 &* byte))) }
         }
     }
 

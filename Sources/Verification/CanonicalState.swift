@@ -28,15 +28,8 @@ extension StateMachine {
         settled.forEachUnloaded { place in
             let record = decoded(at: place, version, read, &known)
             guard !retention.isForgotten(record.value) else { return }
-            // Only its form without details is another one than that which is stored.
-            if retention.isCompact(record.value) {
-                buffer.removeAll(keepingCapacity: true)
-                if encodeCanonical(record.value, into: &buffer) {
-                    fingerprint &+= CanonicalRecords.fingerprint(of: buffer)
-                }
-            } else {
-                fingerprint &+= record.fingerprint
-            }
+            fingerprint &+=
+                retention.isCompact(record.value) ? record.compactFingerprint : record.fingerprint
         }
         return fingerprint
     }
@@ -249,10 +242,16 @@ extension StateMachine {
 /// A record is known by where it stands and the version of what is there, or else by all of its bytes: what a
 /// disk gives instead of them is another one.
 package struct CanonicalRecords {
-    final class Known: Sendable {
+    final class Known {
         let value: AttemptRecord
         /// Of it as it is encoded now, whichever version it was stored in.
         let fingerprint: UInt64
+        /// The same without its details.
+        lazy var compactFingerprint: UInt64 = {
+            var record = value
+            record.dropDetails()
+            return Known(record).fingerprint
+        }()
 
         init(_ value: AttemptRecord) {
             self.value = value
@@ -265,6 +264,8 @@ package struct CanonicalRecords {
     private struct Place: Hashable {
         var place: RecordPlace
         var version: UInt64
+
+        func hash(into hasher: inout Hasher) { hasher.combine(place.location.word ^ version) }
     }
 
     /// Bytes with a hash that is cheaper than the library's, and good enough where nobody attacks.

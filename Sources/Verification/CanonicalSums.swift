@@ -1,28 +1,10 @@
-/// What each attempt of a machine came to when its state was summed up last, so that the next sum takes time in
-/// proportion to what has changed since, and not to the state.
+/// What each attempt of a machine came to when its state was summed up last, so that the next sum encodes only what has
+/// changed since.
 package struct CanonicalSums: Sendable {
-    /// By position.
-    private var attempts: [UInt64] = []
-    /// Of all of them.
-    private var total: UInt64 = 0
-    private var oldestDecision = LogTime(milliseconds: .max)
+    /// By position: the sum, and whether it is of the form without details.
+    fileprivate var attempts: [(sum: UInt64, isCompact: Bool)?] = []
 
     package init() {}
-
-    fileprivate mutating func set(_ sum: UInt64, at position: Int) {
-        while attempts.count <= position { attempts.append(0) }
-        total &+= sum &- attempts[position]
-        attempts[position] = sum
-    }
-
-    fileprivate mutating func note(_ decision: LogTime) {
-        oldestDecision = min(oldestDecision, decision)
-    }
-
-    /// The sum, if every attempt still has all that it had.
-    fileprivate func total(by retention: Retention) -> UInt64? {
-        max(retention.detailsMark, retention.forgetMark) <= oldestDecision ? total : nil
-    }
 }
 
 extension StateMachine {
@@ -31,21 +13,19 @@ extension StateMachine {
     ///
     /// Takes the marks of what has changed, by which a checkpoint would go.
     package mutating func canonicalFingerprint(since sums: inout CanonicalSums) -> UInt64 {
-        var buffer: [UInt8] = []
-        for position in takeChanged() {
-            buffer.removeAll(keepingCapacity: true)
-            attempts[position].encode(into: &buffer)
-            sums.set(CanonicalRecords.fingerprint(of: buffer), at: position)
-            if let verdict = attempts[position].verdict { sums.note(verdict.moment.time) }
+        sums.attempts += repeatElement(nil, count: attempts.end - sums.attempts.count)
+        for position in takeChanged() { sums.attempts[position] = nil }
+        var buffer = canonicalHead
+        var total = CanonicalRecords.fingerprint(of: buffer)
+        for position in 0..<attempts.end where !retention.isForgotten(attempts[position]) {
+            let isCompact = retention.isCompact(attempts[position])
+            if sums.attempts[position]?.isCompact != isCompact {
+                buffer.removeAll(keepingCapacity: true)
+                guard encodeCanonical(attempts[position], into: &buffer) else { continue }
+                sums.attempts[position] = (CanonicalRecords.fingerprint(of: buffer), isCompact)
+            }
+            total &+= sums.attempts[position]?.sum ?? 0
         }
-        if let total = sums.total(by: retention) {
-            return CanonicalRecords.fingerprint(of: canonicalHead) &+ total
-        }
-        var nothing = CanonicalRecords()
-        return canonicalFingerprint(
-            version: { _ in 0 },
-            reading: { _ in [] },
-            remembering: &nothing
-        )
+        return total
     }
 }

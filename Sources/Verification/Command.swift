@@ -196,7 +196,7 @@ package struct Target: Hashable, Sendable {
     }
 }
 
-package enum AttemptState: UInt8, Hashable, Sendable, CaseIterable {
+public enum AttemptState: UInt8, Hashable, Sendable, CaseIterable {
     case open = 0
     case verified = 1
     /// Wrong code too often, or refused.
@@ -297,7 +297,7 @@ package enum ClaimedOutcome: UInt8, Hashable, Sendable, CaseIterable {
 /// Spelt `provider/key/TEXT` for a key the caller chose and `provider/call/CALL/EVENT/SEQUENCE`
 /// for a derived one. Provider, call, event and sequence cannot contain a slash and free text
 /// comes last, so no two identities share a spelling.
-package struct CallbackKey: Hashable, Sendable, CustomStringConvertible {
+public struct CallbackKey: Hashable, Sendable, CustomStringConvertible {
     package let text: String
     /// Longest key text a caller may choose, in bytes.
     package static let maxChosenLength = 255
@@ -332,7 +332,7 @@ package struct CallbackKey: Hashable, Sendable, CustomStringConvertible {
     }
     /// A key as the log has it.
     package init(logged text: String) { self.text = text }
-    package var description: String { text }
+    public var description: String { text }
 }
 
 /// A callback, authenticated and normalised; what a platform reported, free of secrets.

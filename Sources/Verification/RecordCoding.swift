@@ -52,7 +52,8 @@ extension AttemptRecord {
         for at in calls.indices { calls[at].encode(into: &bytes) }
         bytes.append(varint: UInt64(callbacks.count))
         // In place: a callback that is copied has all its texts counted.
-        for at in callbacks.indices { callbacks[at].encode(into: &bytes) }
+        let lines = callbacks.span
+        for at in lines.indices { lines[at].encode(into: &bytes) }
     }
 
     /// Decodes a whole record.

@@ -65,12 +65,14 @@ package struct Retention: Hashable, Sendable {
     ///
     /// Whoever made the ID may have had a clock ahead of the log's: until the mark has passed the ID's own time
     /// too, only the record keeps the ID from being run again (`refuses`).
+    @inline(__always)
     func isForgotten(_ record: AttemptRecord) -> Bool {
         guard let verdict = record.verdict, verdict.moment.time < forgetMark else { return false }
         guard let time = record.id.embeddedTime else { return true }
         return time < forgetMark
     }
 
+    @inline(__always)
     func isCompact(_ record: AttemptRecord) -> Bool {
         guard let verdict = record.verdict else { return false }
         return verdict.moment.time < detailsMark

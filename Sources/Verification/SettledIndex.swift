@@ -1,7 +1,8 @@
 /// Where settled attempts lie, by the hash of their IDs: 16 bytes a slot, open addressing.
 ///
 /// Several slots may have one hash: the ID in the record decides. Split into shards that grow one at
-/// a time, so that growing never holds the node up, and by a quarter, so that little is empty.
+/// a time, so that growing never holds the node up, and by a quarter, so that little is empty. A small one has a single
+/// shard, which costs next to nothing to make and to walk through.
 struct SettledIndex: Sendable {
     struct Slot: Sendable {
         var hash: UInt64
@@ -12,13 +13,18 @@ struct SettledIndex: Sendable {
 
     private static let shardBits: UInt64 = 12
     private static let empty = Slot(hash: 0, word: 0)
-    private var shards = [[Slot]](repeating: [], count: 1 << shardBits)
-    private var counts = [Int32](repeating: 0, count: 1 << shardBits)
+    /// Slots of a single shard, at most.
+    private static let maxUnsplit = 1024
+    private var shards: [[Slot]] = [[]]
+    private var counts: [Int32] = [0]
     private(set) var count = 0
 
     var isEmpty: Bool { count == 0 }
 
-    private static func shard(_ hash: UInt64) -> Int { Int(hash >> (64 - shardBits)) }
+    private func shard(_ hash: UInt64) -> Int {
+        Int(hash >> (64 - Self.shardBits)) & (shards.count - 1)
+    }
+
     /// Where a hash's slots begin in a shard of `capacity` slots.
     private static func home(_ hash: UInt64, _ capacity: Int) -> Int {
         // A shift binds tighter than a multiplication.
@@ -41,6 +47,7 @@ struct SettledIndex: Sendable {
     mutating func reserve(_ total: Int) {
         let each = total >> Int(Self.shardBits)
         guard each > 0 else { return }
+        split()
         let capacity = each + each / 3 + 8
         for shard in shards.indices where shards[shard].count < capacity {
             resize(shard, to: capacity)
@@ -49,7 +56,7 @@ struct SettledIndex: Sendable {
 
     /// Calls `body` with the words of all slots that have the hash.
     func forEach(_ hash: UInt64, _ body: (UInt64) -> Void) {
-        let shard = Self.shard(hash)
+        let shard = shard(hash)
         let capacity = shards[shard].count
         guard capacity > 0 else { return }
         var at = Self.home(hash, capacity)
@@ -74,8 +81,18 @@ struct SettledIndex: Sendable {
         }
     }
 
+    private mutating func split() {
+        guard shards.count == 1 else { return }
+        let slots = shards[0]
+        shards = [[Slot]](repeating: [], count: 1 << Self.shardBits)
+        counts = [Int32](repeating: 0, count: shards.count)
+        count = 0
+        for slot in slots where slot.word != 0 { insert(slot.hash, word: slot.word) }
+    }
+
     private mutating func insert(_ hash: UInt64, word: UInt64) {
-        let shard = Self.shard(hash)
+        if count == Self.maxUnsplit { split() }
+        let shard = shard(hash)
         if (Int(counts[shard]) + 1) * 5 > shards[shard].count * 4 {
             resize(shard, to: shards[shard].count + shards[shard].count / 4 + 8)
         }
@@ -136,7 +153,7 @@ struct SettledIndex: Sendable {
 
     private mutating func remove(_ hash: UInt64, _ word: UInt64) -> Bool {
         guard let found = find(hash, word) else { return false }
-        let shard = Self.shard(hash)
+        let shard = shard(hash)
         let capacity = shards[shard].count
         // What comes behind moves up, so that no gap parts a slot from its home.
         var gap = found
@@ -160,7 +177,7 @@ struct SettledIndex: Sendable {
     }
 
     private func find(_ hash: UInt64, _ word: UInt64) -> Int? {
-        let shard = Self.shard(hash)
+        let shard = shard(hash)
         let capacity = shards[shard].count
         guard capacity > 0 else { return nil }
         var at = Self.home(hash, capacity)
@@ -174,7 +191,7 @@ struct SettledIndex: Sendable {
 
     private mutating func change(_ hash: UInt64, _ old: UInt64, to new: UInt64) -> Bool {
         guard let at = find(hash, old) else { return false }
-        shards[Self.shard(hash)][at].word = new
+        shards[shard(hash)][at].word = new
         return true
     }
 

@@ -2,14 +2,14 @@
 /// never running backwards.
 ///
 /// Deadlines compare with this and nothing else.
-package struct LogTime: Hashable, Comparable, Sendable {
-    package var milliseconds: UInt64
-    @inlinable package init(milliseconds: UInt64) { self.milliseconds = milliseconds }
-    @inlinable package static func < (a: LogTime, b: LogTime) -> Bool {
+public struct LogTime: Hashable, Comparable, Sendable {
+    public var milliseconds: UInt64
+    public init(milliseconds: UInt64) { self.milliseconds = milliseconds }
+    @inlinable public static func < (a: LogTime, b: LogTime) -> Bool {
         a.milliseconds < b.milliseconds
     }
     /// Stops at the end of time rather than trap: a time in the log is what a peer wrote.
-    @inlinable package func advanced(bySeconds seconds: UInt32) -> LogTime {
+    @inlinable public func advanced(bySeconds seconds: UInt32) -> LogTime {
         let (sum, overflows) = milliseconds.addingReportingOverflow(UInt64(seconds) * 1000)
         return LogTime(milliseconds: overflows ? .max : sum)
     }
@@ -18,16 +18,16 @@ package struct LogTime: Hashable, Comparable, Sendable {
 /// A time that somebody claims: a node's own clock at receipt, or a platform's.
 ///
 /// Milliseconds since the Unix epoch; shown to people, never compared with a deadline.
-package struct WallTime: Hashable, Sendable {
-    package var milliseconds: UInt64
-    @inlinable package init(milliseconds: UInt64) { self.milliseconds = milliseconds }
+public struct WallTime: Hashable, Sendable {
+    public var milliseconds: UInt64
+    public init(milliseconds: UInt64) { self.milliseconds = milliseconds }
 }
 
 /// The place of an entry in the replicated log, 1 or more.
-package struct EntryIndex: Hashable, Comparable, Sendable {
-    package var number: UInt64
-    @inlinable package init(_ number: UInt64) { self.number = number }
-    @inlinable package static func < (a: EntryIndex, b: EntryIndex) -> Bool {
+public struct EntryIndex: Hashable, Comparable, Sendable {
+    public var number: UInt64
+    public init(_ number: UInt64) { self.number = number }
+    @inlinable public static func < (a: EntryIndex, b: EntryIndex) -> Bool {
         a.number < b.number
     }
 }
@@ -35,15 +35,15 @@ package struct EntryIndex: Hashable, Comparable, Sendable {
 /// A caller-chosen name of an attempt: 1–128 characters of `A-Z a-z 0-9 . _ : -`.
 ///
 /// Not `.` or `..`: in a URL they mean another place.
-package struct AttemptID: Hashable, Comparable, Sendable, CustomStringConvertible {
+public struct AttemptID: Hashable, Comparable, Sendable, CustomStringConvertible {
     package let text: String
     /// - Returns: `nil` if the text is not an attempt ID.
     package init?(_ text: some StringProtocol) {
         guard Token.isValid(text.utf8), text != ".", text != ".." else { return nil }
         self.text = String(text)
     }
-    package static func < (a: AttemptID, b: AttemptID) -> Bool { a.text < b.text }
-    package var description: String { text }
+    public static func < (a: AttemptID, b: AttemptID) -> Bool { a.text < b.text }
+    public var description: String { text }
 }
 
 /// The form shared by attempt IDs and call IDs: 1–128 characters of `A-Z a-z 0-9 . _ : -`.
@@ -85,7 +85,7 @@ package struct Origin: Hashable, Sendable {
 
 /// Names one request at one node in one run of its process, so that a follower finds the answer to
 /// its own request in the log, and a command proposed again after a lost forward counts once.
-package struct RequestID: Hashable, Sendable {
+public struct RequestID: Hashable, Sendable {
     package var node: UInt32
     /// Drawn anew each time the process starts.
     package var incarnation: UInt64

@@ -162,19 +162,12 @@ package struct IntakeJournal: Sendable {
 
 /// Names of intake files: `intake-`, 16 hexadecimal digits of the sequence number, `.rec`.
 package enum IntakeName {
-    package static func file(_ sequence: UInt64) -> String {
-        let digits = String(sequence, radix: 16)
-        return "intake-" + String(repeating: "0", count: 16 - digits.count) + digits + ".rec"
-    }
+    private static let files = NumberedName("intake-", ".rec")
+
+    package static func file(_ sequence: UInt64) -> String { files.file(sequence) }
 
     package static func sequence(_ file: String) -> UInt64? {
-        guard file.utf8.count == 27, file.hasPrefix("intake-"), file.hasSuffix(".rec") else {
-            return nil
-        }
         // No node makes as many, and their records are numbered after them.
-        guard let sequence = UInt64(file.dropFirst(7).dropLast(4), radix: 16),
-            sequence < UInt64(UInt32.max)
-        else { return nil }
-        return self.file(sequence) == file ? sequence : nil
+        files.number(of: file).flatMap { $0 < UInt64(UInt32.max) ? $0 : nil }
     }
 }

@@ -47,6 +47,8 @@ final class MemberRegistry {
     }
 
     var identity: DirectoryIdentity { file.identity }
+    /// Asked with each message, for which the whole identity is too large to copy.
+    func member(_ node: NodeID) -> MemberRecord? { file.identity.members.first { $0.node == node } }
     var node: NodeID { file.identity.node }
     var tags: [MemberTag] { durable.members.map(MemberTag.init) }
 
@@ -321,7 +323,7 @@ final class MemberRegistry {
         entry: EntryID,
         isCommitted: Bool
     ) {
-        guard let before = identity[member: peer], term >= before.promisedTerm else { return }
+        guard let before = member(peer), term >= before.promisedTerm else { return }
         var record = before
         record.promisedTerm = term
         if term > before.promisedTerm { record.isPromiseOfEarlierTerm = true }

@@ -251,7 +251,7 @@ extension ReplicaNode {
     }
 
     private func isPromiseCommitted(of peer: NodeID) -> Bool {
-        registry?.identity[member: peer].map { raft.isCommitted($0.promisedEntry) } ?? false
+        registry?.member(peer).map { raft.isCommitted($0.promisedEntry) } ?? false
     }
 
     /// The next write of `IDENTITY`; only while the journal has none under way.
