@@ -13,28 +13,29 @@ extension LogJournal {
             return housekeeping(.index(segment.sequence), operations)
         }
         guard pending.isEmpty else { return nil }
-        if renewsPromise {
-            renewsPromise = false
-            promise = promise.next(
-                pointBeforePending.hardState,
-                batch: nextNumber - 1,
-                firstSegment: promise.firstSegment
-            )
-            var operations: [DiskOperation] = []
-            // In turn: two torn copies would look like a newer vote that is lost.
-            promise.append(
-                to: &operations,
-                node: configuration.node,
-                inTurn: true,
-                wholePages: true
-            )
-            return housekeeping(.renewsPromise, operations)
-        }
         // This makes room, and needs none.
         if let batch = removeOutdated() { return batch }
         // Nor does the removal of what was given up for lack of room.
-        guard !keepingHouseWaits || rebuilding.leftover != nil else { return nil }
-        return rebuildBatch().map { housekeeping(.rebuilds, $0) }
+        if !keepingHouseWaits || rebuilding.leftover != nil, let operations = rebuildBatch() {
+            return housekeeping(.rebuilds, operations)
+        }
+        // Last: it is due so often that it could take every pause between two batches.
+        guard renewsPromise else { return nil }
+        renewsPromise = false
+        promise = promise.next(
+            pointBeforePending.hardState,
+            batch: nextNumber - 1,
+            firstSegment: promise.firstSegment
+        )
+        var operations: [DiskOperation] = []
+        // In turn: two torn copies would look like a newer vote that is lost.
+        promise.append(
+            to: &operations,
+            node: configuration.node,
+            inTurn: true,
+            wholePages: true
+        )
+        return housekeeping(.renewsPromise, operations)
     }
 
     /// Whether the promise names the newest batch, or will once the batch under way is done.

@@ -156,7 +156,7 @@ extension ReplicaNode {
             return
         }
         var again = load
-        again.failures += 1
+        if !isRepairing { again.failures += 1 }
         again.retryAt = now.advanced(by: ReplicaNode.housekeepingInterval)
         loads.begin(again)
     }

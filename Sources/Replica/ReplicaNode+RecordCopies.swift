@@ -32,9 +32,9 @@ extension ReplicaNode {
     mutating func lookForCopy() {
         guard copies.underWay == nil, let trace = copies.wishes.first?.trace else { return }
         if let payload = machine.residentRecord(ordinal: trace.ordinal),
-            trace.record(of: payload[...]) != nil
+            let copy = copy(of: payload[...], for: trace)
         {
-            return answerWish(payload)
+            return answerWish(copy)
         }
         copies.handles = store.pinCheckpoint()
         goOn(with: RecordSearch(for: .ordinal(trace.ordinal), in: store.manifest?.runs ?? []))
@@ -49,13 +49,22 @@ extension ReplicaNode {
         let bytes = try? result.get()
         if search.take(bytes) != nil, let bytes,
             let payload = try? StateStore.record(in: bytes, of: read),
-            copies.wishes[0].trace.record(of: payload) != nil
+            let copy = copy(of: payload, for: copies.wishes[0].trace)
         {
-            answerWish(Array(payload))
+            answerWish(copy)
         } else {
             goOn(with: search)
         }
+        lookForCopy()
         return true
+    }
+
+    /// A record in the form that the peer had: its merges may have dropped the details sooner than this node's.
+    private func copy(of payload: ArraySlice<UInt8>, for trace: RecordTrace) -> [UInt8]? {
+        if trace.record(of: payload) != nil { return Array(payload) }
+        return machine.compactForm(of: payload).flatMap {
+            trace.record(of: $0[...]) == nil ? nil : $0
+        }
     }
 
     private mutating func goOn(with search: RecordSearch) {

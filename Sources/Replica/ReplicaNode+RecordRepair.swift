@@ -6,7 +6,7 @@ import Store
 struct RecordRepair {
     enum Phase {
         case examining(RecordSearch, DiskRead)
-        /// It could not be read, or the list has no such record.
+        /// It could not be read, nothing is left of it, or the list has no such record.
         case unexamined
         case asking(RecordTrace, FooterEntry)
         /// A peer's copy waits for the disk.
@@ -23,6 +23,14 @@ struct RecordRepair {
     /// Peers that have said that they have no copy, and how long until they are asked anew: a search costs them.
     var without: [NodeID] = []
     var pause = ReplicaNode.pullPatience
+}
+
+/// What repairs have come to since the start.
+struct RepairedRecords {
+    /// None is repaired twice: the disk does not keep what is written there.
+    var places: Set<StateScrub.Place> = []
+    /// One of them was after the state had been given up.
+    var mayMendState = false
 }
 
 /// Single records of the state are repaired in place, from any peer's copy.
@@ -44,7 +52,8 @@ extension ReplicaNode {
             return known.awaitedUntil > now
         }
         guard !isAlone, repairs.count < ReplicaNode.maxRecordRepairs,
-            let run = store.manifest?.runs.first(where: { $0.file == file })
+            let run = store.manifest?.runs.first(where: { $0.file == file }),
+            !repaired.places.contains(.init(run: run.sequence, offset: offset))
         else { return false }
         let until = now.advanced(by: ReplicaNode.repairPatience)
         repairs.append(RecordRepair(run: run, offset: offset, awaitedUntil: until, dueAt: now))
@@ -53,6 +62,7 @@ extension ReplicaNode {
 
     /// Part of the house-keeping: takes the steps that are due.
     mutating func keepRepairing(at now: Instant) {
+        takeUpRepairedState(at: now)
         for i in repairs.indices.reversed() where repairs[i].dueAt <= now {
             guard store.manifest?.runs.contains(repairs[i].run) == true else {
                 repairs.remove(at: i)
@@ -81,6 +91,7 @@ extension ReplicaNode {
     private mutating func examine(_ i: Int, _ search: RecordSearch, at now: Instant) {
         guard let read = read(for: search) else {
             repairs[i].phase = .unexamined
+            repairs[i].awaitedUntil = now
             return postponeRepair(i, at: now)
         }
         repairs[i].phase = .examining(search, read)
@@ -140,6 +151,7 @@ extension ReplicaNode {
             if let payload, let record = trace.record(of: payload[...]), entry.fits(record) {
                 repairs[i].phase = .copied(record)
                 repairs[i].dueAt = now
+                repairs[i].awaitedUntil = now.advanced(by: ReplicaNode.repairPatience)
             } else if !repairs[i].without.contains(peer) {
                 repairs[i].without.append(peer)
                 guard haveAllRefused(i) else { continue }
@@ -181,8 +193,9 @@ extension ReplicaNode {
             let place = "\(repair.run.file) at byte \(repair.offset)"
             output.notices.append(.runDamaged(place, .repaired))
             scrubbing.state.count(repair.run, at: repair.offset)
-            forgetDamage(of: repair, at: now)
-            return takeUpRepairedState()
+            repaired.places.insert(.init(run: repair.run.sequence, offset: repair.offset))
+            repaired.mayMendState = stateFault != nil
+            return forgetDamage(of: repair, at: now)
         }
     }
 
@@ -193,13 +206,17 @@ extension ReplicaNode {
         noteKept(at: now)
         guard let handle = store.run(after: number &- 1, through: number) else { return }
         scrubbing.state.urgent = handle
+        if case .resting = scrubbing.state.phase { return }
         guard scrubbing.state.handle == handle else { return }
-        scrubbing.state.findings.removeAll { $0.offset == repair.offset }
+        // What the look under way has seen, or is reading, may be of before.
+        scrubbing.state.read = nil
+        endRunScrub()
     }
 
     /// A state that was given up for its damage alone is of use to the next start.
-    private mutating func takeUpRepairedState() {
-        guard stateFault != nil, quarantine == nil, !hasDiffered, !hasGivenUpCheckpoint,
+    private mutating func takeUpRepairedState(at now: Instant) {
+        guard repaired.mayMendState, repairs.allSatisfy({ $0.awaitedUntil <= now }),
+            quarantine == nil, !hasDiffered, !hasGivenUpCheckpoint,
             !isPublishingInstall, !isRetired
         else { return }
         retire()

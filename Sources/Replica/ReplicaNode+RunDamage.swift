@@ -27,7 +27,6 @@ extension ReplicaNode {
         if case .moving = merging.phase { return }
         guard let run = store.run(scrubbing.state.handle) else { return endRunScrub() }
         guard !awaitsRepairs(in: run, at: now) else { return }
-        guard !scrubbing.state.findings.isEmpty else { return endRunScrub() }
         var mending = StateStore.Mending.merge
         var kept: String?
         for finding in scrubbing.state.findings {

@@ -94,6 +94,7 @@ package struct ReplicaNode: ~Copyable {
     var merging = Merging()
     var scrubbing = Scrubbing()
     var repairs: [RecordRepair] = []
+    var repaired = RepairedRecords()
     var copies = RecordCopies()
     var loads = LoadTable()
     /// No request is held longer.

@@ -19,9 +19,9 @@ package struct RecordTrace: Hashable, Sendable {
         self.computed = computed
     }
 
-    /// Of the bytes at the place that a line of the list names; `nil` if they are too few to be a record.
+    /// Of the bytes at the place that a line of the list names; `nil` if checksum and length are gone, as in a zeroed page.
     package init?(of bytes: [UInt8], _ entry: FooterEntry) {
-        guard bytes.count >= RunRecord.prefix else { return nil }
+        guard bytes.count >= RunRecord.prefix, bytes.uint64(at: 0) != 0 else { return nil }
         let end = min(bytes.count, RunRecord.prefix + Int(bytes.uint32(at: 4)))
         self.init(
             ordinal: entry.ordinal,

@@ -147,6 +147,17 @@ extension StateMachine {
         return bytes
     }
 
+    /// An encoded record without its details; `nil` if the bytes are not those of a decided attempt of this state.
+    package func compactForm(of bytes: ArraySlice<UInt8>) -> [UInt8]? {
+        guard var record = try? AttemptRecord(decoding: bytes, flows: flowList),
+            record.verdict != nil
+        else { return nil }
+        record.dropDetails()
+        var compact: [UInt8] = []
+        record.encode(into: &compact)
+        return compact
+    }
+
     // MARK: Loading
 
     /// Whether an attempt can be asked for; counts as a use of it.

@@ -50,6 +50,16 @@ extension StateScrubTests {
         #expect(remedies(cluster, 0) == [.repaired, .repaired] && !hasGivenUp(cluster, 0))
     }
 
+    @Test("a place that does not keep its repair is left behind with the whole state")
+    func repairedInVain() throws {
+        let cluster = try settled()
+        for _ in 0..<2 {
+            try flip(1, cluster, 2)
+            cluster.run(for: .seconds(12))
+        }
+        #expect(remedies(cluster, 2) == [.repaired, .kept] && hasFetched(cluster, 2))
+    }
+
     @Test("a copy that is not the very same is not written")
     func otherVersion() throws {
         let cluster = try settled()
