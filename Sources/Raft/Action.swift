@@ -35,6 +35,7 @@ package struct RoleChange: Hashable, Sendable {
     }
 }
 
+/// What a node is to its cluster (dissertation §3.3).
 public enum Role: String, Hashable, Sendable {
     case follower
     case preCandidate = "pre_candidate"

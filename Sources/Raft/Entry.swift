@@ -1,16 +1,21 @@
 /// The term and index of an entry: what two logs compare (Log Matching, dissertation §3.5).
 public struct EntryID: Hashable, Comparable, Sendable, CustomStringConvertible {
+    /// That of the leader which appended the entry.
     public var term: Term
+    /// Its place in the log.
     public var index: LogIndex
+    /// The entry that the leader of a term put at an index.
     public init(term: Term, index: LogIndex) {
         self.term = term
         self.index = index
     }
+    /// Before the first entry.
     public static let zero = EntryID(term: .zero, index: .zero)
     /// Orders by how up-to-date a log ending here is (dissertation §3.6.1).
     @inlinable public static func < (a: EntryID, b: EntryID) -> Bool {
         a.term != b.term ? a.term < b.term : a.index < b.index
     }
+    /// As log lines and traces show it.
     public var description: String { "\(term)/\(index)" }
 }
 

@@ -15,6 +15,8 @@ enum FaultStory: Sendable {
     case nearRefusal
     /// Only a node that lost its state has a whole log: nobody else can win, and it is to avoid office.
     case lastLog
+    /// A node is away for longer than the log is kept: it comes in by a checkpoint, and fetches what is left of the log.
+    case longAbsence
 }
 
 extension WorldPlan {
@@ -29,7 +31,9 @@ extension WorldPlan {
         }
         // What takes worlds of one size would be too rare, drawn among all.
         if nodes > 3 { return hasDirectories && random.chance(percent: 40) ? .wrongSource : nil }
-        return nodes == 3 && random.chance(percent: 15) ? .lastLog : nil
+        guard nodes == 3 else { return nil }
+        if random.chance(percent: 15) { return .lastLog }
+        return random.chance(percent: 15) ? .longAbsence : nil
     }
 
     /// In a half of the runs, from a stream of its own.
@@ -42,6 +46,10 @@ extension WorldPlan {
         case .nearRefusal: bringTogether(&random)
         case .wrongSource: digestInterval = 10 * WorldPlan.second
         case .fullStart: break
+        case .longAbsence:
+            let from = random.between(chaosEnds / 40, chaosEnds / 8)
+            let until = chaosEnds - random.below(chaosEnds / 10)
+            return add(.isolate, from, until - from, random.below(nodes))
         case .lastLog:
             // Nothing else has anybody start anew.
             faults = []
@@ -53,7 +61,7 @@ extension WorldPlan {
             let node = random.below(nodes)
             let peer = (node + 1 + random.below(nodes - 1)) % nodes
             switch story {
-            case .forming: break
+            case .forming, .longAbsence: break
             case .fullStart:
                 // Long enough for callbacks to come to it.
                 let length = random.between(8, 30) * WorldPlan.second
@@ -199,6 +207,10 @@ extension WorldPlan {
 
     /// What a story needs of how states are kept.
     mutating func settleStory() {
+        if story == .longAbsence {
+            keepsLog = true
+            state.checkpointBytes = min(state.checkpointBytes, 4000)
+        }
         guard story == .wrongSource || story == .lastLog else { return }
         // What is wrong is in a checkpoint before anybody compares it, and what is read fails; but a log that lost its end
         // is to be one that no checkpoint stands for.

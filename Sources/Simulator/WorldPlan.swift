@@ -28,7 +28,7 @@ package struct WorldPlan: Sendable {
     /// Messages pass through the wire format.
     package private(set) var isEncoded: Bool
     /// Encoded messages of which a bit is flipped, per million.
-    private(set) var corruption: UInt64 = 0
+    package private(set) var corruption: UInt64 = 0
     /// A stalled link is given up after this.
     private(set) var stallLimit: UInt64
 
@@ -226,6 +226,14 @@ package struct WorldPlan: Sendable {
     /// its own.
     private mutating func drawRetention(_ seed: UInt64) {
         var random = SeededRandom(seed: seed, stream: "retention")
+        if story == .longAbsence {
+            // Some of what the node missed is gone when it is back, and some is still to be kept in the end.
+            let settings = RetentionSettings(retentionSeconds: 260, forgetAfterSeconds: nil)
+            retentions = [RetentionSettings](repeating: settings, count: nodes)
+            segmentSize = 8 * 1024
+            maxCachedBytes = 4000
+            return
+        }
         guard random.chance(percent: 40) else { return }
         // Nodes may be configured differently, and then each leader has its own way.
         let isSame = random.chance(percent: 70)

@@ -196,6 +196,7 @@ package struct Target: Hashable, Sendable {
     }
 }
 
+/// Where an attempt stands: open, or in its one terminal state.
 public enum AttemptState: UInt8, Hashable, Sendable, CaseIterable {
     case open = 0
     case verified = 1
@@ -332,6 +333,7 @@ public struct CallbackKey: Hashable, Sendable, CustomStringConvertible {
     }
     /// A key as the log has it.
     package init(logged text: String) { self.text = text }
+    /// As log lines and traces show it.
     public var description: String { text }
 }
 

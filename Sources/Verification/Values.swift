@@ -3,8 +3,11 @@
 ///
 /// Deadlines compare with this and nothing else.
 public struct LogTime: Hashable, Comparable, Sendable {
+    /// Since the Unix epoch.
     public var milliseconds: UInt64
+    /// So many milliseconds after the Unix epoch.
     public init(milliseconds: UInt64) { self.milliseconds = milliseconds }
+    /// Earlier ones come first.
     @inlinable public static func < (a: LogTime, b: LogTime) -> Bool {
         a.milliseconds < b.milliseconds
     }
@@ -19,14 +22,19 @@ public struct LogTime: Hashable, Comparable, Sendable {
 ///
 /// Milliseconds since the Unix epoch; shown to people, never compared with a deadline.
 public struct WallTime: Hashable, Sendable {
+    /// Since the Unix epoch.
     public var milliseconds: UInt64
+    /// So many milliseconds after the Unix epoch.
     public init(milliseconds: UInt64) { self.milliseconds = milliseconds }
 }
 
 /// The place of an entry in the replicated log, 1 or more.
 public struct EntryIndex: Hashable, Comparable, Sendable {
+    /// Counted from 1.
     public var number: UInt64
+    /// The index with this number.
     public init(_ number: UInt64) { self.number = number }
+    /// In the order of the log.
     @inlinable public static func < (a: EntryIndex, b: EntryIndex) -> Bool {
         a.number < b.number
     }
@@ -42,7 +50,9 @@ public struct AttemptID: Hashable, Comparable, Sendable, CustomStringConvertible
         guard Token.isValid(text.utf8), text != ".", text != ".." else { return nil }
         self.text = String(text)
     }
+    /// By their texts.
     public static func < (a: AttemptID, b: AttemptID) -> Bool { a.text < b.text }
+    /// As log lines and traces show it.
     public var description: String { text }
 }
 

@@ -60,6 +60,27 @@ extension StateScrubTests {
         #expect(remedies(cluster, 2) == [.repaired, .kept] && hasFetched(cluster, 2))
     }
 
+    @Test("a record that no node has: an operator has one replay its log, and all are whole again")
+    func fromTheLog() throws {
+        let cluster = try settled {
+            $0.keepsLog = true
+            $0.snapshotLag = 5
+        }
+        for node in 0..<3 { try flip(1, cluster, node) }
+        cluster.run(for: .seconds(15))
+        for node in 0..<3 { #expect(cluster.look(node) { $0.condition } == .damaged) }
+        cluster.crash(2)
+        for file in try runs(cluster, 2) + [RunName.manifest] {
+            try cluster.members[2].disk.perform(.remove(file: file))
+        }
+        try cluster.start(2)
+        cluster.run(for: .seconds(15))
+        for node in 0..<3 {
+            #expect(cluster.look(node) { $0.condition } == .healthy)
+            #expect(try damage(cluster, node).isEmpty)
+        }
+    }
+
     @Test("a copy that is not the very same is not written")
     func otherVersion() throws {
         let cluster = try settled()

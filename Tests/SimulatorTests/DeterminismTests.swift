@@ -78,14 +78,25 @@ struct FreshWorldTests {
             total.journalReads += statistics.journalReads
             total.losses += statistics.losses
             total.duplicates += statistics.duplicates
-            total.corruptions += statistics.corruptions
         }
         #expect(dispositions[1...6].allSatisfy { $0 > 0 }, "\(dispositions)")
         #expect(outcomes[1...6].allSatisfy { $0 > 0 }, "\(outcomes)")
         #expect(total.crashes > 0 && total.powerCuts > 0 && total.stopsByDisk > 0)
         #expect(total.elections > 20 && total.reads > 0 && total.answeredLocally > 0)
         #expect(total.journalReads > 0 && total.localReads > 0 && total.forbidden > 0)
-        #expect(total.losses > 0 && total.duplicates > 0 && total.corruptions > 0)
+        #expect(total.losses > 0 && total.duplicates > 0)
+    }
+
+    @Test("bits flip on the wire where the plan says so, and break nothing")
+    func flipsOnTheWire() {
+        // Few do, so that no single world is sure to have one.
+        let seeds = (UInt64(1)...).lazy.filter { WorldPlan(RunOptions(seed: $0)).corruption >= 500 }
+        let hasFlipped = seeds.prefix(10).contains { seed in
+            let result = run(seed, minutes: 2) { $0.nodes = 3 }
+            #expect(result.violation == nil, "seed \(seed)")
+            return result.statistics.corruptions > 0
+        }
+        #expect(hasFlipped)
     }
 
     @Test("a run lasts as long as it is asked to, healed or not", arguments: [1, 3])
