@@ -28,7 +28,7 @@ struct RecordRepair {
 /// What repairs have come to since the start.
 struct RepairedRecords {
     /// None is repaired twice: the disk does not keep what is written there.
-    var places: Set<StateScrub.Place> = []
+    var places: [StateScrub.Place] = []
     /// One of them was after the state had been given up.
     var mayMendState = false
 }
@@ -193,7 +193,7 @@ extension ReplicaNode {
             let place = "\(repair.run.file) at byte \(repair.offset)"
             output.notices.append(.runDamaged(place, .repaired))
             scrubbing.state.count(repair.run, at: repair.offset)
-            repaired.places.insert(.init(run: repair.run.sequence, offset: repair.offset))
+            repaired.places.append(.init(run: repair.run.sequence, offset: repair.offset))
             repaired.mayMendState = stateFault != nil
             return forgetDamage(of: repair, at: now)
         }
@@ -221,5 +221,12 @@ extension ReplicaNode {
         else { return }
         retire()
         output.notices.append(.digest(.startsAnew))
+    }
+
+    // MARK: For checkers
+
+    /// Where the record lies that was repaired last.
+    package var lastRepaired: (file: String, offset: Int)? {
+        repaired.places.last.map { (RunName.file($0.run), $0.offset) }
     }
 }

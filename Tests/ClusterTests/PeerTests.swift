@@ -66,7 +66,7 @@ extension ClusterTests {
             try withCluster(nodes: 1) { cluster in
                 let connection = try Connection(port: cluster.peerPort(1))
                 // A good header, of a body of 16 MiB that never ends.
-                let covered: [UInt8] = [4, 3, 0, 0, 0, 0, 0, 1]
+                let covered: [UInt8] = [5, 3, 0, 0, 0, 0, 0, 1]
                 let sum = CRC32C.checksum(of: covered)
                 let header = covered + [0, 8, 16, 24].map { UInt8(truncatingIfNeeded: sum >> $0) }
                 try connection.send(Array("VDCT".utf8) + header + [0, 0, 0, 0])
