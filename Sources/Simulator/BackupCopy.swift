@@ -30,6 +30,8 @@ final class BackupCopy {
     var writer: BackupWriter?
     /// The node says that a majority has the same state.
     var isCompared = false
+    /// The node's state was damaged when a piece was read, though it may be repaired before anybody checks that piece.
+    var mayHaveDamage = false
     let begunAt: UInt64
     /// Reads that had failed at the node by then.
     let failedReads: Int

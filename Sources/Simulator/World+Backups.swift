@@ -88,6 +88,7 @@ extension World {
         case .begun:
             copy.askedAt = now
             copy.context = context
+            if host.disk.isStateDamaged { copy.mayHaveDamage = true }
             copiesByContext[context] = number
             askLater(number, after: WorldPlan.second)
         case .known(let bytes):
@@ -154,6 +155,7 @@ extension World {
             let copy = copies[number]
         else { return }
         copy.context = nil
+        if hosts[copy.node].disk.isStateDamaged { copy.mayHaveDamage = true }
         switch piece.result {
         case .success(let bytes): take(bytes, number, copy)
         case .failure(let error):
@@ -206,7 +208,7 @@ extension World {
         // A hole in the log is found and forgotten while the node runs, so any damage of its disk before counts. A state
         // that became another one need not fit what was written of it before.
         let isDamaged =
-            host.hasLost || host.fetchesDamage || host.disk.isStateDamaged
+            host.hasLost || host.fetchesDamage || copy.mayHaveDamage
             || checker.records[host.number].isRotten || host.isCorrupt && !copy.isCompared
         let isExcused =
             switch error {
