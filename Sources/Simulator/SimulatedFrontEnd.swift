@@ -529,7 +529,7 @@ extension World {
         let isCalm = plan.loss == 0 && plan.corruption < 500 && !isOvertaken
         guard isCalm || isHealing, activeFaults == 0,
             request.arrivedAt > calmSince + patience,
-            (isRead && plan.maxInflightAppends > 1) || now > lastCommitAt + patience
+            (isRead && !lagsForWindow(hosts[request.node])) || now > lastCommitAt + patience
                 || isResting(since: request.arrivedAt - patience),
             hosts.allSatisfy({
                 $0.process != nil && !$0.isOut && !$0.isCorrupt
@@ -547,6 +547,17 @@ extension World {
             """,
             at: now
         )
+    }
+
+    /// Whether about one message a round trip is all that a node gets of the log.
+    ///
+    /// So it is, too, for one that catches up by bursts of small messages which the network shuffles, as no TCP link does.
+    private func lagsForWindow(_ host: Host) -> Bool {
+        guard plan.maxInflightAppends > 1 else { return true }
+        guard !isHealing, !plan.isOrdered, plan.jitter > 0, plan.maxAppendBytes < 4096,
+            let last = host.process?.replica.raft.lastIndex.number
+        else { return false }
+        return last + 100 < UInt64(checker.committed.count)
     }
 
     /// Whether hardly anybody has called for as long: no command waits for many others.
