@@ -175,10 +175,18 @@ extension ReplicaNode {
     /// there is nothing to wait for; nor where the peer lacks the log without which no majority comes together,
     /// and nothing can be agreed before it has the checkpoint. That only the leader knows, whom the peer asks
     /// next: anybody else hands on nothing that was not compared.
-    mutating func mayHandOn(_ index: LogIndex, to peer: NodeID, at now: Instant) -> Bool {
+    ///
+    /// A checkpoint whose runs were merged since is only as right as the state was at that later entry, `mergedAt`.
+    mutating func mayHandOn(
+        _ entry: LogIndex,
+        mergedAt: LogIndex,
+        to peer: NodeID,
+        at now: Instant
+    ) -> Bool {
+        let index = max(entry, mergedAt)
         guard configuration.digestInterval != nil,
             !machine.digest.isCompared(EntryIndex(index.number)),
-            raft.role != .leader || canCompare(index, for: peer, at: now)
+            raft.role != .leader || canCompare(entry, for: peer, at: now)
         else { return true }
         if comparison.index != index {
             comparison.index = index
@@ -249,7 +257,7 @@ extension ReplicaNode {
             && !machine.digest.isCompared(EntryIndex(comparison.index.number))
     }
 
-    /// A newer checkpoint would have to be compared again before it can be handed on; so it waits until this one
+    /// A newer checkpoint, or a merge, would have to be compared again before it can be handed on; so it waits until this one
     /// is, but not for ever.
     func isCheckpointHeld(at now: Instant) -> Bool {
         min(comparison.wantedUntil, comparison.holdsUntil) > now

@@ -32,6 +32,8 @@ struct Merging {
     /// one that nobody needs.
     var isCareful = false
     var nextLookAt: Instant?
+    /// The state as of this entry has said what the newest merge may drop.
+    var chosenAt = LogIndex.zero
 
     var isUnderWay: Bool {
         if case .idle = phase { false } else { true }
@@ -102,7 +104,7 @@ extension ReplicaNode {
     private mutating func beginMerge(at now: Instant) -> Bool {
         // The state says what is live: by the word of one that is not to be trusted nothing is dropped.
         guard isServing, case .idle = checkpointing.phase, checkpoint != nil,
-            now >= merging.nextLookAt ?? now
+            now >= merging.nextLookAt ?? now, !isCheckpointHeld(at: now)
         else { return false }
         merging.nextLookAt = now.advanced(by: ReplicaNode.lookInterval)
         let inputs = store.mergeCandidates(configuration.state.merge, machine.durableRetention)
@@ -263,6 +265,7 @@ extension ReplicaNode {
     /// The merge is durable.
     mutating func mergePublished() {
         counters.merges += 1
+        merging.chosenAt = mayHaveChangedAt
         let after = merging.moved.first.flatMap { store.run($0.to.run)?.bytes } ?? 0
         output.notices.append(.merged(before: merging.bytesBefore, after: after))
         merging.phase = .moving(next: 0)

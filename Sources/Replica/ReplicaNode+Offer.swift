@@ -9,6 +9,8 @@ import Store
 struct Offered {
     var peer: NodeID
     var manifest: Manifest
+    /// The entry as of which its runs were merged last.
+    var mergedAt: LogIndex
     /// The manifest's file.
     var bytes: [UInt8]
     /// Its runs, pinned in the store.
@@ -35,7 +37,7 @@ extension ReplicaNode {
         let isGone = journal.cannotGive(index, committed: raft.commitIndex)
         guard isLong || isGone else { return false }
         // The core asks again. Where two differ, whom the third would have to agree with, it has its state from the log.
-        guard mayHandOn(entry.index, to: peer, at: lastTurnAt) else {
+        guard mayHandOn(entry.index, mergedAt: merging.chosenAt, to: peer, at: lastTurnAt) else {
             return journal.lacks(index) || !comparison.isTold
         }
         output.messages.append(.init(to: peer, message: .pull(.checkpointOffered(entry))))
@@ -52,7 +54,9 @@ extension ReplicaNode {
     ) {
         if file == RunName.manifest, offset == 0 {
             // Without an answer it asks again.
-            if isServing, let entry = checkpoint, !mayHandOn(entry.index, to: peer, at: now) {
+            if isServing, let entry = checkpoint,
+                !mayHandOn(entry.index, mergedAt: merging.chosenAt, to: peer, at: now)
+            {
                 return
             }
             beginOffer(to: peer, at: now)
@@ -64,7 +68,8 @@ extension ReplicaNode {
         pulling.offered[at].askedAt = now
         let offered = pulling.offered[at]
         // What nobody could compare when it was begun perhaps can be by now.
-        guard mayHandOn(offered.manifest.entry.index, to: peer, at: now) else { return }
+        guard mayHandOn(offered.manifest.entry.index, mergedAt: offered.mergedAt, to: peer, at: now)
+        else { return }
         if file == RunName.manifest {
             let start = min(Int(offset), offered.bytes.count)
             let end = min(start + count, offered.bytes.count)
@@ -109,6 +114,7 @@ extension ReplicaNode {
             Offered(
                 peer: peer,
                 manifest: manifest,
+                mergedAt: merging.chosenAt,
                 bytes: manifest.encoded(),
                 handles: store.pinCheckpoint(),
                 askedAt: now

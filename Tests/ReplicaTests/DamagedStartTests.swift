@@ -62,6 +62,19 @@ struct DamagedStartTests {
         return cluster
     }
 
+    @Test("decided attempts that a merge has dropped are missed, though every checksum matches")
+    func dropped() throws {
+        let cluster = try alone()
+        var manifest = try Manifest.read(RunName.manifest, on: &cluster.members[0].disk).manifest
+        manifest.runs.removeFirst()
+        try cluster.members[0].disk.perform(.truncate(file: RunName.manifest, size: 0))
+        try cluster.members[0].disk.perform(
+            .write(file: RunName.manifest, offset: 0, bytes: manifest.fileContent)
+        )
+        try cluster.start(0)
+        #expect(timeline("a0", cluster)?.count == 2)
+    }
+
     @Test(
         "alone: makes it from the log again, and never has more in memory than between checkpoints"
     )

@@ -191,6 +191,22 @@ struct StateScrubTests {
         #expect(try damage(cluster, 2).isEmpty)
     }
 
+    @Test("runs that were merged by a state that nobody has compared yet are not handed on")
+    func mergedUncompared() throws {
+        let cluster = try settled()
+        let checkpoint = cluster.look(0) { $0.checkpoint }
+        cluster.intercept = { _, _, message in message.saying { $0.mark = nil } }
+        try cluster.open("uncompared", at: 0)
+        _ = try rot(cluster, 0, at: 20)
+        cluster.run(for: .seconds(6))
+        try #require(cluster.look(0) { $0.counters.merges } == 1)
+        try #require(cluster.look(0) { $0.checkpoint } == checkpoint)
+        #expect(cluster.with(2) { $0.rebuild(at: cluster.now) } == .begun)
+        #expect(!cluster.run(atMost: .seconds(5)) { cluster.look(2) { $0.isServing } == true })
+        cluster.intercept = { $2 }
+        #expect(cluster.run(atMost: .seconds(10)) { cluster.look(2) { $0.isServing } == true })
+    }
+
     @Test("a record that is in memory is written again, and the damaged one merged away")
     func inMemory() throws {
         let cluster = try settled { $0.state.cacheBytes = 1 << 20 }
