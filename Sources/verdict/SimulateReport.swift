@@ -14,7 +14,7 @@ struct RunReport {
     /// What `counts` counts.
     static let names = [
         "steps", "messages", "requests", "local", "reads", "retries", "committed", "elections",
-        "attempts", "local reads", "crashes", "power cuts", "disk stops", "full disks",
+        "attempts", "local reads", "kills", "power cuts", "disk stops", "full disks",
         "refused for room", "stalled disks", "refused starts", "damaged", "repaired", "installs",
         "replaced directories", "doubted clocks", "changed states", "found by digest",
         "rotten runs", "found by scrub", "backups", "restored", "broken links",
@@ -87,7 +87,7 @@ struct RunReport {
         let text = """
             seed \(String(seed).leftPadded(to: 10))  \(virtual / 1000) s in \(took) ms (\(factor))  \
             \(count("committed")) committed, \(count("elections")) elections, \
-            \(count("crashes") + count("power cuts")) crashes, \(count("retries")) retries
+            \(count("kills") + count("power cuts")) crashes, \(count("retries")) retries
             """
         guard let violation else {
             return text + "  ok"

@@ -267,7 +267,11 @@ package struct ClusterSummary: Encodable, Sendable {
                 text += "\nnode \(node.node) lacks \(missing) \(entries) of the log, "
                 text += "and fetches what others have"
             }
-            if let refused = node.refused {
+            // A node that is shut out says of each other one what its own line says.
+            let isEcho =
+                node.condition == "healthy"
+                && nodes.contains { $0.node == node.refused_by && $0.condition == "excluded" }
+            if let refused = node.refused, !isEcho {
                 let judge = node.refused_by.map { ", refused by node \($0)" } ?? ""
                 text += "\nnode \(node.node)\(judge): \(refused)"
             }

@@ -182,6 +182,16 @@ extension Problem {
         )
     }
 
+    /// The attempt's record did not come from this node's disk.
+    package static func recordUnread(retryAfter: UInt32) -> Problem {
+        busy(
+            .undecidedInTime,
+            "this node cannot read the attempt's record now: its disk is slow, or its state damaged; ask another",
+            retryAfter,
+            leader: nil
+        )
+    }
+
     /// Nothing is wrong with the cluster, but this node learns late what it decides.
     package static func behind(retryAfter: UInt32, leader: UInt32?) -> Problem {
         busy(

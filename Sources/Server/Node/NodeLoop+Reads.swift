@@ -87,7 +87,7 @@ extension NodeLoop {
             case .loading(let loading) = connection.exchange?.step
         else { return }
         guard completion.isReady else {
-            giveUp(loading, connection, else: .undecidedInTime(retryAfter: 1))
+            giveUp(loading, connection, else: .recordUnread(retryAfter: 1))
             return
         }
         connection.exchange?.step = nil
