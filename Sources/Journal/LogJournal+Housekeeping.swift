@@ -73,6 +73,13 @@ extension LogJournal {
         unindexed = 0
     }
 
+    /// Whether the log begins in a segment that does not go on from the one before: what lay between was given up.
+    private func beginsBehindGap(_ at: Int) -> Bool {
+        guard let first = positions.stretches.first, !first.isHole else { return false }
+        return first.segment == segments[at].sequence
+            && first.first > segments[at - 1].lastEntry.index.next
+    }
+
     mutating func removeOutdated() -> DiskBatch? {
         guard !isHeld, let (time, through) = outdated else { return nil }
         var count = 0
@@ -82,7 +89,7 @@ extension LogJournal {
             count += 1
         }
         // What is kept must begin in the log as it is now, not behind an entry that was replaced.
-        while count > 0,
+        while count > 0, !beginsBehindGap(count),
             terms.term(at: segments[count - 1].lastEntry.index)
                 != segments[count - 1].lastEntry.term
         {
