@@ -55,7 +55,9 @@ struct StateScrubTests {
     }
 
     /// Changes a byte of the first run of a node, and the checksum of a record that it is in: no copy can be known to be the
-    /// same then. The same again undoes it.
+    /// same then.
+    ///
+    /// The same again undoes it.
     private func rot(_ cluster: Cluster, _ node: Int, at offset: Int = 64 + 8 + 5) throws -> String
     {
         let file = try #require(try runs(cluster, node).first)
