@@ -57,8 +57,13 @@ struct LogDamageTests {
 
     @Test("in its very last page is no torn tail, once that has been on the disk for a second")
     func lastPage() throws {
-        let cluster = try Cluster { $0.scrubBytesPerSecond = 1 << 20 }
+        let cluster = try Cluster {
+            $0.scrubBytesPerSecond = 1 << 20
+            $0.state.checkpointBytes = 1 << 26
+        }
         try cluster.elect(0)
+        // The promises of the election, and of the first round of the scrub, name earlier batches.
+        cluster.run(for: .seconds(3))
         cluster.crash(2)
         try cluster.open("acknowledged", at: 0)
         cluster.run(for: .milliseconds(2500))
