@@ -1,9 +1,9 @@
-import Raft
-import Store
-import Verification
+package import Raft
+package import Store
+package import Verification
 
 /// A record of a checkpoint, and where it will lie once that is durable.
-typealias WrittenRecord = (item: EncodedRecords.Item, location: RecordLocation)
+package typealias WrittenRecord = (item: EncodedRecords.Item, location: RecordLocation)
 
 /// What a checkpoint takes from the state machine, and gives back to it.
 extension StateStore {
@@ -14,7 +14,7 @@ extension StateStore {
     ///   - entry: the newest one that it includes.
     ///   - terms: those of the log through that entry.
     ///   - asEvidence: the state differs from the others', and is kept to be looked at.
-    mutating func beginCheckpoint(
+    package mutating func beginCheckpoint(
         of machine: inout StateMachine,
         at entry: EntryID,
         terms: [TermRun],
@@ -40,7 +40,7 @@ extension StateStore {
     }
 
     /// Adds records to the checkpoint under way.
-    mutating func write(_ encoded: EncodedRecords, into written: inout [WrittenRecord]) {
+    package mutating func write(_ encoded: EncodedRecords, into written: inout [WrittenRecord]) {
         var start = 0
         for item in encoded.items {
             let location = write(encoded.bytes[start..<item.end], RecordLabel(item))
@@ -50,7 +50,10 @@ extension StateStore {
     }
 
     /// Notes where records lie, now that their checkpoint is durable.
-    mutating func settle(_ written: ArraySlice<WrittenRecord>, in machine: inout StateMachine) {
+    package mutating func settle(
+        _ written: ArraySlice<WrittenRecord>,
+        in machine: inout StateMachine
+    ) {
         for (item, location) in written {
             if let old = machine.settle(item, at: location) { superseded(old) }
             isLive(location)

@@ -38,6 +38,9 @@ package func serve(configurationAt path: String) -> Int32 {
     }
     defer { lines.finish(within: .seconds(1)) }
     let log = Log(settings) { lines.write($0) }
+    if !Allocator.avoidPauses() {
+        log.warning("node", "the allocator takes no settings: checkpoints may hold up answers")
+    }
     do {
         while true {
             if let status = try run(configuration, &secrets, log).exitStatus { return status }

@@ -3,6 +3,7 @@
 // The Linux calls that Swift's Glibc module does not show. Feature macros stay as Glibc's module
 // has them, or the two would see different layouts of the same structs; calls that need
 // _GNU_SOURCE are wrapped in clinux.c.
+#include <malloc.h>
 #include <pthread.h>
 #include <stdint.h>
 #include <sys/epoll.h>

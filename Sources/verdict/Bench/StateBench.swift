@@ -53,8 +53,9 @@ enum StateBench {
     ///
     /// - Returns: what was measured, for people.
     static func measure(_ directory: String, attempts: Int) throws(CommandFailure) -> String {
+        let remark = Allocator.avoidPauses() ? "" : "the allocator takes no settings\n"
         do {
-            return attempts == 0 ? try start(directory) : try fill(directory, attempts)
+            return try remark + (attempts == 0 ? start(directory) : fill(directory, attempts))
         } catch {
             throw CommandFailure(.no, "\(directory): \(error)")
         }
@@ -167,37 +168,20 @@ enum StateBench {
         _ index: UInt64,
         _ longest: inout (begin: Longest, encode: Longest, settle: Longest, evict: Longest)
     ) throws {
+        var written: [WrittenRecord] = []
         longest.begin.measure {
+            written.reserveCapacity(machine.dirtyCount)
             store.beginCheckpoint(
-                Manifest(
-                    cluster: cluster,
-                    node: node,
-                    entry: EntryID(term: Term(1), index: LogIndex(index)),
-                    time: Timestamp(milliseconds: machine.time.milliseconds),
-                    terms: [TermRun(term: Term(1), first: LogIndex(1))],
-                    hashKey: machine.hash.key,
-                    attempts: machine.openedCount,
-                    nextRun: 0,
-                    runs: [],
-                    head: machine.beginCheckpoint()
-                )
+                of: &machine,
+                at: EntryID(term: Term(1), index: LogIndex(index)),
+                terms: [TermRun(term: Term(1), first: LogIndex(1))]
             )
         }
-        var written: [(item: EncodedRecords.Item, location: RecordLocation)] = []
         var isComplete = false
         while !isComplete {
             isComplete = longest.encode.measure {
                 let isComplete = machine.encodeCheckpoint(maxBytes: encodedPerTurn)
-                let encoded = machine.takeEncoded()
-                var start = 0
-                for item in encoded.items {
-                    let location = store.write(
-                        encoded.bytes[start..<item.end],
-                        RecordLabel(item)
-                    )
-                    written.append((item, location))
-                    start = item.end
-                }
+                store.write(machine.takeEncoded(), into: &written)
                 if isComplete { store.sealCheckpoint() }
                 return isComplete
             }
@@ -209,15 +193,13 @@ enum StateBench {
         var next = 0
         while next < written.count {
             let end = min(next + settledPerTurn, written.count)
-            longest.settle.measure {
-                for (item, location) in written[next..<end] {
-                    if let old = machine.settle(item, at: location) { store.superseded(old) }
-                    store.isLive(location)
-                }
-            }
+            longest.settle.measure { store.settle(written[next..<end], in: &machine) }
             next = end
         }
-        longest.settle.measure { machine.endCheckpoint() }
+        longest.settle.measure {
+            machine.endCheckpoint()
+            written = []
+        }
         while longest.evict.measure({ machine.evict(keeping: cacheBytes) }) {}
     }
 

@@ -1,0 +1,23 @@
+import CLinux
+
+/// The C library's allocator, of which all of Swift's memory comes.
+package enum Allocator {
+    /// Has each `free` do its own work, and none that of many before it.
+    ///
+    /// The loop lets go of a checkpoint's records a few hundred a turn. Left to itself glibc saves that work up, and does
+    /// it for all of them in one call of tens of milliseconds (mallopt(3)). The price: what the heap has grown to is kept
+    /// for use again, and not given back to the system.
+    ///
+    /// - Returns: false if the allocator does not take the settings, as another than glibc's may not.
+    package static func avoidPauses() -> Bool {
+        let settings = [
+            // Small blocks are joined with their neighbours at once, not when a large one is asked for.
+            (M_MXFAST, 0),
+            // The block that is freed last would pay for unmapping all that is free below it.
+            (M_TRIM_THRESHOLD, -1),
+            // With that glibc no longer raises this by itself, and would map each piece of a file anew: its maximum.
+            (M_MMAP_THRESHOLD, Int32(32 * 1024 * 1024)),
+        ]
+        return settings.allSatisfy { mallopt($0, $1) == 1 }
+    }
+}
