@@ -80,21 +80,29 @@ extension LogJournal {
             && first.first > segments[at - 1].lastEntry.index.next
     }
 
+    /// Whether a segment lies before such a gap: its time may be that of an entry which was replaced, and says nothing.
+    private func isBeforeGap(_ at: Int) -> Bool {
+        let first = positions.stretches.first?.segment ?? 0
+        guard let begin = segments.firstIndex(where: { $0.sequence >= first }), begin > at else {
+            return false
+        }
+        return endsInReplaced(at) && beginsBehindGap(begin)
+    }
+
+    private func endsInReplaced(_ at: Int) -> Bool {
+        terms.term(at: segments[at].lastEntry.index) != segments[at].lastEntry.term
+    }
+
     mutating func removeOutdated() -> DiskBatch? {
         guard !isHeld, let (time, through) = outdated else { return nil }
         var count = 0
-        while count + 1 < segments.count, segments[count].lastTime < time,
+        while count + 1 < segments.count, segments[count].lastTime < time || isBeforeGap(count),
             segments[count].lastEntry.index < through
         {
             count += 1
         }
         // What is kept must begin in the log as it is now, not behind an entry that was replaced.
-        while count > 0, !beginsBehindGap(count),
-            terms.term(at: segments[count - 1].lastEntry.index)
-                != segments[count - 1].lastEntry.term
-        {
-            count -= 1
-        }
+        while count > 0, !beginsBehindGap(count), endsInReplaced(count - 1) { count -= 1 }
         // What is still to be fetched from others lies between two segments: without the one before it the next
         // start would take it for what was removed for its age.
         while time.milliseconds < .max, count > 0,

@@ -175,4 +175,37 @@ struct BeginningAnewTests {
             #expect(again.found.damage.isEmpty)
         }
     }
+
+    @Test(
+        "keeps no segment before a gap that was given up, however young the replaced entries in it",
+        arguments: [78, 50]
+    )
+    func replacedBeforeGap(keptFrom: Int) throws {
+        var (disk, own) = try longLog(entries: 40, truncating: false)
+        let (_, others) = try longLog(truncating: false)
+        let stale = own.write(1, term: 2, from: 43, sizes: [Int](repeating: 9, count: 18))
+        try #require(stale.entries.last?.term != others.entries[59].term)
+        var away = try open(&disk, after: .none)
+        away.journal.append(stale)
+        _ = try away.journal.finish(on: &disk)
+
+        var checkpoint = others.checkpoint(at: others.hardState.commitIndex.number)
+        checkpoint.isFetched = true
+        var opened = try open(&disk, after: checkpoint, salt: 8)
+        let (oldest, time) = (LogIndex(80), others.entries[keptFrom].time)
+        opened.journal.giveUp(before: oldest, keptFrom: time)
+        var holes = opened.journal.holes
+        try #require(holes == [oldest...checkpoint.last.index])
+        opened.journal.removeSegments(before: time)
+        try opened.journal.refill(from: others, on: &disk)
+
+        let seen = try LogInspection(&disk, after: checkpoint.last.index)
+        #expect(seen.damage.isEmpty, "\(seen.damage)")
+        #expect(seen.segments.first?.firstEntry?.index == oldest)
+        var again = try open(&disk, after: checkpoint, salt: 9)
+        holes = again.journal.holes
+        #expect(holes.isEmpty && again.found.damage.isEmpty)
+        let read = try again.journal.read(80...checkpoint.last.index.number, on: disk)
+        #expect(ids(read) == ids(others.committed.filter { $0.index >= oldest }))
+    }
 }
