@@ -271,18 +271,7 @@ extension RecoveredState {
                 what: "the runs have \(open.count) open attempts, the checkpoint counts \(counted)"
             )
         }
-        // Or it has dropped in a merge what it took for superseded: those attempts could be decided once more.
-        guard
-            machine.retention.forgetMark.milliseconds > 0
-                || UInt64(machine.settledCount) >= machine.openedCount
-        else {
-            throw .damaged(
-                file: manifest.runs.last?.file ?? RunName.manifest,
-                offset: 0,
-                what:
-                    "the runs have \(machine.settledCount) attempts, the checkpoint counts \(machine.openedCount)"
-            )
-        }
+        try manifest.checkCount(machine.settledCount, machine.retention)
         return machine
     }
 

@@ -24,6 +24,7 @@ struct Merging {
     var input = 0
     /// The live records of the input that is being worked on, so far.
     var live: [FooterEntry] = []
+    var liveBytes = 0
     var moved: [(from: RecordPlace, to: RecordLocation)] = []
     var bytesBefore = 0
     /// The read under way, and what it is to bring.
@@ -69,6 +70,7 @@ extension ReplicaNode {
             guard merging.read == nil else { return false }
             guard let piece = scan.next else {
                 merging.live.removeAll(keepingCapacity: true)
+                merging.liveBytes = 0
                 // Growing by doubling would copy a list of millions in one turn.
                 merging.live.reserveCapacity(scan.entries.count)
                 merging.phase = .choosing(scan.entries, next: 0)
@@ -77,14 +79,7 @@ extension ReplicaNode {
             read(scan.run.file, at: piece.offset, count: piece.count, entries: 0..<0)
             return false
         case .choosing(let entries, let next):
-            let end = min(next + ReplicaNode.choicesPerTurn, entries.count)
-            let handle = merging.inputs[merging.input]
-            for entry in entries[next..<end]
-            where machine.isNewest(store.place(of: entry, in: handle)) {
-                merging.live.append(entry)
-            }
-            merging.phase = .choosing(entries, next: end)
-            if end == entries.count { merging.phase = .copying(merging.live, next: 0) }
+            choose(entries, from: next, at: now)
             return true
         case .copying(let entries, let next):
             guard merging.read == nil, store.wantsCopies else { return false }
@@ -118,6 +113,25 @@ extension ReplicaNode {
         machine.beginMerge()
         nextInput()
         return true
+    }
+
+    private mutating func choose(_ entries: [FooterEntry], from next: Int, at now: Instant) {
+        let end = min(next + ReplicaNode.choicesPerTurn, entries.count)
+        let handle = merging.inputs[merging.input]
+        for entry in entries[next..<end] where machine.isNewest(store.place(of: entry, in: handle))
+        {
+            merging.live.append(entry)
+            merging.liveBytes += entry.length
+        }
+        merging.phase = .choosing(entries, next: end)
+        guard end == entries.count else { return }
+        // The store keeps its own count. No digest would miss an attempt that no entry touches any more.
+        let missed = store.liveBytes(of: handle) - merging.liveBytes
+        if missed > 0, machine.retention.keepsAll, let run = store.run(handle) {
+            abandonMerge(at: now)
+            return giveUpState("\(run.file): the index in memory misses \(missed) bytes of records")
+        }
+        merging.phase = .copying(merging.live, next: 0)
     }
 
     private var isChoosing: Bool {

@@ -133,6 +133,9 @@ package struct StateInspection: Sendable {
         }
         if let copyDamage { try note(copyDamage) }
         guard damage.isEmpty, let check else { return }
+        do { try manifest.checkCount(check.attempts, check.retention) } catch {
+            return try note(error)
+        }
         attempts = check.attempts
         digest = check.digest
     }
@@ -253,11 +256,13 @@ package struct StateInspection: Sendable {
 
 /// Decodes the newest version of each attempt, and adds it to what the state comes to.
 private final class RecordCheck {
+    let retention: Retention
     private var seen = OrdinalSet()
     private var sum: StateSum
     private let body: ((AttemptOutline) -> Void)?
 
     init(_ machine: consuming StateMachine, _ body: ((AttemptOutline) -> Void)?) {
+        retention = machine.retention
         sum = StateSum(machine)
         self.body = body
     }
@@ -295,6 +300,20 @@ extension JournalError {
 }
 
 extension Manifest {
+    /// Holds the number of attempts that were found in the runs against the number of those that were opened.
+    ///
+    /// A wrong state may have dropped in a merge what it took for superseded: those attempts could be decided once more.
+    ///
+    /// - Throws: `JournalError.damaged` if there are fewer, and none may be forgotten.
+    package func checkCount(_ found: Int, _ retention: Retention) throws(JournalError) {
+        guard retention.keepsAll, UInt64(found) < attempts else { return }
+        throw .damaged(
+            file: runs.last?.file ?? RunName.manifest,
+            offset: 0,
+            what: "the runs have \(found) attempts, the checkpoint counts \(attempts)"
+        )
+    }
+
     /// The state without its attempts.
     ///
     /// - Throws: `JournalError` if the head is none, of a newer version, or that of another entry.

@@ -119,6 +119,9 @@ extension StateStore {
     /// Run of a handle, and how much of it is its list of records.
     package func run(_ handle: Int) -> Run? { held[handle]?.run }
 
+    /// Bytes of a run's records of which no newer version is durable, forgotten ones included.
+    package func liveBytes(of handle: Int) -> Int { held[handle]?.liveBytes ?? 0 }
+
     package func place(of entry: FooterEntry, in handle: Int) -> RecordPlace {
         RecordPlace(hash: entry.hash, location: location(of: entry, in: handle))
     }

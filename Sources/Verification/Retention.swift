@@ -52,6 +52,9 @@ package struct Retention: Hashable, Sendable {
     package internal(set) var detailsMark = LogTime(milliseconds: 0)
     package internal(set) var forgetMark = LogTime(milliseconds: 0)
 
+    /// Every attempt that was ever opened has a record.
+    package var keepsAll: Bool { forgetMark.milliseconds == 0 }
+
     /// Moves the marks to where the settings have them at a time.
     mutating func advance(to time: LogTime) {
         let details = time.back(bySeconds: settings.retentionSeconds)

@@ -71,6 +71,8 @@ struct DamagedStartTests {
         try cluster.members[0].disk.perform(
             .write(file: RunName.manifest, offset: 0, bytes: manifest.fileContent)
         )
+        let found = try StateInspection(&cluster.members[0].disk).damage
+        #expect(found.count == 1 && found[0].what.contains("attempts, the checkpoint counts"))
         try cluster.start(0)
         #expect(timeline("a0", cluster)?.count == 2)
     }

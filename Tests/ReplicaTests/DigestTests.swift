@@ -387,6 +387,8 @@ struct DigestTests {
             $0.keepLittleLog()
             $0.raft.maxCachedBytes = 3000
             $0.state.checkpointBytes = 1
+            // In a merge the wrong state would find itself out.
+            $0.state.merge.maxSmallRuns = .max
             $0.digestInterval = .seconds(5)
         }
         try cluster.elect(0)

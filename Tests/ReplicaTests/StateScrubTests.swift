@@ -209,6 +209,24 @@ struct StateScrubTests {
         #expect(cluster.run(atMost: .seconds(10)) { cluster.look(2) { $0.isServing } == true })
     }
 
+    @Test("a state that has lost track of a decided attempt does not merge its record away")
+    func lostTrack() throws {
+        let cluster = try settled()
+        let entry = try #require(try records(cluster, 0).first)
+        let location = RecordLocation(run: 0, offset: entry.offset, length: entry.length)
+        let place = RecordPlace(hash: entry.hash, location: location)
+        try #require(cluster.look(0) { $0.machine.isNewest(place) } == true)
+        // No entry touches the attempt, so no digest will differ.
+        _ = cluster.with(0) { $0.machine.dropped(place) }
+        _ = try rot(cluster, 0, at: 20)
+        cluster.run(for: .seconds(15))
+        #expect(hasGivenUp(cluster, 0))
+        #expect(cluster.look(0) { $0.isServing } == true)
+        var disk = cluster.members[0].disk
+        let state = try StateInspection(&disk)
+        #expect(state.damage.isEmpty && UInt64(state.attempts) == state.manifest?.attempts)
+    }
+
     @Test("a record that is in memory is written again, and the damaged one merged away")
     func inMemory() throws {
         let cluster = try settled { $0.state.cacheBytes = 1 << 20 }
