@@ -15,6 +15,8 @@ package struct RaftConfiguration: Sendable {
     package var maxUncommittedBytes: Int = 16 * 1024 * 1024
     /// Applied entries are kept in memory up to this cost, for followers that lag a little.
     package var maxCachedBytes: Int = 16 * 1024 * 1024
+    /// Entries for which there is room in memory from the start: making more later moves all of them in one step.
+    package var reservedEntries = 0
     /// Commit inference while this node leads; see docs/commit-inference.md.
     ///
     /// Its followers take an entry for committed as soon as it is on their disk and on the leader's.

@@ -16,11 +16,12 @@ struct RaftLog {
     /// As in `RaftNode`: without it each look at a term copies all of this.
     private let place: (any Sendable)? = nil
 
-    init(_ recovered: RecoveredLog) {
+    init(_ recovered: RecoveredLog, capacity: Int) {
         lastIndex = recovered.lastIndex
         runs = recovered.terms
         window = Ring(
-            filler: Entry(id: .zero, time: .zero, kind: .noop, payload: [])
+            filler: Entry(id: .zero, time: .zero, kind: .noop, payload: []),
+            capacity: capacity
         )
         evicted = recovered.tail.first?.index.previous ?? recovered.start.index
         startTime = recovered.startTime

@@ -135,7 +135,7 @@ package struct RaftNode: ~Copyable {
         matched = hard.commitIndex
         announcedCommit = hard.commitIndex
         announcedRole = RoleChange(role: role, term: hard.currentTerm, leader: nil)
-        log = RaftLog(recovered)
+        log = RaftLog(recovered, capacity: configuration.reservedEntries)
         writes = WriteLedger(durableIndex: recovered.lastIndex, commitIndex: hard.commitIndex)
         var random = Random(seed: configuration.seed)
         if repairs || participation == .barred { repair.number = random.next() | 1 }

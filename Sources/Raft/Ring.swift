@@ -7,9 +7,10 @@ struct Ring<Element> {
     private let filler: Element
     private(set) var count = 0
 
-    init(filler: Element) {
+    init(filler: Element, capacity: Int = 0) {
         self.filler = filler
         self.slots = Array(repeating: filler, count: 16)
+        while slots.count < capacity { grow() }
     }
 
     var isEmpty: Bool { count == 0 }

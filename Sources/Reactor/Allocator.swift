@@ -10,14 +10,14 @@ package enum Allocator {
     ///
     /// - Returns: false if the allocator does not take the settings, as another than glibc's may not.
     package static func avoidPauses() -> Bool {
-        let settings = [
+        let settings: [(parameter: Int32, value: Int32)] = [
             // Small blocks are joined with their neighbours at once, not when a large one is asked for.
             (M_MXFAST, 0),
             // The block that is freed last would pay for unmapping all that is free below it.
             (M_TRIM_THRESHOLD, -1),
-            // With that glibc no longer raises this by itself, and would map each piece of a file anew: its maximum.
-            (M_MMAP_THRESHOLD, Int32(32 * 1024 * 1024)),
+            // Nor is a large block unmapped, page by page: the lists of a merge may have a hundred megabytes.
+            (M_MMAP_MAX, 0),
         ]
-        return settings.allSatisfy { mallopt($0, $1) == 1 }
+        return settings.allSatisfy { mallopt($0.parameter, $0.value) == 1 }
     }
 }

@@ -55,7 +55,7 @@ struct Merging {
 
 extension ReplicaNode {
     private static var bytesPerRead: Int { 128 * 1024 }
-    private static var choicesPerTurn: Int { 4000 }
+    private static var choicesPerTurn: Int { 1000 }
     private static var lookInterval: Duration { .seconds(1) }
 
     /// Does a slice of the merge under way, or begins one that is due; never beside a checkpoint.

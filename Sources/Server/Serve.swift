@@ -220,6 +220,8 @@ private func replicaConfiguration(
     raft.electionTimeout = configuration.timers.electionTimeout
     raft.heartbeatInterval = configuration.timers.heartbeat
     raft.commitInference = configuration.timers.commitInference
+    // Opens and callbacks cost more than 128 bytes.
+    raft.reservedEntries = raft.maxCachedBytes / 128
     let journal = JournalConfiguration(
         cluster: configuration.cluster,
         node: configuration.node,

@@ -146,7 +146,7 @@ extension StateStore {
 
 /// A run's list of records as it is read bit by bit, and checked.
 package struct FooterScan: Sendable {
-    private static let pieceEntries = 32 * 1024
+    private static let pieceEntries = 8 * 1024
 
     package let run: Run
     package private(set) var entries: [FooterEntry] = []

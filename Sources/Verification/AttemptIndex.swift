@@ -59,20 +59,18 @@ struct Residence: Sendable {
 
 /// All attempts in memory, changed in place.
 ///
-/// Kept in chunks so that growing moves none of them; places of evicted ones are used again.
+/// Places of evicted ones are used again.
 struct AttemptSlab: Sendable {
-    private static let chunkBits = 10
-    private static let chunkSize = 1 << chunkBits
-    private var chunks: [[AttemptRecord]] = []
-    var residences: [Residence] = []
+    private var records = ChunkedArray<AttemptRecord>()
+    var residences = ChunkedArray<Residence>()
     private var free: [Int] = []
     /// Places, free ones included.
-    private(set) var end = 0
+    var end: Int { records.count }
     var count: Int { end - free.count }
 
     subscript(position: Int) -> AttemptRecord {
-        _read { yield chunks[position >> Self.chunkBits][position & (Self.chunkSize - 1)] }
-        _modify { yield &chunks[position >> Self.chunkBits][position & (Self.chunkSize - 1)] }
+        _read { yield records[position] }
+        _modify { yield &records[position] }
     }
 
     /// - Returns: the record's position.
@@ -82,13 +80,8 @@ struct AttemptSlab: Sendable {
             residences[position] = Residence()
             return position
         }
-        if end & (Self.chunkSize - 1) == 0 {
-            chunks.append([])
-            chunks[chunks.count - 1].reserveCapacity(Self.chunkSize)
-        }
-        chunks[chunks.count - 1].append(record)
+        records.append(record)
         residences.append(Residence())
-        end += 1
         return end - 1
     }
 

@@ -18,10 +18,15 @@ package struct EncodedRecords: Sendable {
 
 /// The checkpoint under way: the attempts that it takes, as they were when it began.
 struct Freezing: Sendable {
+    /// Bytes of a piece of the backlog, about.
+    static let pieceSize = 128 * 1024
+
     var positions: [UInt32] = []
     /// Those before are encoded.
     var next = 0
     var encoded = EncodedRecords()
+    /// What was encoded before its turn while nothing was taken; behind a slow disk that may be all.
+    var backlog: [EncodedRecords] = []
     /// Records given back to the store's writer and not settled yet.
     var unsettled = 0
     /// What was kept of the past when it began.
@@ -57,9 +62,10 @@ extension StateMachine {
 
     /// Encodes further records of the checkpoint under way, some `maxBytes` at most.
     ///
-    /// - Returns: whether all are encoded.
+    /// - Returns: whether the next `takeEncoded` brings the last ones.
     package mutating func encodeCheckpoint(maxBytes: Int) -> Bool {
         invariant(paging.isFreezing, "no checkpoint is under way")
+        guard paging.freezing.backlog.isEmpty else { return false }
         let limit = paging.freezing.encoded.bytes.count + maxBytes
         while paging.freezing.next < paging.freezing.positions.count {
             guard paging.freezing.encoded.bytes.count < limit else { return false }
@@ -70,7 +76,16 @@ extension StateMachine {
         return true
     }
 
-    mutating func encodeFrozen(_ position: Int) {
+    /// Encodes a record before its turn, since it is about to change.
+    mutating func encodeEarly(_ position: Int) {
+        if paging.freezing.encoded.bytes.count >= Freezing.pieceSize {
+            paging.freezing.backlog.append(paging.freezing.encoded)
+            paging.freezing.encoded = EncodedRecords()
+        }
+        encodeFrozen(position)
+    }
+
+    private mutating func encodeFrozen(_ position: Int) {
         invariant(paging.isFreezing, "a record is frozen and no checkpoint under way")
         attempts.residences[position].freeze = .encoded
         // By the marks of the state that is written, which may have moved on since.
@@ -89,8 +104,9 @@ extension StateMachine {
         paging.freezing.encoded.items.append(item)
     }
 
-    /// Takes what was encoded since the last time.
+    /// Takes what was encoded since the last time, or a piece of it.
     package mutating func takeEncoded() -> EncodedRecords {
+        if let piece = paging.freezing.backlog.popLast() { return piece }
         var encoded = EncodedRecords()
         swap(&encoded, &paging.freezing.encoded)
         return encoded

@@ -58,7 +58,7 @@ extension StateMachine {
         if retention.isForgotten(attempts[position]) { return nil }
         if retention.isCompact(attempts[position]), !attempts[position].isCompact {
             // The checkpoint under way may be of a time when it was not.
-            if attempts.residences[position].freeze == .waiting { encodeFrozen(position) }
+            if attempts.residences[position].freeze == .waiting { encodeEarly(position) }
             attempts[position].dropDetails()
         }
         return position
@@ -284,7 +284,7 @@ extension StateMachine {
     /// A record is about to change: the checkpoint under way takes it as it is, and the next one will
     /// take what becomes of it.
     mutating func willChange(_ position: Int) {
-        if attempts.residences[position].freeze == .waiting { encodeFrozen(position) }
+        if attempts.residences[position].freeze == .waiting { encodeEarly(position) }
         guard !attempts.residences[position].isDirty else { return }
         attempts.residences[position].isDirty = true
         paging.dirty.append(UInt32(position))

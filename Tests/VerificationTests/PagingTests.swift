@@ -99,6 +99,31 @@ struct PagingTests {
         }
     }
 
+    @Test("what changes while a checkpoint waits for its disk is handed over piece by piece")
+    func backlog() {
+        var script = Script()
+        var machine = StateMachine()
+        let openings = (0..<4000).map { Command.open(script.opening(Script.attempt("va_\($0)"))) }
+        for (at, command) in ([.defineFlow(Script.code)] + openings).enumerated() {
+            _ = machine.apply(command, at: EntryIndex(UInt64(at + 1)), time: script.time)
+        }
+        _ = machine.beginCheckpoint()
+        script.advance(milliseconds: 700_000)
+        _ = machine.apply(.tick, at: EntryIndex(4002), time: script.time)
+        #expect(machine.counters.attempts(in: .open) == 0)
+
+        var items: [EncodedRecords.Item] = []
+        var isComplete = false
+        while !isComplete {
+            isComplete = machine.encodeCheckpoint(maxBytes: 1000)
+            let piece = machine.takeEncoded()
+            #expect(piece.bytes.count < 130 * 1024)
+            items += piece.items
+        }
+        #expect(items.count == 4000 && Set(items.map(\.ordinal)).count == 4000)
+        #expect(items.allSatisfy { $0.decidedAt == nil })
+    }
+
     @Test("answer like those in memory, whatever is evicted when, and if their hashes collide")
     func evictions() {
         for seed in 0..<40 as Range<UInt64> {

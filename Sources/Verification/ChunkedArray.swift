@@ -1,0 +1,21 @@
+/// An array that grows without moving its elements, which with hundreds of thousands would hold up the loop.
+struct ChunkedArray<Element: Sendable>: Sendable {
+    private static var chunkBits: Int { 10 }
+    private static var chunkSize: Int { 1 << chunkBits }
+    private var chunks: [[Element]] = []
+    private(set) var count = 0
+
+    subscript(position: Int) -> Element {
+        _read { yield chunks[position >> Self.chunkBits][position & (Self.chunkSize - 1)] }
+        _modify { yield &chunks[position >> Self.chunkBits][position & (Self.chunkSize - 1)] }
+    }
+
+    mutating func append(_ element: Element) {
+        if count.isMultiple(of: Self.chunkSize) {
+            chunks.append([])
+            chunks[chunks.count - 1].reserveCapacity(Self.chunkSize)
+        }
+        chunks[chunks.count - 1].append(element)
+        count += 1
+    }
+}
