@@ -17,7 +17,7 @@ package struct Manifest: Hashable, Sendable {
     package var terms: [TermRun]
     /// Key of the hash under which records are found.
     package var hashKey: UInt64
-    /// Attempts that the runs hold, those of which another version is newer not counted; about.
+    /// Attempts that were ever opened: the runs hold them all, but for forgotten ones.
     package var attempts: UInt64
     /// The sequence number of the next run.
     package var nextRun: UInt64

@@ -133,7 +133,10 @@ package struct StateInspection: Sendable {
         }
         if let copyDamage { try note(copyDamage) }
         guard damage.isEmpty, let check else { return }
-        do { try manifest.checkCount(check.attempts, check.retention) } catch {
+        do throws(JournalError) {
+            // Who goes through the attempts may want to know which ones are missing.
+            if body == nil { try manifest.checkCount(check.attempts, check.retention) }
+        } catch {
             return try note(error)
         }
         attempts = check.attempts

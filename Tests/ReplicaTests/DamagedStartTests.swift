@@ -73,6 +73,9 @@ struct DamagedStartTests {
         )
         let found = try StateInspection(&cluster.members[0].disk).damage
         #expect(found.count == 1 && found[0].what.contains("attempts, the checkpoint counts"))
+        var left: UInt64 = 0
+        _ = try StateInspection.forEachAttempt(on: &cluster.members[0].disk) { _ in left += 1 }
+        #expect(left < manifest.attempts)
         try cluster.start(0)
         #expect(timeline("a0", cluster)?.count == 2)
     }
