@@ -54,6 +54,8 @@ final class NodeLoop {
     var readyConnections: [HTTPConnection] = []
     /// Another turn is due at once.
     var needsTurn = false
+    /// Nanoseconds of this turn that went into what the disks have done: a merge copies its records there.
+    private var mailTime: UInt64 = 0
     var nextSweepAt: Instant
     /// The HTTP listener is not watched until then: descriptors had run out.
     var acceptsAgainAt: Instant?
@@ -223,7 +225,8 @@ final class NodeLoop {
         applyCommitted()
         let start = Clock.monotonic()
         if replica.turn(at: now, wall: wall) { needsTurn = true }
-        metrics.replicaTurned(nanoseconds: Clock.monotonic() - start)
+        metrics.replicaTurned(nanoseconds: Clock.monotonic() - start + mailTime)
+        mailTime = 0
         carryOut()
         serveFurtherRequests()
         flush()
@@ -304,6 +307,8 @@ final class NodeLoop {
     }
 
     private func takeMail() {
+        let start = Clock.monotonic()
+        defer { mailTime += Clock.monotonic() - start }
         mailbox.drain(into: &mail)
         for message in mail {
             switch message {
