@@ -157,13 +157,19 @@ struct BenchTests {
         _ status: Int,
         _ disposition: String? = nil,
         body: [UInt8]? = nil,
+        pending: String? = nil,
         isRetried: Bool = false
     ) -> BenchWorkload.Judgement? {
         let right = kind == .open ? BenchTests.openedBody : BenchTests.decidedBody
         let response = Response(
             status: status,
             contentType: "text/xml",
-            headers: Headers(disposition.map { [("Verdict-Disposition", $0)] } ?? []),
+            headers: Headers(
+                [("Verdict-Disposition", disposition), ("Verdict-Pending", pending)].compactMap {
+                    name,
+                    value in value.map { (name, $0) }
+                }
+            ),
             body: body ?? right
         )
         var bytes: [UInt8] = []
@@ -190,6 +196,14 @@ struct BenchTests {
     func unavailable(kind: BenchWorkload.Kind) {
         #expect(judge(kind, 503) == .unavailable)
         #expect(judge(kind, 408) == .unavailable)
+    }
+
+    @Test("a document that has the call wait is no decision, and not wrong")
+    func hold() {
+        #expect(judge(.decide, 200, pending: "hold") == .unavailable)
+        #expect(judge(.repeated, 200, pending: "hold") == .unavailable)
+        #expect(judge(.decide, 200, pending: "intake") == .wrong)
+        #expect(judge(.open, 200, pending: "hold") == .wrong)
     }
 
     @Test("an answer that must not be is wrong", arguments: BenchWorkload.Kind.allCases)

@@ -16,6 +16,8 @@ package struct BenchAnswer: Hashable, Sendable {
 
     package private(set) var status = 0
     package private(set) var disposition = Disposition.none
+    /// It has the call wait and ask again.
+    package private(set) var isHold = false
     package private(set) var keepsAlive = true
     /// Where the body stands; the answer ends with it.
     package private(set) var body = 0..<0
@@ -65,6 +67,8 @@ package struct BenchAnswer: Hashable, Sendable {
                     answer.disposition =
                         equal(span, value, accepted)
                         ? .accepted : equal(span, value, repeated) ? .repeated : .other
+                } else if let value = value(span, line, of: pendingName) {
+                    answer.isHold = equal(span, value, hold)
                 }
             default: break
             }
@@ -78,6 +82,8 @@ package struct BenchAnswer: Hashable, Sendable {
     private static let connection = Array("connection".utf8)
     private static let transferEncoding = Array("transfer-encoding".utf8)
     private static let dispositionName = Array("verdict-disposition".utf8)
+    private static let pendingName = Array("verdict-pending".utf8)
+    private static let hold = Array("hold".utf8)
     private static let close = Array("close".utf8)
     private static let accepted = Array("accepted".utf8)
     private static let repeated = Array("repeated".utf8)

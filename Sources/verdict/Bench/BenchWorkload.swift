@@ -198,7 +198,8 @@ package struct BenchWorkload {
             switch answer.disposition {
             case .accepted: guard kind == .decide else { return .wrong }
             case .repeated: guard kind == .repeated || isRetried else { return .wrong }
-            case .none, .other: return .wrong
+            case .none: return answer.isHold ? .unavailable : .wrong
+            case .other: return .wrong
             }
             scratch.append(contentsOf: BenchWorkload.decidedStart)
             appendName(attempt, to: &scratch)
