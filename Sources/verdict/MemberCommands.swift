@@ -142,7 +142,7 @@ enum MemberCommands {
         Terminal.print(
             arguments.has("--json")
                 ? String(decoding: reply.body, as: UTF8.self)
-                : "node \(node) builds its state anew; verdict status says when it is healthy"
+                : "node \(node) builds its state anew; verdict status says so until it is done"
         )
         return .done
     }

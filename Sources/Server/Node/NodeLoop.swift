@@ -446,7 +446,7 @@ final class NodeLoop {
         case .installBegun(let entry, let peer):
             log.info(
                 "state",
-                "the leader has not got the entries that this node needs: its checkpoint is fetched",
+                "another node's checkpoint is fetched",
                 ["entry": .text("\(entry)"), "from": .number(Int64(peer.number))]
             )
         case .installAbandoned(let reason):

@@ -61,7 +61,7 @@ enum BackupCommand {
     }
 
     /// Makes the directory, or takes one that is empty.
-    private static func open(_ directory: String) throws(CommandFailure) -> FileDisk {
+    static func open(_ directory: String) throws(CommandFailure) -> FileDisk {
         do {
             try DataDirectory.make(directory, mode: 0o700)
             var disk = try FileDisk(directory: directory)

@@ -51,6 +51,8 @@ enum BenchCommand {
         }
         if let directory = arguments.value("--state") {
             let decided = try arguments.integer("--decided", 0...1_000_000_000) ?? 0
+            // Refused now, not after minutes of filling.
+            if let backup = arguments.value("--backup") { _ = try BackupCommand.open(backup) }
             Terminal.print(try StateBench.measure(directory, attempts: decided))
             if let backup = arguments.value("--backup") {
                 Terminal.print(try StateBench.backUp(directory, to: backup))

@@ -16,7 +16,6 @@ extension StateBench {
     static func backUp(_ directory: String, to target: String) throws(CommandFailure) -> String {
         do {
             var source = try FileDisk(directory: directory)
-            try DataDirectory.make(target, mode: 0o700)
             var disk = try FileDisk(directory: target)
             let found = try copy(from: &source, to: &disk)
             return BackupReport.text(found, directory: target)
