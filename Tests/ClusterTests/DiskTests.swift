@@ -47,7 +47,8 @@ extension ClusterTests {
                     let saidBefore = try cluster.log(failing).count
                     let others = cluster.numbers.filter { $0 != failing }
                     if call == "sync" {
-                        try faulty.fail(failing)
+                        // Other files are synced at times of their own, and might fail first.
+                        try faulty.fail(failing, files: "log-")
                     } else {
                         try faulty.failLogWrites(failing)
                     }
@@ -78,6 +79,30 @@ extension ClusterTests {
                     #expect(again.disposition == "repeated" && again.body == decided.body)
                     #expect(try cluster.open("before", at: failing).status == 200)
                 }
+            }
+        }
+
+        @Test(
+            "a failed sync of what a node has promised stops it too, and the file is named",
+            arguments: ["PROMISE", "IDENTITY"]
+        )
+        func failedSyncBesideLog(file: String) throws {
+            try withFaultyDisks { cluster, faulty in
+                try faulty.fail(3, files: file)
+                // The one file follows the log's end, the other the starts of peers.
+                let opened = try cluster.open("va_1", at: 1)
+                #expect(opened.status == 201)
+                cluster.kill(2)
+                try cluster.start(2)
+                #expect(try cluster.child(3).exitStatus() == 1)
+                let log = try cluster.log(3)
+                #expect(log.contains("the node stops"), "\(log)")
+                #expect(log.contains("sync \(file): Input/output error"), "\(log)")
+
+                try cluster.start(3)
+                try cluster.awaitReady()
+                let again = try cluster.open("va_1", at: 3)
+                #expect(again.status == 200 && again.body == opened.body)
             }
         }
 

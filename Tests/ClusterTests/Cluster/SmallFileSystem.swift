@@ -116,7 +116,10 @@ struct FaultyDisk {
 
     private func file(_ what: String, _ node: Int) -> String { "\(directory)/\(what)-\(node)" }
 
-    func fail(_ node: Int) throws { try Data().write(to: URL(filePath: file("fails", node))) }
+    /// Syncs fail: of the files whose names begin so, by default of all.
+    func fail(_ node: Int, files prefix: String = "") throws {
+        try Data(prefix.utf8).write(to: URL(filePath: file("fails", node)), options: .atomic)
+    }
     func hang(_ node: Int) throws { try Data().write(to: URL(filePath: file("hangs", node))) }
     /// Each sync takes 20 ms longer.
     func slow(_ node: Int) throws { try Data().write(to: URL(filePath: file("slow", node))) }
@@ -161,6 +164,15 @@ struct FaultyDisk {
             return slash && strncmp(slash + 1, prefix, strlen(prefix)) == 0;
         }
 
+        static int is_meant(const char *variable, int descriptor) {
+            char prefix[64] = {0};
+            int file = open(getenv(variable), O_RDONLY | O_CLOEXEC);
+            if (file < 0) return 0;
+            ssize_t count = read(file, prefix, sizeof prefix - 1);
+            close(file);
+            return count >= 0 && is_named(descriptor, prefix);
+        }
+
         ssize_t pwrite(int descriptor, const void *bytes, size_t count, off_t offset) {
             ssize_t (*real)(int, const void *, size_t, off_t) = dlsym(RTLD_NEXT, "pwrite");
             if (is_there("FAULTY_DISK_LOG_FAILS") && is_named(descriptor, "log-")) {
@@ -178,7 +190,7 @@ struct FaultyDisk {
                 close(creat(getenv("FAULTY_DISK_RUN_HUNG"), 0600));
                 while (is_there("FAULTY_DISK_RUN_HANGS")) usleep(10000);
             }
-            if (is_there("FAULTY_DISK_FAILS")) {
+            if (is_meant("FAULTY_DISK_FAILS", descriptor)) {
                 errno = EIO;
                 return -1;
             }
