@@ -116,7 +116,7 @@ extension RaftNode {
         let grant =
             term > currentTerm && isUpToDate(request) && !hasLiveLeader(at: now)
             && !isDiskStuck && mayVote
-        if !grant, term > currentTerm { takeTurn(instead: request, at: now) }
+        if !grant, term > currentTerm { takeTurn(instead: request, of: peerIDs[peer], at: now) }
         send(
             .preVoteReply(VoteReply(granted: grant)),
             to: peerIDs[peer],

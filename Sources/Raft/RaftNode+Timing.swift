@@ -62,10 +62,13 @@ extension RaftNode {
 
     /// A member asks whether it could win, nobody leads, and this node's log is longer: it could win
     /// itself, and the other one cannot, so it does not sit out its time.
-    mutating func takeTurn(instead request: VoteRequest, at now: Instant) {
+    mutating func takeTurn(instead request: VoteRequest, of asker: NodeID, at now: Instant) {
+        // The asker still had its leader when this node asked. With that one gone no quorum of refusals ends the attempt.
+        let askedTooEarly = role == .preCandidate && refused.contains(asker)
+        let isIdle = role == .follower || askedTooEarly
         // Who was to avoid office in the middle of a campaign is not a follower again since; one that is under
         // way as the last resort goes on.
-        guard role == .follower || isReluctant && !isLastResort && role != .leader,
+        guard isIdle || isReluctant && !isLastResort && role != .leader,
             isVoter, !isSilent, log.lastID > request.lastEntry, !hasLiveLeader(at: now)
         else { return }
         if isReluctant {

@@ -95,6 +95,27 @@ struct TimingTests {
         #expect(other.raft.role == .follower)
     }
 
+    @Test("who asked before the other had missed the leader asks again when that one asks too")
+    func askedTooEarly() {
+        let shorter = VoteRequest(lastEntry: id(1, 1), isTransfer: false)
+        for wasRefused in [true, false] {
+            let solo = Solo([1, 1], term: 2)
+            solo.raft.setTiming(timing(), at: solo.now)
+            solo.append(after: id(1, 2), from: n2, term: 2)
+            solo.disconnect(n2, broken: true)
+            solo.waitForDeadline()
+            if wasRefused {
+                solo.receive(.preVoteReply(VoteReply(granted: false)), from: n3, term: 2)
+            }
+            #expect(solo.raft.role == .preCandidate)
+            solo.receive(.preVote(shorter), from: n3, term: 3)
+            solo.wait(milliseconds: 100)
+            // Where the questions only crossed, the answer is on its way.
+            let own = VoteRequest(lastEntry: id(1, 2), isTransfer: false)
+            #expect(solo.sent.contains { $0.to == n3 && $0.body == .preVote(own) } == wasRefused)
+        }
+    }
+
     /// Seed 502005254: one with a shorter log asked again and again, and those who refused stood all at once, each time.
     @Test("and not at the same time as others who refuse the same")
     func longerLogs() {
