@@ -61,6 +61,11 @@ package struct DataDirectory: ~Copyable {
         self.lock = lock
     }
 
+    deinit {
+        // Closing is not enough while a child process, before its exec, has a copy of the descriptor.
+        _ = flock(lock.number, LOCK_UN)
+    }
+
     private static func lock(in path: String) -> String { path + "/LOCK" }
 
     /// Leaves the directory as it was found, without a lock; this value keeps it locked for those who have the file open.

@@ -202,6 +202,26 @@ struct FileDiskTests {
         }
     }
 
+    @Test("a data directory is free when its owner goes, whoever has a copy of the descriptor")
+    func inheritedLock() throws {
+        let directory = try TemporaryDirectory()
+        let held = try DataDirectory(directory.path)
+        var lock = stat()
+        let found = unsafe stat(directory.path + "/LOCK", &lock)
+        try #require(found == 0)
+        let number = (0..<getdtablesize()).first { number in
+            var file = stat()
+            return unsafe fstat(number, &file) == 0
+                && (file.st_dev, file.st_ino) == (lock.st_dev, lock.st_ino)
+        }
+        // As a child process has between its fork and its exec.
+        let copy = fcntl(try #require(number), F_DUPFD_CLOEXEC, 0)
+        try #require(copy >= 0)
+        defer { close(copy) }
+        _ = consume held
+        _ = try DataDirectory(directory.path)
+    }
+
     @Test("a data directory is made once and held by one owner, which is named")
     func lock() throws {
         let directory = try TemporaryDirectory()
