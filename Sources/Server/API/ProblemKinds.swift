@@ -248,8 +248,8 @@ extension Problem {
     /// Nobody whom this node refused waits to be let in for that node.
     package static let notWaiting = Problem(
         .notWaiting,
-        "this node has refused no data directory of that node since it was started: start that node, "
-            + "and ask a node that refuses it"
+        "this node has refused no data directory of that node since it was started: if that node "
+            + "takes part, nothing is to be done; else start it, and ask a node that refuses it"
     )
 
     /// Letting a directory in takes a majority that does not need it.
