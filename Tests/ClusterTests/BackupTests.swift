@@ -277,6 +277,7 @@ extension ClusterTests {
                     #expect(shown.output.contains(attempt == "va_1" ? "open" : "verified"))
                 }
                 // It counts again.
+                try cluster.awaitCondition("healthy", at: 3)
                 cluster.kill(2)
                 try eventually("the two others decide", within: .seconds(30)) {
                     // An open that was not answered in time may have been decided.

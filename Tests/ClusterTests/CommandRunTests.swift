@@ -11,10 +11,13 @@ extension ClusterTests {
                 let leader = try cluster.leader()
                 let at = ["--cluster", cluster.clusterFile]
 
-                let status = try cluster.command(["status"] + at)
-                #expect(status.status == 0, "\(status.errors)")
+                let status = try eventually("the round trips are measured") {
+                    let status = try cluster.command(["status"] + at)
+                    #expect(status.status == 0, "\(status.errors)")
+                    return status.output.contains("\nbest leader: node ") ? status : nil
+                }
                 #expect(status.output.hasPrefix("leader: node \(leader), term "))
-                #expect(status.output.split(separator: "\n").count == 6, "\(status.output)")
+                #expect(status.output.split(separator: "\n").count == 7, "\(status.output)")
                 let json = try cluster.command(["status", "--json"] + at)
                 let view = try JSONDecoder().decode(Status.self, from: Data(json.output.utf8))
                 #expect(view.leader == leader)

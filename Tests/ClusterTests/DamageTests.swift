@@ -13,7 +13,7 @@ extension ClusterTests {
 
         private static let harms: [Harm] = [
             Harm(testDescription: "a flipped byte") { files in
-                try files.change(1) { $0[$0.used / 3] ^= 0x10 }
+                try files.change(1) { try $0.flip(0x10, from: $0.used / 3) }
             },
             Harm(testDescription: "a zeroed page") { files in
                 try files.change(1) { bytes in
@@ -90,9 +90,10 @@ extension ClusterTests {
                 for node in [2, 3] {
                     cluster.kill(node)
                     try NodeFiles(cluster, node).change(1) { bytes in
-                        bytes[bytes.used / (node + 1)] ^= 0x01
+                        try bytes.flip(0x01, from: bytes.used / (node + 1))
                     }
                     try cluster.start(node)
+                    try cluster.awaitLog("until it is repaired", at: node)
                     try awaitWhole(node, cluster)
                 }
                 // What was never damaged goes: nothing may depend on it.
@@ -120,9 +121,11 @@ extension ClusterTests {
                 }
                 try cluster.awaitReady()
                 _ = try fill(cluster, count: 300)
+                // The first segment holds about a hundred of them.
+                try cluster.awaitCheckpoint(beyond: 150, at: 2)
                 cluster.kill(2)
                 let files = NodeFiles(cluster, 2)
-                try files.change(1) { $0[$0.used / 3] ^= 0x10 }
+                try files.change(1) { try $0.flip(0x10, from: $0.used / 3) }
                 try cluster.start(2)
                 try cluster.awaitReady([2])
                 try eventually("the damage is found") {
@@ -229,7 +232,7 @@ extension ClusterTests {
                 _ = try fill(cluster, count: 40)
                 cluster.kill(2)
                 let files = NodeFiles(cluster, 2)
-                try files.change(1) { $0[$0.used / 3] ^= 0x10 }
+                try files.change(1) { try $0.flip(0x10, from: $0.used / 3) }
                 try files.change("PROMISE") { bytes in
                     for at in bytes.indices { bytes[at] = 0xFF }
                 }
@@ -248,7 +251,7 @@ extension ClusterTests {
                 _ = try fill(cluster, count: 40)
                 cluster.kill(1)
                 let files = NodeFiles(cluster, 1)
-                try files.change(1) { $0[$0.used / 3] ^= 0x10 }
+                try files.change(1) { try $0.flip(0x10, from: $0.used / 3) }
                 let before = try files.read(1)
                 try cluster.start(1)
                 #expect(try cluster.child(1).exitStatus() == 1)
@@ -364,4 +367,10 @@ private struct NodeFiles {
 extension [UInt8] {
     /// Bytes up to the last that is not zero.
     fileprivate var used: Int { (lastIndex { $0 != 0 } ?? 0) + 1 }
+
+    /// Flips bits of the next byte that is not zero: the padding behind a batch is nobody's data.
+    fileprivate mutating func flip(_ bits: UInt8, from offset: Int) throws {
+        let place = self[offset...].firstIndex { $0 != 0 }
+        self[try #require(place)] ^= bits
+    }
 }

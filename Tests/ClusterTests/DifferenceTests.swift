@@ -26,10 +26,11 @@ extension ClusterTests {
                 try #require(try cluster.open("va_odd", at: 1).status == 201)
                 for i in 0..<120 { try #require(try cluster.open("va_\(i)", at: 1).status == 201) }
                 let runs = StateRuns(directory: cluster.dataDirectory(of: 3))
-                try eventually("node 3 has a checkpoint") { try !runs.holding("va_odd").isEmpty }
+                try cluster.awaitCheckpoint(beyond: 100, at: 3)
 
                 // Every checksum matches, as after a bit that flipped in memory: it takes right digits for wrong ones.
                 cluster.kill(3)
+                try #require(try !runs.holding("va_odd").isEmpty)
                 try runs.changeDigits(of: "va_odd", LocalCluster.subject)
                 try cluster.start(3)
                 try cluster.awaitReady([3])
@@ -67,9 +68,9 @@ extension ClusterTests {
                 #expect(again.disposition == "repeated" && again.body == decided.body)
 
                 // Until node 1 has a checkpoint that includes it, too.
+                let before = try cluster.commitIndex(at: 1)
                 for i in 0..<120 { try #require(try cluster.open("vb_\(i)", at: 1).status == 201) }
-                let others = StateRuns(directory: cluster.dataDirectory(of: 1))
-                try eventually("node 1 has a checkpoint") { try !others.holding("vb_").isEmpty }
+                try cluster.awaitCheckpoint(beyond: before, at: 1)
                 for node in cluster.numbers { cluster.kill(node) }
                 let compared = try cluster.command(
                     "inspect",

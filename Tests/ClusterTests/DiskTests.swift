@@ -204,7 +204,7 @@ extension ClusterTests {
                 let unready = try cluster.get("/readyz", at: leader, token: nil)
                 #expect(unready.status == 503 && unready.problem?.name == "disk-stalled")
                 #expect(try metrics(cluster, leader).contains("\nverdict_disk_stalled 1\n"))
-                #expect(try cluster.log(leader).contains("the disk stalls"))
+                try cluster.awaitLog("the disk stalls", at: leader)
                 let known = try cluster.twilio(
                     .gathered(LocalCluster.digits),
                     of: "va_1",
@@ -232,7 +232,7 @@ extension ClusterTests {
                         && cluster.commitIndex(at: leader) >= newest
                 }
                 #expect(try cluster.get("/readyz", at: leader, token: nil).status == 200)
-                #expect(try cluster.log(leader).contains("the disk gets on again"))
+                try cluster.awaitLog("the disk gets on again", at: leader)
                 // And it can lead.
                 let handed = try cluster.send(
                     "POST",
@@ -341,7 +341,7 @@ extension ClusterTests {
                     return try cluster.view(of: other).leader != leader
                 }
                 #expect(["reserve", "full"].contains(try disk(cluster, leader)))
-                #expect(try cluster.log(leader).contains("the disk is full"))
+                try cluster.awaitLog("the disk is full", at: leader)
                 // What comes late goes through the log where the intake finds no room for a file.
                 let answer = try cluster.twilio(
                     .gathered(LocalCluster.digits),
@@ -443,7 +443,7 @@ extension ClusterTests {
                         continue
                     }
                     // The caller is on the line, and told to hold on; nothing is claimed of it.
-                    if answer.headers.first("verdict-pending") == "hold" {
+                    if answer.isHold {
                         let refused = try confirm(attempt)
                         // Its node may have heard of the end of the reserve before the others, or met it under way.
                         guard refused.status == 507 else { continue }
@@ -475,7 +475,7 @@ extension ClusterTests {
                             of: attempt,
                             at: 3
                         )
-                        return again.status == 200 ? again : nil
+                        return again.status == 200 && !again.isHold ? again : nil
                     }
                     #expect(again.disposition == "repeated" && again.body == first.body)
                 }

@@ -17,7 +17,10 @@ extension ClusterTests {
                 #expect(try cluster.twilio(.polled(1), of: "va_1", at: 3).status == 200)
                 cluster.kill(3)
                 let digits = TwilioCallback.gathered(LocalCluster.digits)
-                #expect(try cluster.twilio(digits, of: "va_1", at: 1).status == 200)
+                // It may have led, and an election may outlast so short a hold.
+                _ = try cluster.leader(besides: 3)
+                let decided = try cluster.twilio(digits, of: "va_1", at: 1)
+                #expect(decided.status == 200 && decided.disposition == "accepted")
 
                 for node in [1, 2] { try cluster.signal(node, SIGSTOP) }
                 try cluster.start(3)

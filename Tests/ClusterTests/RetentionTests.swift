@@ -90,11 +90,7 @@ extension ClusterTests {
                 )
                 try #require(opened.status == 201, "\(opened.text)")
             }
-            for node in [1, 2] {
-                try eventually("node \(node) has a checkpoint that includes the attempt") {
-                    try checkpointIndex(cluster, node) > first
-                }
-            }
+            for node in [1, 2] { try cluster.awaitCheckpoint(beyond: first, at: node) }
             // Else the leader would still have so short a log in memory, from its first entry on.
             for node in cluster.numbers { try cluster.start(node, variables: clock.variables) }
             try cluster.awaitReady([1, 2])
@@ -116,13 +112,6 @@ extension ClusterTests {
             try eventually("an entry from before the checkpoint is on its disk") {
                 try cluster.command(inspect).output.contains("open recent")
             }
-        }
-
-        private func checkpointIndex(_ cluster: LocalCluster, _ node: Int) throws -> UInt64 {
-            let name = "\nverdict_checkpoint_index "
-            let text = try cluster.get("/metrics", at: node, token: nil).text
-            guard let range = text.firstRange(of: name) else { return 0 }
-            return UInt64(text[range.upperBound...].prefix(while: \.isNumber)) ?? 0
         }
 
         /// Opens attempts until each node has sealed so many segments.

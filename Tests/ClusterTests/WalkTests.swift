@@ -85,6 +85,9 @@ extension ClusterTests {
                     #expect(answer.body == first.body)
                     #expect(answer.contentType == first.contentType)
                 }
+                // A node that runs removes files, and has lines still to write.
+                for node in cluster.numbers { try cluster.signal(node, SIGTERM) }
+                for node in cluster.numbers { #expect(try cluster.child(node).exitStatus() == 0) }
                 try nothingSecret(in: cluster)
             }
         }

@@ -117,6 +117,9 @@ struct SocketTests {
         do {
             let listener = try Listener(on: HostPort(host: "127.0.0.1", port: 0))
             port = listener.port
+            // A process that another test starts has a copy of the descriptor until its exec.
+            let ended = shutdown(listener.descriptor.number, Int32(SHUT_RDWR))
+            #expect(ended == 0)
         }
         let client = try Socket.connect(
             to: #require(ResolvedAddress.numeric(HostPort(host: "127.0.0.1", port: port)))

@@ -211,6 +211,21 @@ final class LocalCluster {
         try get("/metrics", at: node, token: nil).text.contains("\n\(sample)\n")
     }
 
+    /// Waits for a checkpoint that a start would go on from; its runs are on the disk before it is one.
+    func awaitCheckpoint(beyond index: UInt64, at node: Int) throws {
+        try eventually("node \(node) has a checkpoint beyond entry \(index)") {
+            try checkpointIndex(at: node) > index
+        }
+    }
+
+    private func checkpointIndex(at node: Int) throws -> UInt64 {
+        let text = try get("/metrics", at: node, token: nil).text
+        guard let name = text.firstRange(of: "\nverdict_checkpoint_index "),
+            let index = UInt64(text[name.upperBound...].prefix(while: \.isNumber))
+        else { throw Child.Failure(description: "node \(node) has no metric of its checkpoint") }
+        return index
+    }
+
     func awaitCondition(_ condition: String, at node: Int) throws {
         try eventually("node \(node) is \(condition)") {
             try hasMetric("verdict_node_condition{condition=\"\(condition)\"} 1", at: node)
@@ -436,6 +451,8 @@ extension Response {
             .joined(separator: "&")
     }
     var disposition: String? { headers.first("verdict-disposition") }
+    /// The call is told to hold on and ask again: status 200, though nothing is decided.
+    var isHold: Bool { headers.first("verdict-pending") == "hold" }
     var problem: ProblemDocument? {
         guard contentType == "application/problem+json" else { return nil }
         return try? JSONDecoder().decode(ProblemDocument.self, from: Data(body))
