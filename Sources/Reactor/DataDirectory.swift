@@ -29,7 +29,9 @@ package struct DataDirectory: ~Copyable {
     package let place: UInt64
     /// The file `LOCK` was not there.
     package let hasNewLock: Bool
-    private let lock: FileDescriptor
+    /// Other threads may still write here: if this value goes meanwhile, the lock stays until the process has ended.
+    package var hasWriters = false
+    private let lock: Int32
 
     /// Makes the directory, with those above it, if it is not there, and locks it.
     package init(_ path: String) throws(DataDirectoryError) {
@@ -42,9 +44,9 @@ package struct DataDirectory: ~Copyable {
             number = uninterrupted { unsafe open(file, O_RDWR | O_CREAT | O_CLOEXEC, 0o640) }
         }
         guard number >= 0 else { throw .system(SystemError("open \(file)", code: errno)) }
-        let lock = FileDescriptor(owning: number)
         guard uninterrupted({ flock(number, LOCK_EX | LOCK_NB) }) == 0 else {
             let code = errno
+            defer { close(number) }
             guard code == EWOULDBLOCK else {
                 throw .system(SystemError("lock \(file)", code: code))
             }
@@ -58,12 +60,14 @@ package struct DataDirectory: ~Copyable {
         }
         place = DataDirectory.place(of: number)
         hasNewLock = isNew
-        self.lock = lock
+        lock = number
     }
 
     deinit {
+        if hasWriters { return }
         // Closing is not enough while a child process, before its exec, has a copy of the descriptor.
-        _ = flock(lock.number, LOCK_UN)
+        _ = flock(lock, LOCK_UN)
+        close(lock)
     }
 
     private static func lock(in path: String) -> String { path + "/LOCK" }

@@ -79,7 +79,7 @@ private func run(
         SignalSource.terminate, SignalSource.interrupt, SignalSource.hangUp,
     ])
     let mailbox = try Mailbox<LoopMessage>()
-    let directory = try DataDirectory(configuration.dataDirectory)
+    var directory = try DataDirectory(configuration.dataDirectory)
     var disk = try directory.disk()
     guard try isInPlace(directory, &disk, configuration, log),
         try hasKey(of: &disk, secrets, configuration, log)
@@ -98,6 +98,7 @@ private func run(
     // It has files of the state open, which would keep their room when they are removed.
     _ = consume disk
     _ = consume patient
+    directory.hasWriters = true
     let threads = DiskThreads(
         log: try DiskThread(
             disk: try directory.disk(reserve: configuration.journalReserveBytes)
@@ -131,12 +132,13 @@ private func run(
     // A signal may have changed them since the process began.
     secrets = loop.secrets
     // Whatever the disk has is good for a start: a process that ends need not wait for the rest.
-    if !threads.stop(within: ending == .startsAnew ? .seconds(10) : .seconds(1)) {
+    if threads.stop(within: ending == .startsAnew ? .seconds(10) : .seconds(1)) {
+        directory.hasWriters = false
+    } else {
         log.warning("journal", "the disk hangs: the node ends without waiting for it")
         // What still waits for it could be written beside the next run.
         if ending == .startsAnew { ending = .failed }
     }
-    _ = directory.path  // locked until here
     return ending
 }
 

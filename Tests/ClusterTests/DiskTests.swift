@@ -273,6 +273,28 @@ extension ClusterTests {
             }
         }
 
+        @Test("no process starts on a directory that the one before it may still write to")
+        func hungAtExit() throws {
+            try withFaultyDisks { cluster, faulty in
+                let leader = try cluster.leader()
+                let node = leader % 3 + 1
+                try faulty.hang(node)
+                try faulty.hangExit(node)
+                #expect(try cluster.open("va_1", at: leader).status == 201)
+                try eventually("the node notices") { try disk(cluster, node) == "stalled" }
+                try cluster.signal(node, SIGTERM)
+                try eventually("it has done all that it can to end") { faulty.hangsInExit(node) }
+                let next = try cluster.command("serve", "--config", cluster.configuration(of: node))
+                #expect(next.status == 1 && next.errors.contains("in use by another process"))
+
+                faulty.mend(node)
+                #expect(try cluster.child(node).exitStatus() == 0)
+                try cluster.start(node)
+                try cluster.awaitReady()
+                #expect(try cluster.open("va_1", at: node).status == 200)
+            }
+        }
+
         // MARK: Room
 
         private func withSmallDisks(_ scenario: (LocalCluster) throws -> Void) throws {

@@ -111,6 +111,8 @@ struct FaultyDisk {
             "FAULTY_DISK_LOG_FAILS": file("log-fails", node),
             "FAULTY_DISK_RUN_HANGS": file("run-hangs", node),
             "FAULTY_DISK_RUN_HUNG": file("run-hung", node),
+            "FAULTY_DISK_EXIT_HANGS": file("exit-hangs", node),
+            "FAULTY_DISK_EXIT_HUNG": file("exit-hung", node),
         ]
     }
 
@@ -135,8 +137,17 @@ struct FaultyDisk {
     func hangsInRun(_ node: Int) -> Bool {
         FileManager.default.fileExists(atPath: file("run-hung", node))
     }
+    /// The process stays when it exits, as one does whose thread waits for a disk in the kernel.
+    func hangExit(_ node: Int) throws {
+        try Data().write(to: URL(filePath: file("exit-hangs", node)))
+    }
+    /// Whether a node has come to such an exit.
+    func hangsInExit(_ node: Int) -> Bool {
+        FileManager.default.fileExists(atPath: file("exit-hung", node))
+    }
     func mend(_ node: Int) {
-        for what in ["fails", "hangs", "slow", "log-fails", "run-hangs", "run-hung"] {
+        let faults = ["fails", "hangs", "slow", "log-fails", "run-hangs", "exit-hangs"]
+        for what in faults + ["run-hung", "exit-hung"] {
             unsafe _ = unlink(file(what, node))
         }
     }
@@ -195,6 +206,12 @@ struct FaultyDisk {
                 return -1;
             }
             return real(descriptor);
+        }
+
+        __attribute__((destructor)) static void linger(void) {
+            if (!is_there("FAULTY_DISK_EXIT_HANGS")) return;
+            close(creat(getenv("FAULTY_DISK_EXIT_HUNG"), 0600));
+            while (is_there("FAULTY_DISK_EXIT_HANGS")) usleep(10000);
         }
 
         int fdatasync(int descriptor) { return faulty("fdatasync", descriptor); }
