@@ -67,7 +67,7 @@ extension RaftNode {
         let askedTooEarly = role == .preCandidate && refused.contains(asker)
         let isIdle = role == .follower || askedTooEarly
         // Who was to avoid office in the middle of a campaign is not a follower again since; one that is under
-        // way as the last resort goes on.
+        // way as the last resort goes on, unless it asked too early.
         guard isIdle || isReluctant && !isLastResort && role != .leader,
             isVoter, !isSilent, log.lastID > request.lastEntry, !hasLiveLeader(at: now)
         else { return }
