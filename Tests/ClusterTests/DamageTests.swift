@@ -54,7 +54,10 @@ extension ClusterTests {
                     try harm.inflict(files)
                     try cluster.start(2)
                     try awaitWhole(2, cluster)
-                    let notices = try cluster.log(2).components(separatedBy: notice).count - 1
+                    let notices = try eventually("node 2 says that it has found \(harm)") {
+                        let count = try cluster.log(2).components(separatedBy: notice).count - 1
+                        return count > number ? count : nil
+                    }
                     #expect(notices == number + 1, "\(harm)")
                     #expect(try files.removeEvidence(), "\(harm)")
                 }
@@ -220,7 +223,7 @@ extension ClusterTests {
                     try disk.fill(leaving: 2 << 20)
                     try cluster.start(3)
                     try awaitWhole(3, cluster)
-                    #expect(try cluster.log(3).contains("until it is repaired"))
+                    try cluster.awaitLog("until it is repaired", at: 3)
                     #expect(try open("stream-40", at: 3, cluster).status == 200)
                 }
             }
@@ -300,6 +303,10 @@ extension ClusterTests {
                     if done % 10 == 1 { opened.append(("stream-\(done)", response.body)) }
                 }
             }
+            // Damage is told from a torn tail by a batch behind it, and a majority answers without the slowest node.
+            try awaitDurable(cluster)
+            try #require(try cluster.open("behind", at: 1).status == 201)
+            try awaitDurable(cluster)
             guard count > 100 else { return opened }
             for node in cluster.numbers {
                 try eventually("node \(node) has a second segment in use") {
@@ -307,6 +314,15 @@ extension ClusterTests {
                 }
             }
             return opened
+        }
+
+        private func awaitDurable(_ cluster: LocalCluster) throws {
+            let index = try cluster.commitIndex(at: 1)
+            for node in cluster.numbers {
+                try eventually("node \(node) has entry \(index) on its disk") {
+                    try cluster.gauge("verdict_raft_durable_index", at: node) >= index
+                }
+            }
         }
 
         private func awaitWhole(_ node: Int, _ cluster: LocalCluster) throws {

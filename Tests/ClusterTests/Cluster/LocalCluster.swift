@@ -214,16 +214,17 @@ final class LocalCluster {
     /// Waits for a checkpoint that a start would go on from; its runs are on the disk before it is one.
     func awaitCheckpoint(beyond index: UInt64, at node: Int) throws {
         try eventually("node \(node) has a checkpoint beyond entry \(index)") {
-            try checkpointIndex(at: node) > index
+            try gauge("verdict_checkpoint_index", at: node) > index
         }
     }
 
-    private func checkpointIndex(at node: Int) throws -> UInt64 {
+    /// The value of a metric without labels.
+    func gauge(_ name: String, at node: Int) throws -> UInt64 {
         let text = try get("/metrics", at: node, token: nil).text
-        guard let name = text.firstRange(of: "\nverdict_checkpoint_index "),
-            let index = UInt64(text[name.upperBound...].prefix(while: \.isNumber))
-        else { throw Child.Failure(description: "node \(node) has no metric of its checkpoint") }
-        return index
+        guard let start = text.firstRange(of: "\n\(name) "),
+            let value = UInt64(text[start.upperBound...].prefix(while: \.isNumber))
+        else { throw Child.Failure(description: "node \(node) has no metric \(name)") }
+        return value
     }
 
     func awaitCondition(_ condition: String, at node: Int) throws {
