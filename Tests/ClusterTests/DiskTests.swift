@@ -497,7 +497,8 @@ extension ClusterTests {
                             of: attempt,
                             at: 3
                         )
-                        return again.status == 200 && !again.isHold ? again : nil
+                        if again.isHold, attempt == decided.last?.attempt { return nil }
+                        return again.status == 200 ? again : nil
                     }
                     #expect(again.disposition == "repeated" && again.body == first.body)
                 }
