@@ -68,11 +68,14 @@ extension HMACKey: CustomStringConvertible, CustomDebugStringConvertible, Custom
         let stored = key.isEmpty ? [0] : key
         var name = Array((algorithm == .sha1 ? "SHA1" : "SHA256").utf8CString)
         let ok = unsafe name.withUnsafeMutableBufferPointer { name in
-            let parameters = unsafe [
-                OSSL_PARAM_construct_utf8_string("digest", name.baseAddress, 0),
-                OSSL_PARAM_construct_end(),
-            ]
-            return unsafe EVP_MAC_init(context, stored, key.count, parameters)
+            // A parameter only points to its texts: both have to last until it is read.
+            unsafe "digest".withCString { label in
+                let parameters = unsafe [
+                    OSSL_PARAM_construct_utf8_string(label, name.baseAddress, 0),
+                    OSSL_PARAM_construct_end(),
+                ]
+                return unsafe EVP_MAC_init(context, stored, key.count, parameters)
+            }
         }
         invariant(ok == 1, "HMAC init with \(algorithm) and a key of \(key.count) bytes")
     }

@@ -17,7 +17,10 @@ func withCluster(
     } catch {
         for node in cluster.numbers {
             let lines = (try? cluster.log(node))?.split(separator: "\n") ?? []
-            Issue.record("log of node \(node):\n\(lines.suffix(15).joined(separator: "\n"))")
+            // Of a node that has trapped, the end is only the bottom of its stack.
+            let end = lines.lastIndex { $0.hasPrefix("Current stack trace") } ?? lines.count
+            let shown = lines.dropFirst(max(0, end - 15)).prefix(30)
+            Issue.record("log of node \(node):\n\(shown.joined(separator: "\n"))")
         }
         throw error
     }
