@@ -160,7 +160,7 @@ struct PromiseReading {
     var isUnfinished = false
     /// The file was made, and no promise was ever written into it, unless all of it was lost.
     var isBlank = false
-    /// Writes whole pages in the place of those that cannot be read, of which no part could be written else.
+    /// Makes the file one in which any page can be written without a read, and without more room on the disk.
     private(set) var renewal: [DiskOperation] = []
 
     init(
@@ -174,13 +174,7 @@ struct PromiseReading {
         do {
             let found = try disk.readAround(Promise.file, at: 0, count: Promise.size)
             bytes = found.bytes
-            renewal = found.unreadable.map { page in
-                .write(
-                    file: Promise.file,
-                    offset: page.lowerBound,
-                    bytes: [UInt8](repeating: UnreadablePage.filler, count: page.count)
-                )
-            }
+            renewal = Self.renewal(of: bytes, unreadable: found.unreadable)
         } catch { throw .disk(error) }
         var copies: [Promise] = []
         var wholePlaces = 0
@@ -214,6 +208,19 @@ struct PromiseReading {
         } else if !before {
             mayBeStale = true
         }
+    }
+
+    private static func renewal(of bytes: [UInt8], unreadable: [Range<Int>]) -> [DiskOperation] {
+        func fill(_ range: Range<Int>, with byte: UInt8) -> DiskOperation {
+            let bytes = [UInt8](repeating: byte, count: range.count)
+            return .write(file: Promise.file, offset: range.lowerBound, bytes: bytes)
+        }
+        let sync = DiskOperation.sync(file: Promise.file)
+        // The start that made it may have ended before its size was durable.
+        if bytes[...].isBlank { return [fill(0..<Promise.size, with: 0), sync] }
+        let lost = unreadable + (bytes.count < Promise.size ? [bytes.count..<Promise.size] : [])
+        // No zeroes: they would say that nothing was ever promised there.
+        return lost.isEmpty ? [] : lost.map { fill($0, with: UnreadablePage.filler) } + [sync]
     }
 }
 

@@ -100,6 +100,29 @@ struct PromiseTests {
         }
     }
 
+    @Test("the file has all its room for good, wherever the start that made it had failed")
+    func roomAfterFailedStart() throws {
+        for operations in 0..<6 {
+            var disk = CrashDisk()
+            _ = try start(&disk, failingAfter: operations)
+            _ = try recover(&disk)
+            let after = disk.afterPowerCut(.onlySynced, keepsNames: true)
+            #expect(try after.size(of: "PROMISE") == 16_384, "after \(operations) operations")
+        }
+    }
+
+    @Test(
+        "a file that was cut short gets its room back: a disk that fills up later has none",
+        arguments: [0, 100, 4096, 9000, 12_800]
+    )
+    func cutShort(size: Int) throws {
+        var (disk, model) = try promised()
+        disk.replace("PROMISE", with: Array(try disk.contents("PROMISE").prefix(size)))
+        #expect(try recover(&disk).log.hardState.votedFor == model.hardState.votedFor)
+        let after = disk.afterPowerCut(.onlySynced, keepsNames: true)
+        #expect(try after.size(of: "PROMISE") == 16_384)
+    }
+
     @Test("whatever starts were writing when they failed, a damaged log is repaired after them")
     func startsAreTorn() throws {
         let (whole, _) = try longLog()
