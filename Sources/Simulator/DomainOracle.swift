@@ -305,20 +305,17 @@ struct DomainOracle {
 
     /// A node's directory is another one: what it took in may be gone.
     mutating func replaced(_ node: Int) {
-        for attempt in facts.indices { facts[attempt].takenIn.removeAll { $0.node == node } }
+        for attempt in facts.indices {
+            facts[attempt].takenIn.removeAll { $0.node == node }
+            facts[attempt].held.removeAll { $0.node == node }
+        }
         forgot(node)
     }
 
-    /// A node has lost the end of its log: what came there from its intake is new to it once more.
+    /// What a node took in may be new to it once more: it cannot read its intake, or has lost the end of its log.
+    ///
+    /// What its intake still has stays a repeat to it.
     mutating func forgot(_ node: Int) {
-        for attempt in facts.indices {
-            facts[attempt].held.removeAll { $0.node == node }
-            facts[attempt].lateTold.removeAll { $0.node == node }
-        }
-    }
-
-    /// What a node took in is new to it once more until it can read it.
-    mutating func cannotRead(_ node: Int) {
         for attempt in facts.indices {
             facts[attempt].lateTold.removeAll { $0.node == node }
         }

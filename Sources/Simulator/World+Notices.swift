@@ -141,7 +141,7 @@ extension World {
             trace.note(now, "n\(host.number + 1) has \(records) callbacks in its intake")
         case .intakeUnread(let part):
             trace.note(now, "n\(host.number + 1) cannot read its \(part.file) at \(part.range)")
-            oracle.cannotRead(host.number)
+            oracle.forgot(host.number)
         case .intakeDamaged(let damage):
             trace.note(now, "n\(host.number + 1)'s \(damage.file) is damaged at \(damage.range)")
             if !host.hasLost {
