@@ -3,25 +3,27 @@ import Glibc
 /// This program once more, as a process of its own, with what it prints read line by line.
 ///
 /// A broken invariant ends a process; so that a search goes on, runs happen in children.
-final class ChildProcess {
+package final class ChildProcess {
     let pid: pid_t
     private let output: Int32
     private let errors: Int32
     private var buffer: [UInt8] = []
     private var errorTail: [UInt8] = []
-    private var openEnds = 2
+    /// Those of the two whose end has been read.
+    private var ended: Set<Int32> = []
 
     /// How a child ended.
-    enum End {
+    package enum End {
         case exited(Int32)
         case killed(signal: Int32)
     }
 
-    init(_ arguments: [String]) throws(CommandFailure) {
-        (output, errors, pid) = try ChildProcess.spawn(arguments)
+    package init(_ arguments: [String], program: String = "/proc/self/exe") throws(CommandFailure) {
+        (output, errors, pid) = try ChildProcess.spawn(program, arguments)
     }
 
     private static func spawn(
+        _ program: String,
         _ arguments: [String]
     ) throws(CommandFailure) -> (Int32, Int32, pid_t) {
         var ends = [Int32](repeating: -1, count: 4)
@@ -45,7 +47,7 @@ final class ChildProcess {
             unsafe variables.forEach { unsafe free($0) }
         }
         var pid: pid_t = 0
-        let status = unsafe posix_spawn(&pid, "/proc/self/exe", &actions, nil, words, variables)
+        let status = unsafe posix_spawn(&pid, program, &actions, nil, words, variables)
         close(ends[1])
         close(ends[3])
         guard status == 0 else {
@@ -65,11 +67,14 @@ final class ChildProcess {
     }
 
     /// Waits for output of any of these children, or for so many milliseconds.
-    static func wait(for children: [ChildProcess], milliseconds: Int32) {
+    package static func wait(for children: [ChildProcess], milliseconds: Int32) {
         var descriptors: [pollfd] = []
         for child in children {
-            descriptors.append(pollfd(fd: child.output, events: Int16(POLLIN), revents: 0))
-            descriptors.append(pollfd(fd: child.errors, events: Int16(POLLIN), revents: 0))
+            for pipe in [child.output, child.errors] {
+                // One that has ended is ready for ever; `poll` passes over negative numbers.
+                let watched = child.ended.contains(pipe) ? -1 : pipe
+                descriptors.append(pollfd(fd: watched, events: Int16(POLLIN), revents: 0))
+            }
         }
         _ = unsafe poll(&descriptors, nfds_t(descriptors.count), milliseconds)
         for (number, child) in children.enumerated() {
@@ -87,14 +92,14 @@ final class ChildProcess {
             unsafe read(descriptor, buffer.baseAddress, buffer.count)
         }
         if count < 0, errno == EINTR { return }
-        if count > 0 { bytes += chunk.prefix(count) } else { openEnds -= 1 }
+        if count > 0 { bytes += chunk.prefix(count) } else { ended.insert(descriptor) }
     }
 
     /// Nothing more will come.
-    var isSilent: Bool { openEnds <= 0 }
+    package var isSilent: Bool { ended.count == 2 }
 
     /// The next whole line of its output.
-    func nextLine() -> String? {
+    package func nextLine() -> String? {
         guard let end = buffer.firstIndex(of: UInt8(ascii: "\n")) else { return nil }
         defer { buffer.removeFirst(end + 1) }
         return String(decoding: buffer[..<end], as: UTF8.self)
@@ -108,7 +113,7 @@ final class ChildProcess {
     }
 
     /// Waits for its end.
-    func end() -> End {
+    package func end() -> End {
         close(output)
         close(errors)
         var status: Int32 = 0

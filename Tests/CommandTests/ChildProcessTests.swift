@@ -1,0 +1,17 @@
+import Testing
+import verdict
+
+@Suite("the workers of a search")
+struct ChildProcessTests {
+    @Test("all that a worker printed is read, however long ago its standard error ended")
+    func everyLine() throws {
+        let child = try ChildProcess(["-c", "exec 2>&-; seq -f %0100.0f 1000"], program: "/bin/sh")
+        defer { _ = child.end() }
+        var numbers: [Int?] = []
+        while !child.isSilent {
+            ChildProcess.wait(for: [child], milliseconds: 200)
+            while let line = child.nextLine() { numbers.append(Int(line)) }
+        }
+        #expect(numbers.count == 1000 && numbers.last == 1000)
+    }
+}
