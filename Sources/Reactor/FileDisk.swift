@@ -131,6 +131,8 @@ package struct FileDisk: Disk, Sendable {
     // MARK: Changing
 
     package mutating func perform(_ operation: DiskOperation) throws(DiskError) {
+        // Its descriptors would be closed before they are used, and their numbers those of other files.
+        precondition(!opensAnew, "a change through a disk that only reads")
         switch operation {
         case .create(let file, let size): try create(file, size: size)
         case .write(let file, let offset, let bytes):

@@ -16,9 +16,8 @@ package struct SignalSource: ~Copyable {
         var set = sigset_t()
         unsafe sigemptyset(&set)
         for number in signals { unsafe sigaddset(&set, number) }
-        guard unsafe pthread_sigmask(SIG_BLOCK, &set, nil) == 0 else {
-            throw SystemError("pthread_sigmask", code: errno)
-        }
+        let code = unsafe pthread_sigmask(SIG_BLOCK, &set, nil)
+        guard code == 0 else { throw SystemError("pthread_sigmask", code: code) }
         _ = signal(SIGPIPE, SIG_IGN)
         let number = unsafe signalfd(-1, &set, Int32(SFD_NONBLOCK) | Int32(SFD_CLOEXEC))
         guard number >= 0 else { throw SystemError("signalfd", code: errno) }
