@@ -289,6 +289,7 @@ paths:
         "409": { $ref: "#/components/responses/WrongNode" }
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedType" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /v1/backups:
     post:
       operationId: beginBackup

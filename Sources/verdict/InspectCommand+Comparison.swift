@@ -18,18 +18,30 @@ extension InspectCommand {
         do {
             var one = try FileDisk(directory: directory, opensAnew: true)
             var two = try FileDisk(directory: other, opensAnew: true)
+            try requireCheckpoint(on: &two, in: other)
             if var kept = try KeptStateView(of: one) {
                 let entry = kept.entry.map { " at entry \($0.index)" } ?? ""
                 first += ", as it was when it differed\(entry)"
                 comparison = try StateComparison(&kept, &two)
             } else {
+                try requireCheckpoint(on: &one, in: directory)
                 comparison = try StateComparison(&one, &two)
             }
+        } catch let failure as CommandFailure {
+            throw failure
         } catch {
             throw CommandFailure(.no, "\(directory) and \(other): \(error)")
         }
         Terminal.print(asJSON ? document(comparison) : text(comparison, first, other))
         return comparison.count == 0 ? .done : .no
+    }
+
+    private static func requireCheckpoint(on disk: inout FileDisk, in directory: String) throws {
+        guard try !disk.list().contains(RunName.manifest) else { return }
+        throw CommandFailure(
+            .no,
+            "\(directory) has no checkpoint to compare; verdict backup has a running node make one"
+        )
     }
 
     private static func text(

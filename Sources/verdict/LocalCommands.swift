@@ -202,8 +202,7 @@ enum LocalCommands {
         name: "local token",
         operands: ["ROLE"],
         summary: "print the token of a role: ingest, read or operate",
-        options: [directory],
-        isForScripts: true
+        options: [directory]
     ) { arguments throws(CommandFailure) in
         let tokens = try LocalCluster(arguments).load().tokens
         switch arguments.operands[0] {

@@ -67,6 +67,7 @@ enum MemberCommands {
     ) { arguments throws(CommandFailure) in
         let node = try number(arguments)
         let client = try ClusterClient(arguments)
+        _ = try client.file.node(node)
         let others = client.nodes.filter { $0.node != node }
         guard !others.isEmpty else {
             throw CommandFailure(
@@ -134,7 +135,8 @@ enum MemberCommands {
             "POST",
             "/v1/cluster/rebuild",
             token: client.file.tokens.operate,
-            body: body(node)
+            body: body(node),
+            takesRefusals: true
         )
         guard reply.status == 200 else {
             throw CommandFailure(.no, "node \(node): \(ClusterClient.problem(of: reply))")

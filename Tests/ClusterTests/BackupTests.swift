@@ -466,6 +466,11 @@ extension ClusterTests {
                 let compared = try cluster.command("inspect", data, "--compare", backup)
                 #expect(compared.status == 0, "\(compared.output) \(compared.errors)")
                 #expect(compared.output.contains(", 0 differ"), "\(compared.output)")
+                for pair in [[data, cluster.directory], [cluster.directory, data]] {
+                    let none = try cluster.command("inspect", pair[0], "--compare", pair[1])
+                    #expect(none.status == 1)
+                    #expect(none.errors.contains("\(cluster.directory) has no checkpoint"))
+                }
                 let run = "state-0000000000000001.run"
                 for directory in [data, backup] {
                     try flip("\(directory)/\(run)", at: 100)

@@ -46,6 +46,10 @@ extension ClusterTests {
                 #expect(read.status == 503)
                 #expect(read.problem?.name == "not-admitted", "\(read.text)")
                 #expect(read.headers.first("retry-after") != nil)
+                // Who tries the wrong remedy is told the right one.
+                let rebuild = try cluster.command(["rebuild", "3"] + at)
+                #expect(rebuild.status == 1)
+                #expect(rebuild.errors.contains("verdict readmit 3"), "\(rebuild.errors)")
                 // It has promised nothing yet, and that is no damage.
                 let inspected = try cluster.command("inspect", data)
                 #expect(inspected.status == 0, "\(inspected.output)")

@@ -147,6 +147,7 @@ struct LocalClusterTests {
         let at = ["--cluster", "\(directory.path)/cluster.json", "--timeout", "1"]
         #expect(Commands.run(["readmit", "3", "--node", "3"] + at) == .no)
         #expect(Commands.run(["readmit", "3"] + at) == .unreachable)
+        #expect(Commands.run(["readmit", "9"] + at) == .usage)
         #expect(Commands.run(["lead", "3"] + at) == .unreachable)
         #expect(Commands.run(["lead", "9"] + at) == .usage)
     }

@@ -12,6 +12,8 @@ extension NodeLoop {
             throw .invalid(field: "node", "is not a node of this cluster")
         }
         guard node == configuration.node else { throw .otherNode(node.number) }
+        // Nobody would give it a state.
+        if let problem = admissionProblem { throw problem }
         if case .refused(let refusal) = replica.rebuild(at: now) { throw Problem(refusal) }
         needsTurn = true
         answer(
