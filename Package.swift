@@ -120,7 +120,7 @@ let package = Package(
         tests(of: "Repository", ["verdict"]),
         tests(
             of: "Command",
-            ["verdict", "Server", "HTTP", "Providers", "Verification", "Replica"]
+            ["verdict", "Server", "HTTP", "Providers", "Verification", "Replica", "Simulator"]
         ),
     ]
 )

@@ -1,9 +1,11 @@
 import Glibc
 
-/// This program once more, as a process of its own, with what it prints read line by line.
+/// A program, as a rule this one once more, with what it prints read line by line.
 ///
 /// A broken invariant ends a process; so that a search goes on, runs happen in children.
 package final class ChildProcess {
+    package static let ownProgram = "/proc/self/exe"
+
     let pid: pid_t
     private let output: Int32
     private let errors: Int32
@@ -18,7 +20,7 @@ package final class ChildProcess {
         case killed(signal: Int32)
     }
 
-    package init(_ arguments: [String], program: String = "/proc/self/exe") throws(CommandFailure) {
+    package init(_ arguments: [String], program: String) throws(CommandFailure) {
         (output, errors, pid) = try ChildProcess.spawn(program, arguments)
     }
 

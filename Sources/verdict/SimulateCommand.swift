@@ -224,6 +224,7 @@ enum SimulateCommand {
             Terminal.print(report.summary)
             if let violation = report.violation { explain(violation, options, []) }
         }
+        guard totals.runs > 0 else { throw CommandFailure(.usage, "\(file) names no seed") }
         Terminal.print(totals.text)
         return totals.violations == 0 ? .done : .no
     }
@@ -235,6 +236,9 @@ enum SimulateCommand {
         defer { unsafe fclose(stream) }
         var bytes: [UInt8] = []
         while case let byte = unsafe fgetc(stream), byte >= 0 { bytes.append(UInt8(byte)) }
+        guard unsafe ferror(stream) == 0 else {
+            throw CommandFailure(.usage, "\(file) cannot be read: errno \(errno)")
+        }
         return String(decoding: bytes, as: UTF8.self).split(separator: "\n")
     }
 }

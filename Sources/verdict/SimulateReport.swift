@@ -1,7 +1,7 @@
 import Simulator
 
 /// What is known of one simulated run, as a child tells it to its parent.
-struct RunReport {
+package struct RunReport {
     var seed: UInt64
     var digest: UInt64 = 0
     /// Virtual milliseconds.

@@ -1,15 +1,16 @@
 import Glibc
-import Simulator
+package import Simulator
 
 /// Runs seeds in child processes, several at a time, until one fails or all are done.
-struct SimulateSearch {
+package struct SimulateSearch {
     /// Options that every run has besides its seed.
     var options: RunOptions
     var extra: [String] = []
     var jobs: Int
     /// Stop starting runs after so many seconds.
     var seconds: Int?
-    var isVerbose = true
+    /// What the workers are.
+    var program = ChildProcess.ownProgram
 
     /// One child and the seeds it works on.
     private struct Job {
@@ -24,7 +25,7 @@ struct SimulateSearch {
     ///   - first: the first seed.
     ///   - runs: how many seeds, counted up.
     ///   - each: called with each run as it ends; the search stops when it answers false.
-    /// - Throws: `CommandFailure` if a child cannot be started or does not take its arguments.
+    /// - Throws: `CommandFailure` if a child cannot be started, does not take its arguments or ends between two runs.
     func run(
         from first: UInt64,
         runs: UInt64,
@@ -67,6 +68,12 @@ struct SimulateSearch {
                     if case .exited(let status) = how, status > 1 {
                         throw CommandFailure(.usage, words)
                     }
+                    guard job.next >= end else {
+                        throw CommandFailure(
+                            .no,
+                            "a worker ended before seed \(job.next), \(how): \(words)"
+                        )
+                    }
                     continue
                 }
                 // It died in the middle of a run: a trap is a violation like any other.
@@ -103,7 +110,12 @@ struct SimulateSearch {
         let words =
             ["simulate", "--worker", "--stride", "\(stride)", "--runs", "\(runs)"]
             + options.arguments + extra
-        return Job(child: try ChildProcess(words), next: seed, stride: stride, begun: nil)
+        return Job(
+            child: try ChildProcess(words, program: program),
+            next: seed,
+            stride: stride,
+            begun: nil
+        )
     }
 
     private func take(_ line: String, _ job: inout Job) -> RunReport? {
@@ -118,11 +130,13 @@ struct SimulateSearch {
     }
 
     /// One run, in a child; `nil` violation if it is clean.
-    static func once(_ options: RunOptions, extra: [String] = []) throws(CommandFailure)
-        -> RunReport
-    {
+    package static func once(
+        _ options: RunOptions,
+        extra: [String] = [],
+        program: String = ChildProcess.ownProgram
+    ) throws(CommandFailure) -> RunReport {
         var result = RunReport(seed: options.seed)
-        let search = SimulateSearch(options: options, extra: extra, jobs: 1)
+        let search = SimulateSearch(options: options, extra: extra, jobs: 1, program: program)
         try search.run(from: options.seed, runs: 1) { report in
             result = report
             return false

@@ -1,3 +1,4 @@
+import Simulator
 import Testing
 import verdict
 
@@ -13,5 +14,21 @@ struct ChildProcessTests {
             while let line = child.nextLine() { numbers.append(Int(line)) }
         }
         #expect(numbers.count == 1000 && numbers.last == 1000)
+    }
+
+    @Test(
+        "a seed that its worker never began is not clean",
+        arguments: ["/bin/true", "/bin/false"]
+    )
+    func neverBegun(worker: String) {
+        let failure = #expect(throws: CommandFailure.self) {
+            try SimulateSearch.once(RunOptions(seed: 7), program: worker)
+        }
+        #expect(failure?.message.hasPrefix("a worker ended before seed 7") == true)
+    }
+
+    @Test("a corpus that is empty or cannot be read does not pass", arguments: ["/dev/null", "/"])
+    func noCorpus(file: String) {
+        #expect(Commands.run(["simulate", "--corpus", file]) == .usage)
     }
 }
