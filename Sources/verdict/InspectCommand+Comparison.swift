@@ -40,7 +40,7 @@ extension InspectCommand {
         guard try !disk.list().contains(RunName.manifest) else { return }
         throw CommandFailure(
             .no,
-            "\(directory) has no checkpoint to compare; verdict backup has a running node make one"
+            "\(directory) has no checkpoint to compare; verdict backup --node N has node N make one"
         )
     }
 

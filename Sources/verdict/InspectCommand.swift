@@ -48,7 +48,7 @@ enum InspectCommand {
         if let backup = try backup(directory) {
             guard wanted == nil else {
                 throw arguments.failure(
-                    "--entries is for data directories, and DIR is a backup"
+                    "--entries is for data directories, and \(directory) is a backup"
                 )
             }
             Terminal.print(

@@ -246,11 +246,13 @@ extension Problem {
     }
 
     /// Nobody whom this node refused waits to be let in for that node.
-    package static let notWaiting = Problem(
-        .notWaiting,
-        "this node has refused no data directory of that node since it was started: if that node "
-            + "takes part, nothing is to be done; else start it, and ask a node that refuses it"
-    )
+    package static func notWaiting(_ node: UInt32) -> Problem {
+        Problem(
+            .notWaiting,
+            "no data directory of node \(node) is refused here: if node \(node) takes part, "
+                + "nothing is to be done; else start it, and ask a node that refuses it"
+        )
+    }
 
     /// Letting a directory in takes a majority that does not need it.
     package static func cannotReadmit(_ node: UInt32, _ there: Int, of needed: Int) -> Problem {

@@ -179,7 +179,7 @@ extension NodeLoop {
         guard configuration.peers.contains(where: { $0.node == node }) else {
             throw .invalid(field: "node", "is not a node of this cluster")
         }
-        guard let directory = replica.knock(of: node) else { throw .notWaiting }
+        guard let directory = replica.knock(of: node) else { throw .notWaiting(node.number) }
         let there = replica.votersThere(without: node, at: now)
         let needed = replica.configuration.raft.membership.quorum
         guard there >= needed else { throw .cannotReadmit(node.number, there, of: needed) }
@@ -216,7 +216,7 @@ extension NodeLoop {
         }
         // Another one may have been let in meanwhile.
         guard replica.directory(of: node) == directory else {
-            return answer(connection, Problem.notWaiting.response)
+            return answer(connection, Problem.notWaiting(node.number).response)
         }
         answer(
             connection,
