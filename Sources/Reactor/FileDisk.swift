@@ -132,7 +132,9 @@ package struct FileDisk: Disk, Sendable {
 
     package mutating func perform(_ operation: DiskOperation) throws(DiskError) {
         // Its descriptors would be closed before they are used, and their numbers those of other files.
-        precondition(!opensAnew, "a change through a disk that only reads")
+        guard !opensAnew else {
+            throw DiskError(operation: "change what is only read", code: EBADF)
+        }
         switch operation {
         case .create(let file, let size): try create(file, size: size)
         case .write(let file, let offset, let bytes):
