@@ -124,7 +124,7 @@ package struct IdentityFile: Sendable {
         bytes.append(littleEndian: UInt32(identity.members.count))
         bytes.append(littleEndian: UInt32(identity.cluster.utf8.count))
         bytes.append(contentsOf: identity.cluster.utf8)
-        bytes.append(contentsOf: repeatElement(0, count: Self.restoredAt - bytes.count))
+        bytes.append(zeroes: Self.restoredAt - bytes.count)
         bytes.append(littleEndian: identity.restoredThrough?.term.number ?? 0)
         bytes.append(littleEndian: identity.restoredThrough?.index.number ?? 0)
         for member in identity.members {
@@ -138,7 +138,7 @@ package struct IdentityFile: Sendable {
             bytes.append(littleEndian: member.promisedEntry.term.number)
             bytes.append(littleEndian: member.promisedEntry.index.number)
         }
-        bytes.append(contentsOf: repeatElement(0, count: Self.slotSize - 4 - bytes.count))
+        bytes.append(zeroes: Self.slotSize - 4 - bytes.count)
         bytes.append(littleEndian: CRC32C.checksum(of: bytes, in: 0..<bytes.count))
         return bytes
     }

@@ -46,7 +46,7 @@ struct PendingBatch: Sendable {
     }
 
     private mutating func beginRecord() {
-        if bytes.isEmpty { bytes.append(contentsOf: repeatElement(0, count: BatchHeader.size)) }
+        if bytes.isEmpty { bytes.append(zeroes: BatchHeader.size) }
         records += 1
     }
 
@@ -69,7 +69,7 @@ struct PendingBatch: Sendable {
         let end = bytes.count
         let length = end - BatchHeader.size
         invariant(length <= Int(UInt32.max), "batch of \(length) bytes")
-        bytes.append(contentsOf: repeatElement(0, count: size - end))
+        bytes.append(zeroes: size - end)
         var header = BatchHeader(
             number: number,
             salt: salt,

@@ -82,7 +82,7 @@ struct Promise: Hashable, Sendable {
         bytes.append(littleEndian: batch)
         bytes.append(littleEndian: firstSegment)
         bytes.append(littleEndian: restartedAfter.number)
-        bytes.append(contentsOf: repeatElement(0, count: Promise.copySize - 4 - bytes.count))
+        bytes.append(zeroes: Promise.copySize - 4 - bytes.count)
         bytes.append(littleEndian: CRC32C.checksum(of: bytes, in: 0..<bytes.count))
         return bytes
     }

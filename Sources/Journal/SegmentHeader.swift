@@ -56,14 +56,14 @@ struct SegmentHeader: Hashable, Sendable {
         bytes.append(littleEndian: start.hardState.commitIndex.number)
         bytes.append(littleEndian: UInt32(cluster.utf8.count))
         bytes.append(contentsOf: cluster.utf8)
-        bytes.append(contentsOf: repeatElement(0, count: Self.second - bytes.count))
+        bytes.append(zeroes: Self.second - bytes.count)
         var flags = flags
         if start.hardState.isRepairing { flags.insert(.repairing) }
         bytes.append(littleEndian: flags.rawValue)
         bytes.append(littleEndian: UInt32(0))
         bytes.append(littleEndian: fileSize)
         bytes.append(littleEndian: startTime.milliseconds)
-        bytes.append(contentsOf: repeatElement(0, count: Sector.size - 4 - bytes.count))
+        bytes.append(zeroes: Sector.size - 4 - bytes.count)
         bytes.append(littleEndian: CRC32C.checksum(of: bytes, in: 0..<bytes.count))
         return bytes
     }

@@ -82,7 +82,7 @@ package enum FetchFile {
             bytes.append(littleEndian: run.ours.sequence)
         }
         bytes.append(littleEndian: CRC32C.checksum(of: bytes))
-        bytes.append(contentsOf: repeatElement(0, count: marks(runs.count) - bytes.count))
+        bytes.append(zeroes: marks(runs.count) - bytes.count)
         for run in runs { bytes += mark(run) }
         return [
             .create(file: temporary, size: 0), .write(file: temporary, offset: 0, bytes: bytes),

@@ -80,7 +80,7 @@ package struct Manifest: Hashable, Sendable {
         bytes.append(littleEndian: UInt32(terms.count))
         bytes.append(littleEndian: UInt32(runs.count))
         bytes.append(littleEndian: UInt32((isFetched ? 1 : 0) | (isGivenUp ? 2 : 0)))
-        bytes.append(contentsOf: repeatElement(0, count: Self.fixedSize - bytes.count))
+        bytes.append(zeroes: Self.fixedSize - bytes.count)
         bytes.append(contentsOf: name)
         for term in terms {
             bytes.append(littleEndian: term.term.number)

@@ -18,7 +18,7 @@ extension Manifest {
         bytes.append(littleEndian: Self.magic)
         bytes.append(littleEndian: Self.fileVersion)
         for _ in 1...2 {
-            bytes.append(contentsOf: repeatElement(0, count: -bytes.count & (Self.page - 1)))
+            bytes.append(zeroes: -bytes.count & (Self.page - 1))
             bytes += manifest
         }
         bytes.append(littleEndian: CRC32C.checksum(of: bytes))

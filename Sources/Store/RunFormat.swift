@@ -120,7 +120,7 @@ enum RunHeader {
         bytes.append(littleEndian: version)
         bytes.append(littleEndian: UInt32(0))
         bytes.append(littleEndian: sequence)
-        bytes.append(contentsOf: repeatElement(0, count: size - 4 - bytes.count))
+        bytes.append(zeroes: size - 4 - bytes.count)
         bytes.append(littleEndian: CRC32C.checksum(of: bytes))
         return bytes
     }
@@ -169,7 +169,7 @@ enum RunRecord {
         let checksum = CRC32C.checksum(of: bytes[(start + 4)...])
         bytes.replace(at: start, littleEndian: checksum)
         let rest = (bytes.count - start) % alignment
-        if rest > 0 { bytes.append(contentsOf: repeatElement(0, count: alignment - rest)) }
+        if rest > 0 { bytes.append(zeroes: alignment - rest) }
     }
 
     /// The record at a place in a buffer; `nil` if it is not whole.

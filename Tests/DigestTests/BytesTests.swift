@@ -49,6 +49,13 @@ import Testing
         }
     }
 
+    @Test("as many zeroes are appended as asked for", arguments: [0, 1, 4096, 4097, 8192, 10_000])
+    func zeroes(count: Int) {
+        var bytes: [UInt8] = [7]
+        bytes.append(zeroes: count)
+        #expect(bytes == [7] + [UInt8](repeating: 0, count: count))
+    }
+
     @Test(
         "base64 gives the examples of RFC 4648 both ways",
         arguments: [

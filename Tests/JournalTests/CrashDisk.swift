@@ -1,3 +1,4 @@
+import Digest
 import Journal
 
 /// A disk in memory that knows what a power cut would leave.
@@ -79,7 +80,7 @@ struct CrashDisk: Disk {
             let id = try number(file)
             files[id].now = Array(files[id].now.prefix(size))
             let missing = size - files[id].now.count
-            files[id].now.append(contentsOf: repeatElement(0, count: missing))
+            files[id].now.append(zeroes: missing)
         }
     }
 
@@ -179,7 +180,7 @@ struct CrashDisk: Disk {
 
 extension [UInt8] {
     mutating func extend(to size: Int) {
-        if size > count { append(contentsOf: repeatElement(0, count: size - count)) }
+        if size > count { append(zeroes: size - count) }
     }
 
     mutating func lay(_ bytes: [UInt8], at offset: Int) {

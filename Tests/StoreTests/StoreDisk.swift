@@ -1,3 +1,4 @@
+import Digest
 import Journal
 
 /// A disk in memory that knows what a power cut would leave, by whole files.
@@ -36,7 +37,7 @@ struct StoreDisk: Disk {
         case .write(let file, let offset, let bytes):
             let id = try number(file)
             let missing = offset + bytes.count - files[id].now.count
-            if missing > 0 { files[id].now.append(contentsOf: repeatElement(0, count: missing)) }
+            if missing > 0 { files[id].now.append(zeroes: missing) }
             files[id].now.replaceSubrange(offset..<offset + bytes.count, with: bytes)
             files[id].isSynced = false
         case .sync(let file):

@@ -89,9 +89,7 @@ struct IntakeFrame: Hashable, Sendable {
         bytes.replace(at: 8, littleEndian: UInt32(bytes.count))
         let checksum = CRC32C.checksum(of: bytes, in: 8..<bytes.count)
         bytes.replace(at: 4, littleEndian: checksum)
-        bytes.append(
-            contentsOf: repeatElement(0, count: Sector.roundUp(bytes.count) - bytes.count)
-        )
+        bytes.append(zeroes: Sector.roundUp(bytes.count) - bytes.count)
         return bytes
     }
 
