@@ -34,7 +34,7 @@ enum EntryFile {
         bytes.append(littleEndian: version)
         bytes.append(littleEndian: UInt32(0))
         bytes.append(littleEndian: first.number)
-        bytes.append(contentsOf: repeatElement(0, count: headerSize - 4 - bytes.count))
+        bytes.append(zeroes: headerSize - 4 - bytes.count)
         bytes.append(littleEndian: CRC32C.checksum(of: bytes))
         return bytes
     }

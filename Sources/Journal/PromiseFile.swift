@@ -60,7 +60,7 @@ struct Promise: Hashable, Sendable {
     ) {
         var bytes = encoded(node: node)
         if wholePages {
-            bytes += [UInt8](repeating: 0, count: UnreadablePage.size - bytes.count)
+            bytes.append(zeroes: UnreadablePage.size - bytes.count)
         }
         for offset in Promise.offsets(of: sequence) {
             operations.append(.write(file: Promise.file, offset: offset, bytes: bytes))
