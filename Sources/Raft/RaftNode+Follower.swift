@@ -9,7 +9,10 @@ extension RaftNode {
         let sender = peerIDs[peer]
         guard term >= currentTerm, peers[peer].isVoter else {
             if peers[peer].isVoter {
-                reject(append, hint: .zero, from: sender, into: &actions)
+                // The reply carries the current term, in which the old term's round could confirm a read.
+                var stale = append
+                stale.readRound = 0
+                reject(stale, hint: .zero, from: sender, into: &actions)
             } else {
                 droppedMessages += 1
             }
@@ -152,8 +155,7 @@ extension RaftNode {
         into actions: inout [Action]
     ) {
         let round = round ?? leaderRound
-        // A leader of an older term had rounds of its own, perhaps far ahead: this one's are still to be answered.
-        echoedRound = max(echoedRound, min(round, leaderRound))
+        echoedRound = max(echoedRound, round)
         if hasRoomAgain { unstoredBytes = 0 }
         send(
             .appendEntriesReply(

@@ -258,13 +258,20 @@ package struct RaftNode: ~Copyable {
         finish(at: now, into: &actions)
     }
 
+    /// Whether elections can have led to a peer's term: at ten a second, 2³² of them take 13 years.
+    ///
+    /// A term near the largest well-formed one would spread, and leave no term for the next election.
+    package func isPlausible(_ term: Term) -> Bool {
+        term <= currentTerm || term.number - currentTerm.number <= 1 << 32
+    }
+
     /// Takes in a message of another member.
     package mutating func received(
         _ message: Message,
         at now: Instant,
         into actions: inout [Action]
     ) {
-        guard message.to == id, message.isWellFormed,
+        guard message.to == id, message.isWellFormed, isPlausible(message.term),
             let peer = peerIDs.firstIndex(of: message.from)
         else {
             droppedMessages += 1

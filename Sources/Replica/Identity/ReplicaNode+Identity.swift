@@ -246,6 +246,8 @@ extension ReplicaNode {
     }
 
     mutating func note(_ peer: NodeID, term: Term, _ entry: EntryID) {
+        // Else the peer would be refused for good, for having fallen behind that term.
+        guard raft.isPlausible(term) else { return }
         let isCommitted = isPromiseCommitted(of: peer)
         registry?.note(peer, term: term, entry: entry, isCommitted: isCommitted)
     }
