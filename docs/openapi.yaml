@@ -148,8 +148,8 @@ paths:
       responses:
         "200":
           description: >-
-            The next step, worded as the platform asks for it; for Twilio TwiML. Empty, and without a
-            content type, where the platform asks for nothing (a status callback).
+            The next step, worded as the platform asks for it; for Twilio TwiML. A status callback gets
+            an empty Response element, or no body and no content type for a level-1 attempt.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
@@ -177,8 +177,8 @@ paths:
       responses:
         "200":
           description: >-
-            The next step, worded as the platform asks for it; for Twilio TwiML. Empty, and without a
-            content type, where the platform asks for nothing (a status callback).
+            The next step, worded as the platform asks for it; for Twilio TwiML. A status callback gets
+            an empty Response element, or no body and no content type for a level-1 attempt.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
@@ -290,6 +290,38 @@ paths:
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedType" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/cluster/upgrade:
+    post:
+      operationId: finishUpgrade
+      summary: Activate the newest feature level; there is no rollback afterwards
+      security: [{ bearer: [operate] }]
+      responses:
+        "200":
+          description: The level is active at this node.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Upgrade" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/UpgradeRefused" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /.well-known/jwks.json:
+    get:
+      operationId: proofKeys
+      summary: The public keys of proofs
+      security: []
+      responses:
+        "200":
+          description: A JWK Set; empty if the node has no signing_keys.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/KeySet" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
   /v1/backups:
     post:
       operationId: beginBackup
@@ -564,7 +596,8 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     OpenedDifferently:
       description: >-
-        The problem opened-differently; differs names the fields.
+        The problem opened-differently (differs names the fields) or upgrade-not-finished (call and
+        proof need feature level 2).
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
@@ -597,6 +630,13 @@ components:
       description: >-
         The problem not-waiting (this node has refused no data directory of that node), other-node (the node
         has to be asked itself) or state-needed (too few of the other nodes serve).
+      headers:
+        Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
+    UpgradeRefused:
+      description: The problem upgrade-refused; detail names the nodes that are older or unreachable.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
@@ -637,7 +677,7 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     Unavailable:
       description: >-
-        The problem overloaded, no-quorum, not-handed-over, undecided-in-time, intake-full, stopping, disk-stalled, quarantined, not-admitted, no-backup-now or flow-not-ready. Nothing is said about the outcome; the same request again is harmless.
+        The problem overloaded, no-quorum, not-handed-over, undecided-in-time, intake-full, stopping, disk-stalled, quarantined, not-admitted, no-backup-now, no-signing-key or flow-not-ready. Nothing is said about the outcome; the same request again is harmless.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         Retry-After: { $ref: "#/components/headers/Retry-After" }
@@ -667,6 +707,11 @@ components:
         flow: { type: string, description: A configured flow; the default flow if absent. }
         subject: { type: string, description: At most 256 bytes in UTF-8. }
         expires_in: { type: integer, minimum: 10, maximum: 86400 }
+        call:
+          type: string
+          pattern: "^[A-Za-z0-9._:-]{1,128}$"
+          description: The call that gets through if the verifying report names none.
+        proof: { type: boolean, description: Whether redirects carry a proof; the flow's setting if absent. }
         challenge:
           type: object
           additionalProperties: false
@@ -722,6 +767,7 @@ components:
             channel: { type: string }
             call: { type: string }
             region: { type: string }
+            verified_call: { type: string, description: The one call that may go to the verified target. }
         counts:
           type: object
           required: [callbacks, repeated, mismatched, late, contradicted, stale]
@@ -768,10 +814,14 @@ components:
           properties:
             action: { type: string, enum: [redirect, hangup, gather, wait, none] }
             url: { type: string, description: With redirect. }
+            proof: { type: string, description: With redirect; the JWT that url has as verdict_proof. }
             digits: { type: integer, description: With gather. }
             tries_left: { type: integer, description: With gather. }
             step: { type: integer, description: With gather; numbers it. }
             seconds: { type: integer, description: With wait. }
+        call_verified:
+          type: boolean
+          description: Whether the request's call is the verified one; only if it names a call of a terminal attempt.
     Timeline:
       type: object
       required: [attempt, entries]
@@ -810,6 +860,10 @@ components:
               channel: { type: string }
               status: { type: string }
               outcome: { type: string }
+              code: { type: string, enum: [right, wrong, incomplete, duplicate] }
+              answered_by: { type: string, enum: [human, machine, fax] }
+              turned_away: { const: true, description: The attempt was verified but not for this call. }
+              received_in_time: { const: true, description: Digits received before the expiry and committed after it. }
               disposition: { type: string }
               differs: { type: array, items: { type: string } }
               state_before: { $ref: "#/components/schemas/State" }
@@ -819,11 +873,12 @@ components:
     Cluster:
       type: object
       required:
-        [leader, term, node, best_leader, decision_ms, best_decision_ms, election_timeout_ms, retention, nodes]
+        [leader, term, node, level, best_leader, decision_ms, best_decision_ms, election_timeout_ms, retention, nodes]
       properties:
         leader: { type: [integer, "null"] }
         term: { type: integer }
         node: { type: integer, description: The node that answers. }
+        level: { type: integer, description: The feature level that this node has applied. }
         best_leader:
           type: [integer, "null"]
           description: >-
@@ -850,7 +905,7 @@ components:
           items:
             type: object
             required:
-              [node, region, role, disk, commit_index, applied_index, reachable, round_trip_ms, http, condition, directory, starts, refused, intake, clock_correction_ms, log_missing_entries]
+              [node, region, role, disk, commit_index, applied_index, reachable, round_trip_ms, http, condition, directory, starts, refused, intake, clock_correction_ms, log_missing_entries, version, supported_level]
             properties:
               node: { type: integer }
               region: { type: string }
@@ -883,6 +938,29 @@ components:
               log_missing_entries:
                 description: Entries of the log that are not on its disk, and should be; null for the other nodes.
                 type: [integer, "null"]
+              version: { type: [string, "null"], description: Its release; null if unknown. }
+              supported_level: { type: [integer, "null"], description: Its highest feature level; null if unknown. }
+    Upgrade:
+      type: object
+      required: [level]
+      properties:
+        level: { type: integer }
+    KeySet:
+      type: object
+      required: [keys]
+      properties:
+        keys:
+          type: array
+          items:
+            type: object
+            required: [kty, crv, use, alg, kid, x]
+            properties:
+              kty: { const: OKP }
+              crv: { const: Ed25519 }
+              use: { const: sig }
+              alg: { const: EdDSA }
+              kid: { type: string, description: The key's thumbprint (RFC 7638). }
+              x: { type: string }
     HandOver:
       type: object
       additionalProperties: false
@@ -982,6 +1060,9 @@ components:
             - urn:verdict:problem:too-many-flows
             - urn:verdict:problem:disk-full
             - urn:verdict:problem:malformed-message
+            - urn:verdict:problem:upgrade-not-finished
+            - urn:verdict:problem:upgrade-refused
+            - urn:verdict:problem:no-signing-key
         title: { type: string }
         status: { type: integer }
         detail: { type: string }
