@@ -29,6 +29,8 @@ package struct BackupManifest: Hashable, Sendable {
     package var state: [UInt8]
     /// Tells which `digest_key` the log's digests were made with (`DigestKeyMark`); 0 if that is not known.
     package var digestKeyMark: UInt64
+    /// The feature level of the state; stored as the format version, so that older releases refuse the backup.
+    package var level: UInt8 = 1
     /// By name.
     package var files: [File]
 
@@ -36,7 +38,8 @@ package struct BackupManifest: Hashable, Sendable {
     /// The same in the making.
     static let unfinished = "BACKUP.new"
     static let magic: UInt64 = 0x5055_4b43_4142_4456  // "VDBACKUP"
-    static let version: UInt32 = 1
+    /// The newest; all versions have one layout.
+    static let version: UInt32 = 2
     /// Above any that a log comes to.
     static let maxIndex = LogIndex(1 << 62)
     private static let fixedSize = 128
@@ -45,7 +48,7 @@ package struct BackupManifest: Hashable, Sendable {
     package func encoded() -> [UInt8] {
         var bytes: [UInt8] = []
         bytes.append(littleEndian: Self.magic)
-        bytes.append(littleEndian: Self.version)
+        bytes.append(littleEndian: UInt32(level))
         bytes.append(littleEndian: node.number)
         bytes.append(littleEndian: madeAt)
         bytes.append(littleEndian: directory.high)
@@ -85,10 +88,11 @@ package struct BackupManifest: Hashable, Sendable {
             throw damaged("its checksum does not match")
         }
         let version = bytes.uint32(at: 8)
-        guard version == Self.version else {
+        guard (1...Self.version).contains(version) else {
             throw .unsupportedVersion(file: Self.name, found: version, supported: Self.version)
         }
         guard end >= Self.fixedSize else { throw damaged("it is too short") }
+        level = UInt8(version)
         node = NodeID(bytes.uint32(at: 12))
         madeAt = bytes.uint64(at: 16)
         directory = DirectoryID(high: bytes.uint64(at: 24), low: bytes.uint64(at: 32))

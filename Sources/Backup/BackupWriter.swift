@@ -2,6 +2,7 @@ import Digest
 package import Journal
 package import Raft
 import Store
+import Verification
 
 /// Makes a backup of what a running node gives, piece by piece.
 ///
@@ -240,6 +241,7 @@ package struct BackupWriter: Sendable {
             digestKeyMark: plan.digestKeyMark,
             files: []
         )
+        manifest.level = try checkpoint.state().level.number
         for name in (plan.files.map(\.name) + entryFiles).sorted() {
             let (bytes, sha256) = try BackupInspection.hash(name, &disk)
             manifest.files.append(.init(name: name, bytes: bytes, sha256: sha256))

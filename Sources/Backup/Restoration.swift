@@ -107,6 +107,7 @@ package struct Restoration: Sendable {
         )
         // No process has started on it, and it may be moved to where one will.
         identity.starts = 0
+        identity.level = backup.level
         identity.restoredThrough = backup.entry
         var file = IdentityFile(identity)
         try Self.perform(file.write(isThere: false) + [.syncDirectory], &disk)

@@ -22,6 +22,15 @@ package enum Base64 {
         String(decoding: encode(bytes), as: UTF8.self)
     }
 
+    /// With the URL-safe alphabet and no padding (RFC 4648 §5), as JWTs have it.
+    package static func urlString(_ bytes: [UInt8]) -> String {
+        let text = encode(bytes).prefix { $0 != padding }.map { digit in
+            digit == UInt8(ascii: "+")
+                ? UInt8(ascii: "-") : digit == UInt8(ascii: "/") ? UInt8(ascii: "_") : digit
+        }
+        return String(decoding: text, as: UTF8.self)
+    }
+
     /// Strict decoding, so that one value has one spelling.
     ///
     /// - Returns: `nil` for a foreign byte (white space too), wrong padding, or unused bits that are

@@ -57,6 +57,8 @@ package struct DirectoryIdentity: Hashable, Sendable {
     /// It forms one with none but directories whose logs end there too: what the state stands for is
     /// committed, and the others have to have it.
     package var restoredThrough: EntryID?
+    /// The feature level that a release must support to open this directory; stored as the file's format version.
+    package var level: UInt8 = 1
     /// All members, sorted by number, as far as they have been met.
     package var members: [MemberRecord]
 

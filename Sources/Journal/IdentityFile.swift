@@ -9,7 +9,8 @@ package import Raft
 package struct IdentityFile: Sendable {
     package static let name = "IDENTITY"
     static let magic: UInt64 = 0x5954_4E45_4449_4456  // "VDIDENTY"
-    static let version: UInt32 = 1
+    /// The newest; all versions have one layout.
+    static let version: UInt32 = 2
     static let slotSize = 4096
     static let size = 2 * slotSize
     private static let membersAt = 256
@@ -107,7 +108,7 @@ package struct IdentityFile: Sendable {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(Self.slotSize)
         bytes.append(littleEndian: Self.magic)
-        bytes.append(littleEndian: Self.version)
+        bytes.append(littleEndian: UInt32(identity.level))
         bytes.append(littleEndian: identity.node.number)
         bytes.append(littleEndian: generation)
         bytes.append(identity.directory)
@@ -153,7 +154,7 @@ package struct IdentityFile: Sendable {
             CRC32C.checksum(of: bytes, in: checked) == bytes.uint32(at: checked.upperBound)
         else { return nil }
         let version = bytes.uint32(at: 8)
-        guard version == Self.version else {
+        guard (1...Self.version).contains(version) else {
             throw .unsupportedVersion(file: Self.name, found: version, supported: Self.version)
         }
         let flags = bytes.uint32(at: 88)
@@ -169,6 +170,7 @@ package struct IdentityFile: Sendable {
             run: bytes.uint64(at: 64),
             place: bytes.uint64(at: 72)
         )
+        identity.level = UInt8(version)
         let copied = bytes.directory(at: 40)
         identity.copiedFrom = copied == .none ? nil : copied
         identity.starts = bytes.uint64(at: 56)
@@ -229,16 +231,26 @@ extension IdentityFile {
     package static func check(
         _ disk: inout some Disk,
         _ configuration: JournalConfiguration,
-        members: [NodeID]
+        members: [NodeID],
+        supportedLevel: UInt8 = .max
     ) throws(JournalError) {
-        try load(from: &disk).file?.identity.check(configuration, members: members)
+        guard let identity = try load(from: &disk).file?.identity else { return }
+        guard identity.level <= supportedLevel else {
+            throw .unsupportedVersion(
+                file: name,
+                found: UInt32(identity.level),
+                supported: UInt32(supportedLevel)
+            )
+        }
+        try identity.check(configuration, members: members)
     }
 
     /// Opens a directory's identity for a new process, durably counted, and makes one where there
     /// is none.
     ///
     /// `members` are sorted; `fresh` is a number that was just drawn, for a directory that has none of its own; `place`
-    /// tells this directory from a copy of it, 0 if it is not known; `hasLog` says that a log was found in it.
+    /// tells this directory from a copy of it, 0 if it is not known; `hasLog` says that a log was found in it, and
+    /// `level` is the feature level of what was found.
     ///
     /// - Returns: the file, how the directory came to be what it is, and what was damaged.
     /// - Throws: `JournalError` if it is another node's, another cluster's or one's with other members, or the disk fails.
@@ -249,7 +261,8 @@ extension IdentityFile {
         fresh: DirectoryID,
         place: UInt64,
         run: UInt64,
-        hasLog: Bool
+        hasLog: Bool,
+        level: UInt8 = 1
     ) throws(JournalError) -> (file: IdentityFile, origin: DirectoryOrigin, damage: String?) {
         let found = try load(from: &disk)
         var file: IdentityFile
@@ -281,6 +294,7 @@ extension IdentityFile {
             origin = hasLog ? .lost : .fresh
             file = IdentityFile(new)
         }
+        file.identity.level = max(level, found.file?.identity.level ?? 1)
         file.identity.expect(members)
         // Alone, there is nobody who could know better.
         if members == [configuration.node] {

@@ -23,6 +23,22 @@ package struct NormalizedCallback: Sendable {
     package var wantsDocument: Bool
     /// How many documents in a row got no digits back before this one was asked for.
     package var pollNumber: UInt32
+    /// The level by whose rules the request was read.
+    package var level = FeatureLevel.one
+    package var shape: DigitsShape?
+    package var answeredBy: AnsweredBy?
+    /// Tells the callback's key from that of the plain event.
+    package var label: String?
+    /// The platform sent the call here because a URL that is not Verdict's failed.
+    package var isFallback = false
+    /// The request came to the fallback URL, so an error status would end the call.
+    package var isLastResort = false
+    /// It is about something else than the call's progress, such as a recording; it is only acknowledged.
+    package var isIgnored = false
+    /// The field that made a live call's request unreadable; the request then counts as a poll.
+    package var unreadableField: String?
+    /// Set if a hold document asked for this request again.
+    package var hold: HoldHistory?
 
     package init(
         call: String,
@@ -44,6 +60,69 @@ package struct NormalizedCallback: Sendable {
         self.occurredAt = occurredAt
         self.wantsDocument = wantsDocument
         self.pollNumber = pollNumber
+    }
+
+    /// The callback as the state machine takes it; `digits` is the keyed digest of what was keyed in.
+    package func callback(
+        of attempt: AttemptID,
+        provider: String,
+        digits: [UInt8]?,
+        origin: Origin
+    ) -> Callback {
+        let key =
+            if let label {
+                CallbackKey(provider: provider, call: call, event: event, label: label)
+            } else if let digits, sequence == nil {
+                CallbackKey(provider: provider, call: call, digitsDigest: digits)
+            } else {
+                CallbackKey(provider: provider, call: call, event: event, sequence: sequence)
+            }
+        var callback = Callback(
+            attempt: attempt,
+            key: key,
+            provider: provider,
+            call: call,
+            event: event,
+            sequence: sequence,
+            digits: digits,
+            status: status,
+            outcome: nil,
+            channel: "voice",
+            occurredAt: occurredAt,
+            origin: origin
+        )
+        if let hold, hold.since.milliseconds < origin.receivedAt.milliseconds {
+            callback.origin.receivedAt = hold.since
+        }
+        callback.shape = shape
+        callback.answeredBy = answeredBy
+        callback.isFallback = isFallback
+        return callback
+    }
+}
+
+/// What has happened to a held request so far; it travels in the URL, since the next node may be another one.
+package struct HoldHistory: Hashable, Sendable {
+    /// Hold documents so far.
+    package var count: UInt32
+    /// When a node first received the request.
+    package var since: WallTime
+    /// The platform has tried its fallback URL.
+    package var hasUsedFallback: Bool
+
+    var text: String { "\(count)-\(since.milliseconds)-\(hasUsedFallback ? 1 : 0)" }
+}
+
+extension HoldHistory {
+    init?(_ text: ArraySlice<UInt8>) {
+        let parts = String(decoding: text, as: UTF8.self).split(separator: "-")
+        guard parts.count == 3, let count = UInt16(parts[0]), let since = UInt64(parts[1])
+        else { return nil }
+        self.init(
+            count: UInt32(count),
+            since: WallTime(milliseconds: since),
+            hasUsedFallback: parts[2] == "1"
+        )
     }
 }
 

@@ -26,7 +26,8 @@ package enum Provider: Sendable {
     /// What acknowledges a callback that needs no next step, whatever becomes of it; nil for one that does.
     package func acknowledgement(of callback: NormalizedCallback) -> Response? {
         switch self {
-        case .twilio: callback.wantsDocument ? nil : Response(status: 200)
+        case .twilio:
+            callback.wantsDocument ? nil : TwilioAnswer.acknowledgement(at: callback.level)
         }
     }
 
@@ -35,42 +36,55 @@ package enum Provider: Sendable {
     ///
     /// Asked again it is the same callback: the same key, the same meaning.
     ///
-    /// `digits` is the keyed digest of the digits that came with the callback.
-    ///
+    /// - Parameters:
+    ///   - received: the request.
+    ///   - callback: the same, with its digits' digest and its time of receipt.
+    ///   - flow: the attempt's, or the default flow if this node does not know the attempt.
+    ///   - destination: the node that the call asks next; `nil` for this one.
     /// - Returns: nil where the platform has no such words, or wants no document.
     package func hold(
-        _ callback: NormalizedCallback,
-        of attempt: AttemptID,
-        digits: [UInt8]?
+        _ received: NormalizedCallback,
+        as callback: Callback,
+        flow: FlowDefinition,
+        movingTo destination: PublicOrigin? = nil
     ) -> Response? {
         switch self {
-        case .twilio: TwilioAnswer.hold(callback, of: attempt, digits: digits)
+        case .twilio: TwilioAnswer.hold(received, as: callback, flow: flow, movingTo: destination)
+        }
+    }
+
+    /// Tells the caller that the call cannot go on, and ends it.
+    package func apology(flow: FlowDefinition) -> Response {
+        switch self {
+        case .twilio: TwilioAnswer.apology(flow: flow)
         }
     }
 
     /// Checks a request to `/v1/callbacks/{provider}/{attempt}` and says what it reports.
-    package func receive(_ request: Request, at origin: PublicOrigin) throws(CallbackError)
-        -> NormalizedCallback
-    {
+    ///
+    /// `level` is the attempt's, so that a request has the same key before and after an upgrade.
+    package func receive(
+        _ request: Request,
+        at origins: [PublicOrigin],
+        level: FeatureLevel
+    ) throws(CallbackError) -> NormalizedCallback {
         switch self {
-        case .twilio(let twilio): try twilio.receive(request, at: origin)
+        case .twilio(let twilio): try twilio.receive(request, at: origins, level: level)
         }
     }
 
     /// The platform's form of a decision; the same arguments give the same bytes.
+    ///
+    /// `wasHeld` says that a poll has waited at this node, so the call need not pause before the next one.
     package func response(
         to callback: NormalizedCallback,
         answer: Answer,
-        flow: FlowDefinition
+        flow: FlowDefinition,
+        wasHeld: Bool = false
     ) -> Response {
         switch self {
         case .twilio:
-            TwilioAnswer.response(
-                to: answer,
-                flow: flow,
-                wantsDocument: callback.wantsDocument,
-                pollNumber: callback.pollNumber
-            )
+            TwilioAnswer.response(to: callback, answer: answer, flow: flow, wasHeld: wasHeld)
         }
     }
 }

@@ -1,6 +1,6 @@
 private import Digest
-package import HTTP
-package import Verification
+internal import HTTP
+internal import Verification
 
 /// Words a decision in TwiML.
 ///
@@ -12,36 +12,56 @@ package enum TwilioAnswer {
     package static let maxSilentPolls: UInt32 = 3
     private static let contentType = "text/xml; charset=utf-8"
 
-    /// The answer to a callback.
-    ///
-    /// A status callback's is an empty 200: Twilio ignores its body.
-    package static func response(
-        to answer: Answer,
+    /// Seconds of silence before a call that is held asks again.
+    package static let holdSeconds: UInt8 = 2
+    /// A waiting caller hears a reminder at least this often.
+    private static let reminderSeconds: UInt8 = 30
+    /// How long a poll is held, at most.
+    private static let heldPollSeconds: UInt8 = 10
+
+    /// The answer to a status callback; Twilio logs an error for level 1's, which has no content type.
+    static func acknowledgement(at level: FeatureLevel) -> Response {
+        level == .one ? Response(status: 200) : response(TwiML())
+    }
+
+    static func response(
+        to callback: NormalizedCallback,
+        answer: Answer,
         flow: FlowDefinition,
-        wantsDocument: Bool,
-        pollNumber: UInt32
+        wasHeld: Bool
     ) -> Response {
-        guard wantsDocument else { return Response(status: 200) }
+        guard callback.wantsDocument else { return acknowledgement(at: flow.level) }
         var document = TwiML()
-        let (nextPoll, overflowed) = pollNumber.addingReportingOverflow(1)
-        let again = self.url(answer.attempt, "poll=\(overflowed ? pollNumber : nextPoll)")
+        let poll = callback.pollNumber
+        let again = url(answer.attempt, ["poll=\(poll == .max ? poll : poll + 1)"], flow)
         switch answer.next {
         case .none: break
-        case .hangup: document.hangup()
+        case .hangup:
+            if let prompt = answer.prompt { document.say(flow.speech(prompt)) }
+            document.hangup()
         case .redirect(let url): document.redirect(url)
-        case .wait(let seconds):
+        case .wait(let seconds) where flow.level == .one:
             // Said once, not before each pause.
-            if pollNumber == 0 { document.say(flow.prompt, language: flow.language) }
+            if poll == 0 { document.say(flow.speech(.first)) }
             document.pause(seconds: seconds)
+            document.redirect(again)
+        case .wait(let seconds):
+            // The call waits in a held poll, since it could not be told of the outcome during a pause.
+            let interval = wasHeld ? heldPollSeconds : min(max(seconds, 1), reminderSeconds)
+            if poll % UInt32(reminderSeconds / interval) == 0 {
+                document.say(flow.speech(answer.prompt ?? .first))
+            }
+            if callback.event == .poll, !wasHeld { document.pause(seconds: interval) }
             document.redirect(again)
         case .gather(let digits, _, let step):
             document.gather(
                 digits: digits,
-                action: self.url(answer.attempt, "step=\(step)"),
-                prompt: step > 1 ? flow.retryPrompt : flow.prompt,
-                language: flow.language
+                timeout: flow.call?.timeoutSeconds,
+                takesSymbols: answer.gathersSymbols,
+                action: url(answer.attempt, ["step=\(step)"], flow),
+                prompt: flow.speech(answer.prompt ?? (step > 1 ? .retry : .first))
             )
-            if pollNumber < maxSilentPolls {
+            if poll < maxSilentPolls {
                 document.redirect(again)
             } else {
                 document.hangup()
@@ -50,36 +70,45 @@ package enum TwilioAnswer {
         return response(document)
     }
 
-    /// Seconds of silence before a call that is held asks again.
-    package static let holdSeconds: UInt8 = 2
-
-    /// A pause, and a redirect to the URL that was asked for.
+    /// A request to wait, and a redirect to the URL that was asked for, at this node or another.
     ///
     /// What the URL said of the request it says again, so that it has the same key: a digits callback the step
     /// and the keyed digest of the digits, since Twilio sends what was keyed in only once; a poll
     /// its place in the row, since a hold is no silence of the caller.
     ///
     /// - Returns: nil for a status callback, which wants no document.
-    package static func hold(
-        _ callback: NormalizedCallback,
-        of attempt: AttemptID,
-        digits: [UInt8]?
+    static func hold(
+        _ received: NormalizedCallback,
+        as callback: Callback,
+        flow: FlowDefinition,
+        movingTo destination: PublicOrigin?
     ) -> Response? {
-        guard callback.wantsDocument else { return nil }
+        guard received.wantsDocument else { return nil }
         var query: [String] = []
-        switch callback.event {
-        case .poll: query.append("poll=\(callback.pollNumber)")
-        case .digits:
-            guard let digits else { return nil }
-            if let step = callback.sequence { query.append("step=\(step)") }
+        if received.event == .poll { query.append("poll=\(received.pollNumber)") }
+        if let digits = callback.digits {
+            if let step = received.sequence { query.append("step=\(step)") }
             query.append("digest=" + Hex.string(digits))
-        case .initiated, .ringing, .answered, .ended, .outcome, .cancel: break
+            if let shape = received.shape { query.append("shape=\(shape.rawValue)") }
         }
-        var document = TwiML()
-        document.pause(seconds: holdSeconds)
-        document.redirect(
-            url(attempt, query.isEmpty ? nil : query.joined(separator: "&"))
+        let before = received.hold?.count ?? 0
+        let history = HoldHistory(
+            count: before + 1,
+            since: callback.origin.receivedAt,
+            hasUsedFallback: received.isLastResort || received.hold?.hasUsedFallback == true
         )
+        query.append("held=" + history.text)
+        var document = TwiML()
+        if before % 2 == 0 { document.say(flow.speech(.hold)) }
+        if destination == nil { document.pause(seconds: holdSeconds) }
+        document.redirect(url(callback.attempt, query, flow, at: destination))
+        return response(document)
+    }
+
+    static func apology(flow: FlowDefinition) -> Response {
+        var document = TwiML()
+        document.say(flow.speech(.error))
+        document.hangup()
         return response(document)
     }
 
@@ -88,83 +117,15 @@ package enum TwilioAnswer {
     }
 
     /// An attempt ID needs no escaping in a path.
-    private static func url(_ attempt: AttemptID, _ query: String?) -> String {
-        "../twilio/\(attempt.text)" + (query.map { "?\($0)" } ?? "")
-    }
-}
-
-/// A TwiML document under construction; everything written is escaped.
-private struct TwiML {
-    private var bytes: [UInt8] = []
-    private var isEmpty = true
-
-    init() {
-        bytes.reserveCapacity(512)
-        write("<Response")
-    }
-
-    mutating func hangup() {
-        open()
-        write("<Hangup/>")
-    }
-
-    mutating func redirect(_ url: String) {
-        open()
-        write(#"<Redirect method="POST">"#)
-        escape(url)
-        write("</Redirect>")
-    }
-
-    mutating func pause(seconds: UInt8) {
-        open()
-        write("<Pause length=\"\(seconds)\"/>")
-    }
-
-    mutating func say(_ text: String, language: String) {
-        guard !text.isEmpty else { return }
-        open()
-        write("<Say language=\"")
-        escape(language)
-        write("\">")
-        escape(text)
-        write("</Say>")
-    }
-
-    mutating func gather(digits: UInt8, action: String, prompt: String, language: String) {
-        open()
-        write("<Gather input=\"dtmf\" numDigits=\"\(digits)\" action=\"")
-        escape(action)
-        write(#"" method="POST">"#)
-        say(prompt, language: language)
-        write("</Gather>")
-    }
-
-    consuming func finish() -> [UInt8] {
-        write(isEmpty ? "/>" : "</Response>")
-        return bytes
-    }
-
-    private mutating func open() {
-        if isEmpty { write(">") }
-        isEmpty = false
-    }
-
-    private mutating func write(_ markup: String) { bytes.append(contentsOf: markup.utf8) }
-
-    /// For text and for attributes; what XML 1.0 has no place for becomes a space.
-    private mutating func escape(_ text: String) {
-        for scalar in text.unicodeScalars {
-            switch scalar {
-            case "&": write("&amp;")
-            case "<": write("&lt;")
-            case ">": write("&gt;")
-            case "\"": write("&quot;")
-            case "'": write("&#39;")
-            case "\u{0}"..<"\u{20}", "\u{fffe}", "\u{ffff}": bytes.append(UInt8(ascii: " "))
-            default:
-                // Every scalar of a string has an encoding.
-                if let encoded = UTF8.encode(scalar) { bytes.append(contentsOf: encoded) }
-            }
-        }
+    private static func url(
+        _ attempt: AttemptID,
+        _ query: [String],
+        _ flow: FlowDefinition,
+        at origin: PublicOrigin? = nil
+    ) -> String {
+        let base = origin.map { "\($0.text)/v1/callbacks" } ?? ".."
+        let overrides = flow.call?.connectionOverrides ?? ""
+        return "\(base)/twilio/\(attempt.text)?\(query.joined(separator: "&"))"
+            + (overrides.isEmpty ? "" : "#\(overrides)")
     }
 }

@@ -30,11 +30,11 @@ struct TwilioKey: Sendable {
 }
 
 extension TwilioProvider {
-    /// Checks a request's signature over the configured origin and the request's own target.
+    /// Checks a request's signature over the configured origins and the request's own target.
     ///
     /// - Returns: the signed parameters; `nil` if the body is authentic but not a form.
     /// - Throws: `unauthenticated` with the reason; `malformed` if what is signed does not decode.
-    package func authenticate(_ request: Request, at origin: PublicOrigin) throws(CallbackError)
+    package func authenticate(_ request: Request, at origins: [PublicOrigin]) throws(CallbackError)
         -> Form?
     {
         let headers = request.headers
@@ -44,7 +44,7 @@ extension TwilioProvider {
         guard headers.count("x-twilio-signature") == 1,
             let signature = Base64.decode(signatureText)
         else { throw .unauthenticated(.malformedHeader) }
-        let keys = try candidateKeys(headers)
+        let sharedKeys = try namedSharedKeys(headers)
 
         let isQuery = request.method == .get
         guard !isQuery || request.body.isEmpty else { throw .unauthenticated(.bodyNotCovered) }
@@ -62,18 +62,22 @@ extension TwilioProvider {
 
         var tail = Array(request.target.utf8)
         if !isQuery, let form { TwilioSignature.appendSorted(form, to: &tail) }
-        guard TwilioSignature.isValid(signature, keys: keys, origin: origin, tail: tail) else {
+        var keys = sharedKeys ?? authTokens
+        if sharedKeys == nil, !accountTokens.isEmpty, let account = form?.first("AccountSid") {
+            keys += accountTokens[String(decoding: account, as: UTF8.self)] ?? []
+        }
+        guard !keys.isEmpty else { throw .unauthenticated(.unknownKey) }
+        guard TwilioSignature.isValid(signature, keys: keys, origins: origins, tail: tail) else {
             throw .unauthenticated(.signatureMismatch)
         }
         if form == nil { try checkBodyHash(request) }
         return form
     }
 
-    /// The keys that may have signed: the one the settings header names, else the Auth Tokens.
-    private func candidateKeys(_ headers: Headers) throws(CallbackError) -> [TwilioKey] {
+    /// The shared key that the settings header names; `nil` if an Auth Token has signed.
+    private func namedSharedKeys(_ headers: Headers) throws(CallbackError) -> [TwilioKey]? {
         guard let settings = headers.first("x-twilio-webhooks-signature-settings") else {
-            guard !authTokens.isEmpty else { throw .unauthenticated(.unknownKey) }
-            return authTokens
+            return nil
         }
         guard headers.count("x-twilio-webhooks-signature-settings") == 1 else {
             throw .unauthenticated(.malformedHeader)
@@ -145,14 +149,14 @@ package enum TwilioSignature {
         }
     }
 
-    /// Tries each key over each spelling of the origin, in constant time each.
+    /// Tries each key over each spelling of each origin, in constant time each.
     static func isValid(
         _ signature: [UInt8],
         keys: [TwilioKey],
-        origin: PublicOrigin,
+        origins: [PublicOrigin],
         tail: [UInt8]
     ) -> Bool {
-        for spelling in origin.spellings {
+        for spelling in origins.lazy.flatMap(\.spellings) {
             let text = spelling + tail
             for key in keys where key.key.isValid(signature, for: text) { return true }
         }

@@ -31,6 +31,10 @@ package struct Entry: Hashable, Sendable {
         case command = 1
         /// A membership; reserved for membership changes.
         case configuration = 2
+        /// Raises the cluster's feature level to the payload's one byte.
+        ///
+        /// A kind of its own, so that a level-1 node refuses it. Such a node would skip an unknown command and diverge.
+        case activation = 3
     }
 
     package var id: EntryID

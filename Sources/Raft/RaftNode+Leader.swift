@@ -40,6 +40,7 @@ extension RaftNode {
     /// - Returns: why they were not taken; nil when they were.
     package mutating func propose(
         _ payloads: [[UInt8]],
+        kind: Entry.Kind = .command,
         wall: Timestamp,
         at now: Instant,
         into actions: inout [Action]
@@ -51,7 +52,7 @@ extension RaftNode {
         let time = clock.stamp(wall: wall, at: now)
         invariant(time >= log.lastTime, "time \(time) after \(log.lastTime)")
         writes.reserve(payloads.count)
-        for payload in payloads { appendAsLeader(kind: .command, payload: payload, time: time) }
+        for payload in payloads { appendAsLeader(kind: kind, payload: payload, time: time) }
         finish(at: now, into: &actions)
         return nil
     }

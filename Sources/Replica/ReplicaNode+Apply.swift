@@ -1,6 +1,6 @@
 internal import Journal
 package import Raft
-internal import Verification
+package import Verification
 
 extension ReplicaNode {
     /// Entries applied in one turn, at most, so that a backlog does not hold the loop.
@@ -53,15 +53,18 @@ extension ReplicaNode {
         checkpointing.appliedBytes += entry.cost
         let changedBefore = mayHaveChangedAt
         mayHaveChangedAt = entry.index
+        if let level = entry.activatedLevel, level > machine.level {
+            output.notices.append(.levelActivated(level, at: entry.index))
+        }
         let index = EntryIndex(entry.index.number)
         let time = LogTime(milliseconds: entry.time.milliseconds)
         guard entry.kind == .command else {
-            machine.applyNothing(at: index, time: time)
+            machine.applyControl(entry, at: index, time: time)
             return
         }
         let command: Command
         do {
-            command = try Command(decoding: entry.payload)
+            command = try Command(decoding: entry.payload, upTo: machine.level)
         } catch {
             counters.undecodable += 1
             machine.applyUndecodable(at: index, time: time)
@@ -132,10 +135,10 @@ extension ReplicaNode {
         let index = EntryIndex(entry.index.number)
         let time = LogTime(milliseconds: entry.time.milliseconds)
         guard entry.kind == .command else {
-            machine.applyNothing(at: index, time: time)
+            machine.applyControl(entry, at: index, time: time)
             return
         }
-        guard let command = try? Command(decoding: entry.payload) else {
+        guard let command = try? Command(decoding: entry.payload, upTo: machine.level) else {
             counters.undecodable += 1
             machine.applyUndecodable(at: index, time: time)
             return
@@ -149,6 +152,14 @@ extension ReplicaNode {
                 _ = intake.applied(request, at: entry.index)
             }
         }
+    }
+}
+
+extension StateMachine {
+    /// Applies an entry that carries no command.
+    package mutating func applyControl(_ entry: Entry, at index: EntryIndex, time: LogTime) {
+        guard let level = entry.activatedLevel else { return applyNothing(at: index, time: time) }
+        activate(level, at: index, time: time)
     }
 }
 

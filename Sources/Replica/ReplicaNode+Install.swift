@@ -1,6 +1,7 @@
 import Journal
 import Raft
 import Store
+import Verification
 
 /// A checkpoint that is fetched from another node.
 ///
@@ -214,17 +215,23 @@ extension ReplicaNode {
             // It may have been replaced between two pieces.
             return abandonInstall("\(error)")
         }
+        let level: FeatureLevel
         do throws(JournalError) {
-            _ = try manifest.state()
+            level = try manifest.state().level
         } catch {
             // Of a newer program, for one: no start could use it.
             nextFetchAt = now.advanced(by: ReplicaNode.damagePause)
             return abandonInstall("\(error)")
         }
+        guard supports(level) else {
+            nextFetchAt = now.advanced(by: ReplicaNode.damagePause)
+            return abandonInstall("it has feature level \(level)")
+        }
         guard manifest.cluster == configuration.journal.cluster, isOfUse(manifest.entry) else {
             nextFetchAt = now.advanced(by: ReplicaNode.newsPause)
             return abandonInstall("it is no news")
         }
+        registry?.require(level)
         output.notices.append(.installBegun(manifest.entry, from: install.source))
         install.theirs = manifest
         var ours = manifest
@@ -381,6 +388,7 @@ extension ReplicaNode {
     mutating func nextInstallBatch() -> DiskBatch? {
         guard installing?.isWriting == false, !store.isBatchUnderWay, let batch = installing?.batch
         else { return nil }
+        if registry?.isFencePending == true { return nil }
         // What an earlier try left may take up the room.
         if case .room = installing?.phase, store.hasRemovals { return nil }
         // The promise must be there before the log may be found shorter than the checkpoint, and the state that differs

@@ -19,6 +19,8 @@ package struct PeerState: Hashable, Sendable {
     package var lastHeardAt: Instant?
     @inline(__always)
     package var status: NodeStatus?
+    /// What it has announced on this link.
+    package var release: Release?
     /// The newest digests that it has said, oldest first: all of the state that it has now.
     var marks: [DigestMark] = []
     /// Its directory is the one that stands for it.
@@ -116,6 +118,10 @@ extension ReplicaNode {
             reads.requeueAll()
         }
         output.messages.append(.init(to: peer, message: .ping(sentAt: now, status)))
+        // Before the members, so that a new cluster's first leader knows every release.
+        if configuration.release.level > .one {
+            output.messages.append(.init(to: peer, message: .roundTrips(roundTripReport(at: now))))
+        }
         sendMembers(to: peer)
     }
 
@@ -127,6 +133,7 @@ extension ReplicaNode {
         guard let i = peers.firstIndex(where: { $0.node == peer }) else { return }
         peers[i].isConnected = false
         peers[i].roundTrip = nil
+        peers[i].release = nil
         peers[i].marks = []
         if pulling.withheld?.by == peer { pulling.withheld = nil }
         // Its clock goes on meanwhile, as this node's does: what was seen of it still tells which are right.
@@ -144,7 +151,7 @@ extension ReplicaNode {
         peers[i].lastHeardAt = now
         switch message {
         case .raft(let message):
-            guard message.from == peer else { return }
+            guard message.from == peer, supports(message) else { return }
             notePromise(message)
             raft.received(message, at: now, into: &actions)
             settle(at: now)
@@ -189,7 +196,13 @@ extension ReplicaNode {
             {
                 peers[i].pieces.pingTook(sample, electionTimeout: raft.timing.electionTimeout)
             }
-        case .roundTrips(let report): received(report, from: i, at: now)
+        case .roundTrips(let report):
+            noteRelease(in: report, of: i)
+            received(report, from: i, at: now)
+        case .activationWanted(let level):
+            if level == configuration.release.level, raft.role == .leader {
+                activation.peerRequested()
+            }
         }
     }
 

@@ -18,7 +18,9 @@ extension ReplicaNode {
     package mutating func answerLocally(_ callback: Callback) -> Decision? {
         guard isServing, let decision = machine.knownAnswer(to: callback) else { return nil }
         counters.answeredLocally += 1
-        ledger.note(callback)
+        var recorded = callback
+        recorded.key = machine.recordedKey(of: callback)
+        ledger.note(recorded)
         return decision
     }
 

@@ -138,6 +138,7 @@ package struct ReplicaNode: ~Copyable {
     var intakeRead: (number: UInt64, began: Instant)?
     var nextIntakeReadAt: Instant
     var placement: Placement
+    var activation: Activation
     var backups: [Backup] = []
     var backupReads = BackupReads()
     package var counters = ReplicaCounters()
@@ -175,7 +176,8 @@ package struct ReplicaNode: ~Copyable {
                 on: &disk,
                 configuration,
                 identity,
-                hasLog: log.lastIndex > .zero || log.hardState.currentTerm > .zero
+                hasLog: log.lastIndex > .zero || log.hardState.currentTerm > .zero,
+                level: max(start.machine.level, ReplicaNode.highestActivation(in: log.tail) ?? .one)
             )
             registry = opened.registry
             for admitted in start.machine.readmissions { registry?.admit(MemberTag(admitted)) }
@@ -212,6 +214,10 @@ package struct ReplicaNode: ~Copyable {
         self.peers = membership.others(than: configuration.raft.node)
             .map { PeerState(node: $0, isVoter: membership.isVoter($0)) }
         self.placement = Placement(peers: peers.count, configuration.placement)
+        self.activation = Activation(
+            isFounder: log.lastIndex == .zero
+                && registry.map { $0.origin == .fresh || !$0.durable.isFormed } ?? true
+        )
         self.nextReportAt = now.advanced(by: configuration.repeatReportInterval)
         self.lastTurnAt = now
         self.nextHousekeepingAt = now
@@ -268,8 +274,10 @@ package struct ReplicaNode: ~Copyable {
             raft.deadlineReached(at: now, into: &actions)
             settle(at: now)
         }
+        driveActivation(at: now)
         if nextHousekeepingAt <= now { keepHouse(at: now) }
         let hasMore = applyCommitted(at: now)
+        activation.complete(isActive: isFullyUpgraded, at: now, into: &output)
         forwarded.applied(through: appliedIndex)
         proposeTickIfDue(at: now, wall: wall)
         proposeSettingsIfDue()
@@ -307,7 +315,7 @@ package struct ReplicaNode: ~Copyable {
         if registry?.isWriting == true || journal.isBatchUnderWay { return }
         // They take turns: neither may keep the other waiting for ever on a slow disk.
         let batch =
-            isRegistrysTurn
+            isRegistrysTurn || registry?.isFencePending == true
             ? identityWrite() ?? journal.nextBatch() : journal.nextBatch() ?? identityWrite()
         guard let batch else { return }
         isRegistrysTurn = ReplicaNode.carriesLog(batch)
@@ -403,6 +411,9 @@ package struct ReplicaNode: ~Copyable {
                 if registry?.follow(write.entries, after: write.truncateAfter) == true {
                     doMembersChange = true
                 }
+                if let level = ReplicaNode.highestActivation(in: write.entries) {
+                    registry?.require(level)
+                }
                 journal.append(write)
             case .committed:
                 break  // `applyCommitted` asks the core how far
@@ -474,7 +485,7 @@ package struct ReplicaNode: ~Copyable {
                 )
                 // Until all have met it is said again and again: any message may be lost.
                 if registry?.durable.isFormed == false { sendMembers(to: peer.node) }
-                guard sharesRoundTrips else { continue }
+                guard sharesRoundTrips || !isFullyUpgraded else { continue }
                 output.messages.append(
                     .init(to: peer.node, message: .roundTrips(roundTripReport(at: now)))
                 )

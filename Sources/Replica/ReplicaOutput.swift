@@ -114,6 +114,9 @@ package enum Notice: Hashable, Sendable {
     case journalReadFailed(String)
     /// A committed entry does not decode in this version; it moved nothing.
     case undecodableEntry(LogIndex, String)
+    case levelActivated(FeatureLevel, at: LogIndex)
+    /// The leader has sent data of a level above this release's, which was dropped.
+    case levelUnsupported(FeatureLevel)
     /// A batch has been under way for so long.
     case diskStalled(Duration)
     /// The batch that stalled is done.

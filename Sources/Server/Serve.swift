@@ -38,6 +38,9 @@ package func serve(configurationAt path: String) -> Int32 {
     }
     defer { lines.finish(within: .seconds(1)) }
     let log = Log(settings) { lines.write($0) }
+    for warning in configuration.warnings(with: secrets) {
+        log.warning("node", "check the configuration", ["finding": .text(warning)])
+    }
     if !Allocator.avoidPauses() {
         log.warning("node", "the allocator takes no settings: checkpoints may hold up answers")
     }
@@ -231,6 +234,7 @@ private func replicaConfiguration(
         segmentSize: configuration.journalSegmentBytes
     )
     var replica = ReplicaConfiguration(raft: raft, journal: journal, incarnation: randomNumber())
+    replica.release = .current
     // What stays free anyway counts: that is there for the next start.
     replica.roomForStart =
         max(0, configuration.journalSegmentBytes - configuration.journalReserveBytes) + 1 << 20

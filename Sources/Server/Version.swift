@@ -1,4 +1,6 @@
+internal import Replica
+
 /// The program's version, as `verdict --version` and the metrics say it.
 package enum VerdictVersion {
-    package static let text = "0.1.0"
+    package static let text = Release.current.version
 }

@@ -135,6 +135,15 @@ extension ClusterChecker {
         do { command = try facts.command.get() } catch {
             fail("no entry from nowhere", "\(id) does not decode: \(error)", at: now)
         }
+        if facts.entry.kind == .activation {
+            if !mayActivate {
+                fail("rollback", "\(id) activates a level that nobody asked for", at: now)
+            }
+            model.level = .newest
+        }
+        if let command, command.level > model.level {
+            fail("rollback", "\(id) is of level \(command.level), which is not active", at: now)
+        }
         let expectation = model.apply(command, index: id.index.number, time: time)
         // The rules themselves are at stake here, whatever a replica makes of them.
         if model.runsAgain {

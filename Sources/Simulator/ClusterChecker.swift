@@ -43,6 +43,8 @@ struct ClusterChecker {
     var admissions: Set<UInt64> = []
     /// What is on the nodes' disks, past all faults.
     var disks: [DiskView] = []
+    /// The cluster is new, or an operator has finished its upgrade.
+    var mayActivate = false
     var leadersSeen = 0
     var repairs: UInt64 = 0
 

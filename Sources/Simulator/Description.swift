@@ -29,7 +29,7 @@ func describe(_ post: Post) -> String {
     switch post {
     case .open(let changes): changes ? "open, with another meaning" : "open"
     case .callback(let callback, _): describe(callback)
-    case .poll: "poll"
+    case .poll(let call): "poll of \(call)"
     case .read: "read"
     case .localRead: "local read"
     }
@@ -56,6 +56,7 @@ func describe(_ message: PeerMessage) -> String {
     case .pong: "pong"
     case .pull(let message): describe(message)
     case .roundTrips: "round trips"
+    case .activationWanted(let level): "activate level \(level)"
     case .members(let tags, let isFormed): "members \(tags.count), formed: \(isFormed)"
     }
 }

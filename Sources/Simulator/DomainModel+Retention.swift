@@ -83,7 +83,7 @@ extension DomainModel.Attempt {
         let isAgreed = claim == nil || claim == state
         return Decision(
             disposition: isAgreed ? .late : .contradicted,
-            answer: terminalAnswer
+            answer: terminalAnswer(to: callback, isCompact: true)
         )
     }
 }

@@ -41,6 +41,9 @@ struct DomainModel {
         /// Log time of the decision.
         var decidedAt = UInt64.max
         var tries = 0
+        /// Entries that cost no try.
+        var incomplete = 0
+        var passedCall: String?
         var holdsDigits = false
         var graceEnds: UInt64?
         var lastEnded = 0
@@ -82,6 +85,7 @@ struct DomainModel {
     private(set) var passed: [AttemptID] = []
     /// Whether the newest entry opened an attempt whose ID carries a time, and was one's before.
     private(set) var runsAgain = false
+    var level = FeatureLevel.one
     /// What of the past is kept.
     var kept = Kept()
     /// The times that IDs carry, in milliseconds.
@@ -191,6 +195,7 @@ extension DomainModel.Attempt {
     fileprivate var stateAtDeadline: AttemptState {
         guard let graceEnds, graceEnds < expiresAt else { return .expired }
         let call = calls[lastEnded]
+        if isMachine(call.id) { return .unreachable }
         return call.wasAnswered || call.status == .completed ? .abandoned : .unreachable
     }
 
@@ -204,6 +209,7 @@ extension DomainModel.Attempt {
 
     fileprivate func differences(from other: OpenAttempt, _ otherFlow: FlowDefinition) -> [String] {
         var names: [String] = []
+        if open.call != other.call { names.append("call") }
         if open.challenge != other.challenge { names.append("challenge") }
         if open.expiresInSeconds != other.expiresInSeconds { names.append("expires_in") }
         if flow.name != otherFlow.name { names.append("flow") }
@@ -213,25 +219,13 @@ extension DomainModel.Attempt {
         return names
     }
 
-    /// The answer of a decided attempt.
-    var terminalAnswer: Answer {
-        let target = open.targets.first { $0.state == state }
-        return Answer(
-            attempt: open.attempt,
-            state: state,
-            index: EntryIndex(decidedIndex),
-            next: target.map { .redirect(url: $0.url) } ?? .hangup,
-            flow: flow.digest
-        )
-    }
-
     /// What a call on the line does next.
     var step: NextStep {
         flow.kind == .confirm || holdsDigits ? .wait(seconds: flow.waitSeconds) : gather
     }
 
     private var gather: NextStep {
-        .gather(digits: flow.digits, triesLeft: triesLeft, step: UInt32(tries) + 1)
+        .gather(digits: flow.digits, triesLeft: triesLeft, step: UInt32(tries + incomplete) + 1)
     }
 
     private func answer(_ next: NextStep, _ index: UInt64) -> Answer {
@@ -247,6 +241,7 @@ extension DomainModel.Attempt {
     fileprivate mutating func receive(_ callback: Callback, _ index: UInt64, _ time: UInt64)
         -> Decision
     {
+        let callback = renamed(callback)
         if let first = first(callback.key) {
             let differs = DomainModel.differences(first.callback, callback)
             guard !differs.isEmpty else {
@@ -263,11 +258,26 @@ extension DomainModel.Attempt {
         if state != .open {
             let disposition: Disposition =
                 claim == nil || claim == state ? .late : .contradicted
-            record(callback, disposition, terminalAnswer, index)
-            return Decision(disposition: disposition, answer: terminalAnswer)
+            record(callback, disposition, terminalAnswer(to: callback), index)
+            return Decision(disposition: disposition, answer: terminalAnswer(to: callback))
         }
-        let (disposition, next) = move(callback, claim, index, time)
-        let answer = next.map { self.answer($0, index) } ?? terminalAnswer
+        if claim == .verified { passedCall = callToPass(callback) }
+        let before = incomplete
+        var (disposition, next) = move(callback, claim, index, time)
+        let isMachine = callback.answeredBy == .machine && flow.call?.hangsUpOnMachine == true
+        if callback.event == .answered, next != NextStep.none, isMachine || hangsUp(callback.call) {
+            next = .hangup
+        }
+        var answer = next.map { self.answer($0, index) } ?? terminalAnswer(to: callback)
+        if open.level > .one {
+            switch answer.next {
+            case .gather where callback.event == .digits:
+                answer.prompt = incomplete > before ? .incomplete : .retry
+            case .gather: answer.prompt = .first
+            case .wait: answer.prompt = flow.kind == .code ? .hold : .first
+            case .redirect, .hangup, .none: break
+            }
+        }
         record(callback, disposition, answer, index)
         return Decision(disposition: disposition, answer: answer)
     }
@@ -317,7 +327,7 @@ extension DomainModel.Attempt {
                 calls[call].rank = 3
                 graceEnds = nil
             }
-            return judge(claim, index, time)
+            return judge(callback, claim, index, time)
         case .ended:
             let call = known ?? addCall(callback)
             guard calls[call].rank != 4 else { return (.stale, NextStep.none) }
@@ -365,7 +375,12 @@ extension DomainModel.Attempt {
         return (.accepted, asks ? step : NextStep.none)
     }
 
-    private mutating func judge(_ claim: AttemptState?, _ index: UInt64, _ time: UInt64)
+    private mutating func judge(
+        _ callback: Callback,
+        _ claim: AttemptState?,
+        _ index: UInt64,
+        _ time: UInt64
+    )
         -> (Disposition, NextStep?)
     {
         if let claim {
@@ -375,6 +390,11 @@ extension DomainModel.Attempt {
         guard flow.kind == .code, open.challenge != nil else {
             if flow.kind == .code { holdsDigits = true }
             return (.accepted, .wait(seconds: flow.waitSeconds))
+        }
+        if isRelayed(callback) { return (.accepted, gather) }
+        if isIncomplete(callback) {
+            incomplete += 1
+            return (.accepted, gather)
         }
         tries += 1
         if tries >= max(1, Int(open.maxTries)) {

@@ -27,6 +27,8 @@ struct DomainOracle {
         /// How often each key was delivered to any node.
         var deliveries: [(key: CallbackKey, count: Int)] = []
         var identities: [(key: CallbackKey, identity: Int)] = []
+        /// The call that was sent to the verified target under the rules of level 2.
+        var passedCall: String?
     }
     struct Acknowledged {
         var key: CallbackKey
@@ -42,6 +44,7 @@ struct DomainOracle {
     /// Answers of attempts whose details were gone, and of such as were forgotten.
     private(set) var withoutDetails = 0
     var tooOld = 0
+    var turnedAway: UInt64 = 0
     /// Counts the processes of the node that answers.
     private var run = 0
 
@@ -172,6 +175,7 @@ struct DomainOracle {
             return
         }
         facts[number].knownAt = facts[number].knownAt ?? now
+        checkOneCall(reply, request, plan, attempt, &checker, at: now)
         switch reply {
         case .decided(let decision):
             dispositions[Int(decision.disposition.rawValue)] += 1
@@ -180,8 +184,12 @@ struct DomainOracle {
             dispositions[Int(decision.disposition.rawValue)] += 1
             checkLate(decision, request, plan, attempt, &checker, at: now)
         case .polled(let answer):
-            let expected = answer.state.isTerminal ? attempt.terminalAnswer : nil
-            if let expected, expected != answer {
+            guard case .poll(let call) = plan.posts[request.post].post else { return }
+            let expected = attempt.terminalAnswer(to: call, at: request.level)
+            let isCompact = checker.model.standing(of: plan.id) != .whole
+            if answer.state.isTerminal, answer != expected,
+                answer != attempt.terminalAnswer(to: call, at: request.level, isCompact: isCompact)
+            {
                 checker.fail(
                     "same answer for ever",
                     "\(plan.id): \(answer), was \(expected)",
@@ -219,10 +227,11 @@ struct DomainOracle {
         _ checker: inout ClusterChecker,
         at now: UInt64
     ) {
-        guard case .callback(let callback, _) = plan.posts[request.post].post else { return }
+        guard let sent = request.callback else { return }
+        let callback = attempt.renamed(sent)
         // Nothing is recorded of it, and its key is not looked for, once the details are gone.
         if checker.model.standing(of: plan.id) != .whole,
-            isWithoutDetails(decision, request, callback, attempt)
+            isWithoutDetails(decision, request, sent, attempt)
         {
             withoutDetails += 1
             check(decision.answer.state, request, plan, attempt, &checker, at: now)
@@ -282,7 +291,8 @@ struct DomainOracle {
             guard told.callback.key == callback.key, told.node == request.node,
                 told.run == nil || told.run == self.run
             else { return false }
-            return told.run == nil && run == nil
+            // Other digits of a platform are another callback.
+            return told.run == nil && run == nil && told.callback.digits == callback.digits
                 || DomainModel.differences(told.callback, callback).isEmpty
         }
         if isTold {
@@ -330,10 +340,15 @@ struct DomainOracle {
         _ checker: inout ClusterChecker,
         at now: UInt64
     ) {
-        guard case .callback(let callback, _) = plan.posts[request.post].post else { return }
+        guard let callback = request.callback else { return }
         // What another node took first is answered the same, whatever it means.
-        let expected = attempt.first(callback.key)?.answer ?? attempt.terminalAnswer
-        if expected != decision.answer || !decision.answer.state.isTerminal {
+        let expected =
+            attempt.first(attempt.renamed(callback).key)?.answer
+            ?? attempt.terminalAnswer(to: callback)
+        let isRight =
+            expected == decision.answer
+            || isAcrossActivation(decision.answer, callback, attempt, checker.model)
+        if !isRight || !decision.answer.state.isTerminal {
             checker.fail(
                 "same answer for ever",
                 """

@@ -39,6 +39,9 @@ enum Event {
     case learnSecret(node: Int, generation: Int)
     /// An operator asks for more of a backup.
     case backup(Int)
+    /// An operator restarts a node with a release.
+    case install(node: Int, Release)
+    case finishUpgrade
 
     /// The node whose process must run for this to have an effect, and wait for if it is paused.
     var process: Int? {

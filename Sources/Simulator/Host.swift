@@ -48,6 +48,10 @@ final class Host {
     /// Counts processes; also the incarnation.
     var run = 0
 
+    /// What its next process runs.
+    var release: Release
+    var isFenceChecked = false
+
     // Scheduling.
     /// When the next turn is due; later ones in the queue are stale.
     var turnAt = UInt64.max
@@ -125,6 +129,7 @@ final class Host {
 
     init(number: Int, plan: WorldPlan, seed: UInt64) {
         self.number = number
+        release = plan.upgrade.first
         id = NodeID(UInt32(number + 1))
         region = Flows.regions[number % Flows.regions.count]
         random = SeededRandom(seed: seed, stream: "host", number)

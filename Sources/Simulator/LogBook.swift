@@ -55,6 +55,9 @@ struct LogBook {
     /// Looked up only, never walked: its order differs from process to process.
     private var facts: [EntryID: Facts] = [:]
 
+    /// Entries that raise the level, committed or not.
+    private(set) var activations: [EntryID] = []
+
     subscript(id: EntryID) -> Facts? { facts[id] }
 
     /// Notes an entry of some log.
@@ -68,6 +71,7 @@ struct LogBook {
         fingerprint.fold(UInt64(entry.kind.rawValue))
         guard let known = facts[entry.id] else {
             facts[entry.id] = Facts(entry, after: previous, fingerprint: fingerprint.value)
+            if entry.kind == .activation { activations.append(entry.id) }
             return nil
         }
         if known.fingerprint != fingerprint.value {

@@ -1,4 +1,5 @@
 internal import Raft
+internal import Replica
 internal import Verification
 
 /// What the committed log makes of a state, applied as far as somebody has asked: one machine, which no checkpoint,
@@ -40,8 +41,8 @@ final class ReferenceState {
             let time = LogTime(milliseconds: committed[position].time)
             if id.index.number != skipped, case .success(let command?) = book[id]?.command {
                 _ = machine.apply(command, at: index, time: time)
-            } else {
-                machine.applyNothing(at: index, time: time)
+            } else if let entry = book[id]?.entry {
+                machine.applyControl(entry, at: index, time: time)
             }
         }
     }

@@ -55,6 +55,10 @@ package struct RunStatistics: Hashable, Sendable {
     /// Callbacks answered when only the outcome was left, and IDs refused since they are too old.
     package var withoutDetails = 0
     package var tooOld = 0
+    /// Answers to calls that a verified attempt does not let through.
+    package var turnedAway: UInt64 = 0
+    /// Clusters that began at level 1 and were upgraded.
+    package var upgrades: UInt64 = 0
     package var faults: [FaultKind: Int] = [:]
 
     package init() {}

@@ -40,6 +40,8 @@ struct Request {
     var id: RequestID?
     /// As the node took it, if it is one.
     var callback: Callback?
+    /// The level of the node when it took the post, or answered the poll.
+    var level = FeatureLevel.one
     /// The platform waits no more.
     var isOver = false
 }
@@ -121,8 +123,8 @@ extension World {
         case .callback(let callback, let identity):
             oracle.name(callback, identity, request.attempt, checker: &checker, at: now)
             take(number, callback, host, process)
-        case .poll:
-            poll(number, plan.id, process)
+        case .poll(let call):
+            poll(number, plan.id, call, process)
         case .read:
             read(number, plan.id, process)
         case .localRead:
@@ -189,9 +191,9 @@ extension World {
         _ host: Host,
         _ process: Process
     ) {
-        let versions = Flows.versions(of: plan.kind)
+        let versions = Flows.versions(of: plan.kind, at: process.replica.machine.level)
         let flow = versions[now >= host.newFlowsFrom ? 1 : 0]
-        let open = OpenAttempt(
+        var open = OpenAttempt(
             attempt: plan.id,
             flow: flow.digest,
             subject: changes ? plan.subject + "-other" : plan.subject,
@@ -201,6 +203,12 @@ extension World {
             targets: plan.targets,
             origin: origin(host)
         )
+        open.level = flow.level
+        if open.level > .one {
+            open.call = plan.call
+            open.codeShape = plan.challenge == nil ? nil : Flows.codeShape
+            open.proofKey = plan.hasProof ? "key" : nil
+        }
         if let view = process.replica.machine.knownAnswer(to: open) {
             statistics.answeredLocally += 1
             answer(number, .opened(view))
@@ -223,7 +231,16 @@ extension World {
     ) {
         var callback = planned
         callback.origin = origin(host)
+        callback.level = process.replica.machine.level
+        if callback.level == .one {
+            (callback.shape, callback.answeredBy, callback.isFallback) = (nil, nil, false)
+        }
+        // A platform's request is read by the rules of its attempt.
+        if process.replica.machine.flow(of: callback.attempt)?.level == .one {
+            callback.isFallback = false
+        }
         requests[number]?.callback = callback
+        requests[number]?.level = callback.level
         if let decision = process.replica.answerLocally(callback) {
             statistics.answeredLocally += 1
             answer(number, .decided(decision))
@@ -285,14 +302,18 @@ extension World {
         {
             answer(number, .decided(known))
         } else if takeIn(number, callback, as: request.id, isOverdue: true, process) {
+            if !callback.needsNoStep { checkAvailability(request) }
             wake(request.node, after: plan.turnDelay / 4)
         } else {
             answer(number, .unavailable)
         }
     }
 
-    private func poll(_ number: UInt64, _ id: AttemptID, _ process: Process) {
-        if let answer = process.replica.machine.pollAnswer(for: id), answer.state.isTerminal {
+    private func poll(_ number: UInt64, _ id: AttemptID, _ call: String, _ process: Process) {
+        requests[number]?.level = process.replica.machine.level
+        if let answer = process.replica.machine.pollAnswer(for: id, call: call),
+            answer.state.isTerminal
+        {
             statistics.answeredLocally += 1
             self.answer(number, .polled(answer))
         } else {
@@ -443,7 +464,9 @@ extension World {
             let view = process.replica.machine.attempt(plan.id)
             answer(number, view.map { .attempt($0) } ?? .notFound)
         case .poll:
-            let polled = process.replica.machine.pollAnswer(for: plan.id)
+            guard case .poll(let call) = plan.posts[request.post].post else { return }
+            requests[number]?.level = process.replica.machine.level
+            let polled = process.replica.machine.pollAnswer(for: plan.id, call: call)
             answer(number, polled.map { .polled($0) } ?? .notFound)
         case .existence:
             guard case .callback(let callback, _) = plan.posts[request.post].post else { return }

@@ -8,7 +8,7 @@ enum Post: Sendable {
     /// `identity` numbers what happened: the same one again is a repeat, or a twisted one.
     case callback(Callback, identity: Int)
     /// A live call asks what to do.
-    case poll
+    case poll(call: String)
     case read
     /// What the node itself knows, however old that is.
     case localRead
@@ -39,6 +39,9 @@ struct AttemptPlan: Sendable {
     let targets: [Target]
     /// False for attempts that only callbacks speak of.
     let isOpened: Bool
+    /// What the open says at level 2.
+    let call: String?
+    let hasProof: Bool
     var posts: [PlannedPost] = []
     let seed: UInt64
 }
@@ -53,8 +56,25 @@ enum Flows {
         define("app", .confirm, "Please confirm."), define("app", .confirm, "Confirm in the app."),
     ]
 
-    static func versions(of kind: FlowKind) -> [FlowDefinition] {
-        kind == .code ? code : confirm
+    private static let codeWithCalls = withCalls(code)
+    private static let confirmWithCalls = withCalls(confirm)
+
+    static let codeShape = DigitsShape(rawValue: 6)
+
+    static func versions(of kind: FlowKind, at level: FeatureLevel) -> [FlowDefinition] {
+        guard level > .one else { return kind == .code ? code : confirm }
+        return kind == .code ? codeWithCalls : confirmWithCalls
+    }
+
+    /// The newer version hangs up on machines.
+    private static func withCalls(_ versions: [FlowDefinition]) -> [FlowDefinition] {
+        versions.enumerated().map { version, old in
+            var flow = old
+            flow.call = CallSettings(speech: old.speech)
+            flow.call?.hangsUpOnMachine = version > 0
+            flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
+            return flow
+        }
     }
 
     private static func define(
@@ -213,9 +233,9 @@ private struct Story {
         let calls = random.pick([0, 1, 1, 1, 1, 2, 2, 3])
         for call in 0..<calls { tellCall(call, kind) }
         if kind == .confirm ? random.chance(percent: 80) : random.chance(percent: 25) {
-            outcome("app-1", channel: "app")
+            outcome("app-1", channel: "app", call: random.chance(percent: 30) ? anyCall() : nil)
         }
-        if random.chance(percent: 10) { outcome("sms-1", channel: "sms") }
+        if random.chance(percent: 10) { outcome("sms-1", channel: "sms", call: nil) }
         if random.chance(percent: 8) { cancel() }
         deliverAll()
         reads()
@@ -232,10 +252,15 @@ private struct Story {
             maxTries: tries,
             targets: targets,
             isOpened: isOpened,
+            call: random.chance(percent: 20) ? anyCall() : nil,
+            hasProof: random.chance(percent: 30),
             posts: posts,
             seed: random.next()
         )
     }
+
+    /// One of the first two calls, which need not take place.
+    private mutating func anyCall() -> String { "CA\(number)-\(random.below(2))" }
 
     /// Stands for a keyed digest of some digits.
     private func secret(_ kind: UInt8) -> [UInt8] {
@@ -288,7 +313,8 @@ private struct Story {
         digits: [UInt8]? = nil,
         status: EndStatus? = nil,
         outcome: ClaimedOutcome? = nil,
-        channel: String = "voice"
+        channel: String = "voice",
+        adjust: (inout Callback) -> Void = { _ in }
     ) {
         let provider = key == nil ? "twilio" : "verdict"
         let derived = CallbackKey(
@@ -298,7 +324,7 @@ private struct Story {
             sequence: sequence
         )
         let chosen = key.flatMap { CallbackKey(provider: provider, chosen: $0) }
-        let callback = Callback(
+        var callback = Callback(
             attempt: id,
             key: chosen ?? derived,
             provider: provider,
@@ -317,6 +343,7 @@ private struct Story {
                 request: RequestID(node: 0, incarnation: 0, sequence: 0)
             )
         )
+        adjust(&callback)
         callbacks.append((at, callback))
     }
 
@@ -335,7 +362,10 @@ private struct Story {
             add(.ended, at: at, call: call, sequence: sequence(2), status: status)
             return
         }
-        add(.answered, at: at, call: call, sequence: sequence(2))
+        let isMachine = random.chance(percent: 10)
+        add(.answered, at: at, call: call, sequence: sequence(2)) {
+            if isMachine { $0.answeredBy = .machine }
+        }
         if random.chance(percent: 50) {
             add(.answered, at: at, key: "voice-\(number)", call: call)
         }
@@ -344,12 +374,37 @@ private struct Story {
             if kind == .code || random.chance(percent: 10) {
                 let isRight = random.chance(percent: 35)
                 let digits = isRight ? right : secret(UInt8(2 + step))
-                add(.digits, at: at, call: call, sequence: step, digits: digits)
+                let isShort = !isRight && random.chance(percent: 30)
+                add(.digits, at: at, call: call, sequence: step, digits: digits) {
+                    $0.shape = isShort ? DigitsShape(rawValue: 3) : Flows.codeShape
+                }
+                // A service of the bank relays the entry.
+                if random.chance(percent: 10) {
+                    add(
+                        .digits,
+                        at: at,
+                        key: "relay-\(number)-\(step)",
+                        call: call,
+                        sequence: step,
+                        digits: digits
+                    )
+                }
                 if isRight, random.chance(percent: 80) { break }
             }
         }
         let polls = kind == .confirm ? random.below(6) : random.below(2)
-        for _ in 0..<polls { post(.poll, at: at + random.below(20_000) * Story.ms) }
+        for _ in 0..<polls { post(.poll(call: call), at: at + random.below(20_000) * Story.ms) }
+        if random.chance(percent: 5) {
+            add(.answered, at: at + 500 * Story.ms, call: call) {
+                $0.key = CallbackKey(
+                    provider: $0.provider,
+                    call: call,
+                    event: .answered,
+                    label: "fallback"
+                )
+                $0.isFallback = true
+            }
+        }
         pass(5000)
         if random.chance(percent: 90) {
             let status = random.pick([EndStatus.completed, .completed, .completed, .failed])
@@ -360,11 +415,11 @@ private struct Story {
         }
     }
 
-    private mutating func outcome(_ key: String, channel: String) {
+    private mutating func outcome(_ key: String, channel: String, call: String?) {
         let at = opensAt + random.between(500, 30_000) * Story.ms
         let claim: ClaimedOutcome = random.chance(percent: 60) ? .verified : .rejected
         let said = random.chance(percent: 95) ? claim : nil
-        add(.outcome, at: at, key: key, outcome: said, channel: channel)
+        add(.outcome, at: at, key: key, call: call, outcome: said, channel: channel)
         // The channel contradicts itself.
         if random.chance(percent: 10) {
             let other: ClaimedOutcome = claim == .verified ? .rejected : .verified

@@ -132,6 +132,7 @@ extension World {
             nodes.append(NodeID(UInt32(nodes.count + 1)))
         }
         var other = configuration
+        other.release = .current
         other.raft.membership = Membership(voters: nodes)
         let before = disk.operations
         do throws(JournalError) {

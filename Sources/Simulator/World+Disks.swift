@@ -61,6 +61,7 @@ extension World {
         }
         if name == .log {
             checker.batchEnded(node, isClean: host.disk.isLogClean)
+            checkFence(host, process)
             let durable = checker.records[node].durable
             trace.note(
                 now,

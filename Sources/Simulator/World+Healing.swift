@@ -114,6 +114,9 @@ extension World {
 
     private func findAilment() -> String? {
         if now < lastQuestionsUntil { return "the last questions are under way" }
+        if plan.upgrade.finishAt != nil, checker.model.level < .newest {
+            return "the upgrade is not finished"
+        }
         if unanswered > 0 { return "\(unanswered) posts were never answered" }
         let newest = checker.committed.count
         var leaders = 0

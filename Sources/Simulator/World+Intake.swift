@@ -25,6 +25,8 @@ extension World {
             isOverdue || process.replica.isWithoutQuorum(at: instant)
         {
             // It needs none.
+        } else if isOverdue, callback.isFromPlatform || callback.event == .digits {
+            // The call is held, and the caller hangs up.
         } else {
             return false
         }
@@ -51,7 +53,7 @@ extension World {
 
 extension Callback {
     /// A platform's status callback, which any 2xx answers.
-    fileprivate var needsNoStep: Bool {
+    var needsNoStep: Bool {
         guard provider == "twilio" else { return false }
         switch event {
         case .initiated, .ringing, .ended: return true

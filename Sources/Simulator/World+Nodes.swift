@@ -31,6 +31,7 @@ extension World {
             journal: journal,
             incarnation: UInt64(host.run)
         )
+        replica.release = host.release
         replica.requestHold = .nanoseconds(Int64(plan.requestHold))
         replica.forwardRetry = .nanoseconds(Int64(plan.forwardRetry))
         replica.maxForwardedBytes = plan.maxUncommittedBytes
@@ -135,6 +136,7 @@ extension World {
     private func refusedToStart(_ host: Host, _ error: JournalError) {
         statistics.refusedStarts += 1
         trace.note(now, "n\(host.number + 1) does not start: \(error)")
+        if isFencedOut(host, by: error) { return }
         if case .disk(let error) = error {
             if error.code == SimulatedDisk.powerLost { powerLost(host.number) }
             // Its supervisor tries again.

@@ -128,6 +128,10 @@ extension World {
                 "n\(host.number + 1): entry \(index) does not decode: \(what)",
                 at: now
             )
+        case .levelActivated(let level, _):
+            trace.note(now, "n\(host.number + 1) is at level \(level)")
+        case .levelUnsupported(let level):
+            trace.note(now, "n\(host.number + 1) lacks level \(level)")
         case .diskStalled:
             statistics.stalledDisks += 1
             trace.note(now, "n\(host.number + 1)'s disk stalls")

@@ -1,5 +1,6 @@
 internal import Raft
 internal import Replica
+internal import Verification
 
 /// A whole cluster, its network, disks and clocks, and the platforms that call it: one thread, one
 /// queue of events, one seed.
@@ -73,6 +74,7 @@ package final class World {
         trace = Trace(since: since, print: print)
         platforms = plan.attempts.map { SeededRandom(seed: $0.seed, stream: "platform") }
         checker.comparesAfresh = options.seed % 16 == 0
+        checker.mayActivate = plan.upgrade.first == .current
         checker.disks = hosts.map { view(of: $0) }
         schedulePlan()
     }
@@ -90,6 +92,7 @@ package final class World {
         }
         schedulePosts(of: 0..<plan.restAttempts, from: 0, until: .max)
         for host in hosts { queue.schedule(.restart(node: host.number, run: 0), at: 0) }
+        scheduleUpgrade()
         queue.schedule(.heal, at: plan.chaosEnds)
         queue.schedule(.inspect, at: 5 * WorldPlan.second)
     }
@@ -133,6 +136,8 @@ package final class World {
             trace.note(now, "VIOLATION of \(violation.checker): \(violation.what)")
         }
         statistics.elections = UInt64(checker.leadersSeen)
+        statistics.turnedAway = oracle.turnedAway
+        if plan.upgrade.first == .first, checker.model.level > .one { statistics.upgrades = 1 }
         statistics.repaired = checker.repairs
         statistics.committed = UInt64(checker.committed.count)
         statistics.attempts = UInt64(checker.model.attempts.count)
@@ -181,6 +186,8 @@ package final class World {
         case .learnSecret(let node, let generation):
             hosts[node].secret = max(hosts[node].secret, generation)
         case .backup(let number): goOnWithBackup(number)
+        case .install(let node, let release): install(release, on: hosts[node])
+        case .finishUpgrade: finishUpgrade()
         }
     }
 }

@@ -71,6 +71,7 @@ package struct WorldPlan: Sendable {
     package internal(set) var faultKinds: [FaultKind]
     package internal(set) var faults: [Fault] = []
     var story: FaultStory?
+    private(set) var upgrade = UpgradePlan()
     /// Of the story in which two nodes are neighbours, far from the others.
     var near = (rotten: 0, candidate: 0)
     private(set) var attempts: [AttemptPlan] = []
@@ -174,6 +175,7 @@ package struct WorldPlan: Sendable {
         drawRetention(seed)
         drawWrongClock(seed)
         drawPace(seed)
+        upgrade = UpgradePlan(seed: seed, nodes: nodes, until: chaosEnds, mayRestart: story == nil)
         attempts = WorkloadPlan.draw(options, nodes: nodes, until: chaosEnds, hasTime: forgets)
         drawStateSettings(options.seed)
         restAttempts = attempts.count

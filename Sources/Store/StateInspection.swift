@@ -297,7 +297,7 @@ extension JournalError {
         self = .unsupportedVersion(
             file: file,
             found: UInt32(version),
-            supported: UInt32(StateMachine.formatVersion)
+            supported: UInt32(FeatureLevel.newest.number)
         )
     }
 }

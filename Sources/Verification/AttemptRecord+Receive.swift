@@ -12,6 +12,7 @@ extension AttemptRecord {
         at moment: Moment,
         limits: VerificationLimits
     ) -> Receipt {
+        let callback = identified(callback, limits: limits)
         if let first = position(of: callback.key) {
             let differs = callbacks[first].differences(from: callback)
             guard differs.isEmpty else {
@@ -25,41 +26,51 @@ extension AttemptRecord {
             let decision = Decision(disposition: .repeated, answer: answer(toCallback: first))
             return .decided(decision, isCounted: isCounted)
         }
-        if let refusal = refusal(ofLine: callback, limits: limits) { return .refused(refusal) }
-
+        let check = check(callback)
         let claim = EventTable.claim(
             of: callback.event,
             outcome: callback.outcome,
             digitsAreRight: isRight(callback.digits)
         )
+        // No bound blocks a decision. Tries and incomplete entries have bounds of their own.
+        let isBounded =
+            level == .one || state != .open || claim == nil && (check == nil || check == .duplicate)
+        if isBounded, let refusal = refusal(ofLine: callback, limits: limits) {
+            return .refused(refusal)
+        }
         let disposition: Disposition
         let reply: Reply
         if state == .open {
             let call = callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil
-            if callback.event.isOfCall, call == nil, calls.count >= limits.callsPerAttempt {
+            if isBounded, callback.event.isOfCall, call == nil,
+                calls.count >= limits.callsPerAttempt
+            {
                 return .refused(.tooManyCalls(limit: limits.callsPerAttempt))
             }
-            (disposition, reply) = move(on: callback, claim: claim, call: call, at: moment)
+            (disposition, reply) = move(
+                on: callback,
+                claim: claim,
+                check: check,
+                call: call,
+                at: moment
+            )
         } else {
-            (disposition, reply) = (EventTable.disposition(ofClaim: claim, decided: state), .final)
+            disposition = EventTable.disposition(ofClaim: claim, decided: state)
+            reply = finalReply(
+                to: callback.call,
+                isFallback: callback.isFallback,
+                at: callback.level
+            )
         }
-        record(callback, disposition: disposition, reply: reply, at: moment)
+        record(callback, disposition: disposition, check: check, reply: reply, at: moment)
         let answer = answer(toCallback: callbacks.count - 1)
         return .decided(Decision(disposition: disposition, answer: answer), isCounted: true)
-    }
-
-    /// Whether digits match the challenge of a `code` flow.
-    ///
-    /// Both sides are keyed digests, so the time a comparison takes tells nothing of the digits.
-    private func isRight(_ digits: [UInt8]?) -> Bool {
-        guard flow.definition.kind == .code, let digits, let challenge else { return false }
-        return digits == challenge
     }
 
     /// The first line of a key; its mismatches come after it.
     func position(of key: CallbackKey) -> Int? { callbacks.firstIndex { $0.key == key } }
 
-    private func refusal(ofLine callback: Callback, limits: VerificationLimits) -> Refusal? {
+    func refusal(ofLine callback: Callback, limits: VerificationLimits) -> Refusal? {
         if callbacks.count >= limits.callbacksPerAttempt {
             return .tooManyCallbacks(limit: limits.callbacksPerAttempt)
         }
@@ -94,6 +105,7 @@ extension AttemptRecord {
                 callback,
                 disposition: .mismatched,
                 differs: differs,
+                check: check(callback),
                 reply: callbacks[first].reply,
                 at: moment
             )
@@ -110,10 +122,11 @@ extension AttemptRecord {
         _ callback: Callback,
         disposition: Disposition,
         differs: MeaningFields = [],
+        check: DigitsCheck?,
         reply: Reply,
         at moment: Moment
     ) {
-        let line = CallbackRecord(
+        var line = CallbackRecord(
             callback,
             at: moment,
             disposition: disposition,
@@ -121,6 +134,8 @@ extension AttemptRecord {
             reply: reply,
             triesUsed: triesUsed
         )
+        line.check = check
+        if level > .one { line.answeredBy = callback.answeredBy }
         callbacks.append(line)
         bytes += callback.variableBytes
         counts.callbacks += 1
@@ -140,6 +155,7 @@ extension AttemptRecord {
     private mutating func move(
         on callback: Callback,
         claim: AttemptState?,
+        check: DigitsCheck?,
         call: Int?,
         at moment: Moment
     ) -> (Disposition, Reply) {
@@ -154,23 +170,29 @@ extension AttemptRecord {
             let call = call ?? addCall(callback.call)
             advance(call, to: progress)
             note(callback.sequence, of: call)
-            return (.accepted, progress == .answered ? currentStep : .nothing)
+            return (.accepted, progress == .answered ? step(after: callback) : .nothing)
         case .again:
             if let call { note(callback.sequence, of: call) }
-            return (.accepted, currentStep)
+            return (.accepted, step(after: callback))
         case .stale:
             // A live call that asks what to do is told so, however old its question.
             let asks = callback.event == .answered && call.map { calls[$0].progress.isLive } == true
-            return (.stale, asks ? currentStep : .nothing)
+            return (.stale, asks ? step(after: callback) : .nothing)
         case .judge:
-            return (.accepted, judge(call: call ?? addCall(callback.call), claim, at: moment))
+            let call = call ?? addCall(callback.call)
+            let reply = judge(call: call, claim, check, at: moment)
+            // The caller hung up right after the last key.
+            if level > .one, callback.status != nil, state == .open, calls[call].progress.isLive {
+                end(call, callback, at: moment)
+            }
+            return (.accepted, reply)
         case .end:
             end(call ?? addCall(callback.call), callback, at: moment)
             return (.accepted, .nothing)
         case .decide:
             // An outcome that names none claims nothing; it is recorded like any other callback.
             guard let claim else { return (.accepted, .nothing) }
-            decide(claim, at: moment, by: callbacks.count)
+            decide(claim, naming: callback.call, at: moment)
             return (.accepted, .final)
         case .unlogged:
             // The state machine turns polls away before they reach an attempt.
@@ -208,11 +230,24 @@ extension AttemptRecord {
         calls[call].sequence = max(sequence, calls[call].sequence ?? 0)
     }
 
-    private mutating func judge(call: Int, _ claim: AttemptState?, at moment: Moment) -> Reply {
+    /// Decides by the callback that is about to be recorded.
+    private mutating func decide(_ claim: AttemptState, naming call: String?, at moment: Moment) {
+        if level > .one, claim == .verified {
+            verifiedCall = callToVerify(named: call, at: callbacks.count)
+        }
+        decide(claim, at: moment, by: callbacks.count)
+    }
+
+    private mutating func judge(
+        call: Int,
+        _ claim: AttemptState?,
+        _ check: DigitsCheck?,
+        at moment: Moment
+    ) -> Reply {
         calls[call].wasAnswered = true
         if calls[call].progress < .answered { advance(call, to: .answered) }
         if let claim {
-            decide(claim, at: moment, by: callbacks.count)
+            decide(claim, naming: calls[call].id, at: moment)
             return .final
         }
         guard flow.definition.kind == .code else { return .wait }
@@ -220,6 +255,7 @@ extension AttemptRecord {
             holdsUnjudgedDigits = true
             return .wait
         }
+        if check == .incomplete || check == .duplicate { return .gather }
         triesUsed += 1
         guard triesUsed >= maxTries else { return .gather }
         decide(.rejected, at: moment, by: callbacks.count)
@@ -235,9 +271,17 @@ extension AttemptRecord {
         graceEnds = moment.time.advanced(bySeconds: flow.definition.graceSeconds)
     }
 
+    /// The step of a call that has been answered; the callback is not recorded yet.
+    private func step(after callback: Callback) -> Reply {
+        let isMachine = callback.answeredBy == .machine || callback.answeredBy == .fax
+        if isMachine, flow.definition.call?.hangsUpOnMachine == true { return .hangup }
+        return currentStep(of: callback.call)
+    }
+
     /// What a live call of the open attempt does next.
-    var currentStep: Reply {
-        switch flow.definition.kind {
+    func currentStep(of call: String?) -> Reply {
+        if hangsUp(on: call) { return .hangup }
+        return switch flow.definition.kind {
         case .code: holdsUnjudgedDigits ? .wait : .gather
         case .confirm: .wait
         }
@@ -250,6 +294,7 @@ extension AttemptRecord {
     ///
     /// - Returns: nil while the attempt is open, if the key is known, or if there is no room for another line.
     func lateDecision(on callback: Callback, limits: VerificationLimits) -> Decision? {
+        let callback = identified(callback, limits: limits)
         guard state.isTerminal, position(of: callback.key) == nil,
             refusal(ofLine: callback, limits: limits) == nil
         else { return nil }
@@ -260,7 +305,11 @@ extension AttemptRecord {
         )
         return Decision(
             disposition: EventTable.disposition(ofClaim: claim, decided: state),
-            answer: pollAnswer
+            answer: currentAnswer(
+                to: callback.call,
+                isFallback: callback.isFallback,
+                at: callback.level
+            )
         )
     }
 }

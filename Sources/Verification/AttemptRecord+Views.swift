@@ -2,46 +2,102 @@ extension AttemptRecord {
     /// The answer that a callback got when it was first received, the same for ever.
     func answer(toCallback position: Int) -> Answer {
         let line = callbacks[position]
-        return answer(line.reply, index: line.index, triesUsed: line.triesUsed)
-    }
-
-    /// The answer to a poll: the terminal answer, or the step the attempt is at.
-    var pollAnswer: Answer {
-        answer(
-            state.isTerminal ? .final : currentStep,
-            index: movedIndex,
-            triesUsed: triesUsed
+        let prompt: Prompt =
+            switch line.check {
+            case nil, .right: .first
+            case .wrong, .duplicate: .retry
+            case .incomplete: .incomplete
+            }
+        return answer(
+            line.reply,
+            to: line.call,
+            prompt: prompt,
+            index: line.index,
+            triesUsed: line.triesUsed,
+            lines: position + 1
         )
     }
 
-    private func answer(_ reply: Reply, index: EntryIndex, triesUsed: UInt8) -> Answer {
-        let rules = flow.definition
-        let next: NextStep
-        switch reply {
-        case .final: return terminalAnswer
-        case .nothing: next = .none
-        case .gather:
-            next = .gather(
-                digits: rules.digits,
-                triesLeft: maxTries > triesUsed ? maxTries - triesUsed : 0,
-                step: UInt32(triesUsed) + 1
-            )
-        case .wait: next = .wait(seconds: rules.waitSeconds)
-        }
-        return Answer(attempt: id, state: .open, index: index, next: next, flow: rules.digest)
+    /// The answer to a request that is not recorded, such as a poll: the outcome, or the step that the call is at.
+    func currentAnswer(to call: String?, isFallback: Bool, at requestLevel: FeatureLevel) -> Answer
+    {
+        answer(
+            state.isTerminal
+                ? finalReply(to: call, isFallback: isFallback, at: requestLevel)
+                : currentStep(of: call),
+            to: call,
+            prompt: flow.definition.kind == .confirm ? .retry : .first,
+            index: movedIndex,
+            triesUsed: triesUsed,
+            lines: callbacks.count
+        )
     }
 
-    /// The one answer of a decided attempt; a function of the attempt alone.
-    var terminalAnswer: Answer {
+    /// `lines` and `triesUsed` are the counts at the time of the answer.
+    private func answer(
+        _ reply: Reply,
+        to call: String?,
+        prompt: Prompt,
+        index: EntryIndex,
+        triesUsed: UInt8,
+        lines: Int
+    ) -> Answer {
+        let rules = flow.definition
+        var answer = Answer(
+            attempt: id,
+            state: .open,
+            index: index,
+            next: .none,
+            flow: rules.digest
+        )
+        switch reply {
+        case .final, .turnedAway, .failed: return terminalAnswer(reply, to: call)
+        case .nothing: break
+        case .hangup: answer.next = .hangup
+        case .gather:
+            answer.next = .gather(
+                digits: codeShape?.length ?? rules.digits,
+                triesLeft: maxTries > triesUsed ? maxTries - triesUsed : 0,
+                step: UInt32(triesUsed) + UInt32(incompleteEntries(before: lines)) + 1
+            )
+            answer.gathersSymbols = codeShape?.hasSymbols ?? false
+            if level > .one { answer.prompt = prompt }
+        case .wait:
+            answer.next = .wait(seconds: rules.waitSeconds)
+            // In a `code` flow the caller has done all that was asked.
+            if level > .one { answer.prompt = rules.kind == .code ? .hold : prompt }
+        }
+        return answer
+    }
+
+    /// The answer of a decided attempt; a function of the attempt and the call alone.
+    private func terminalAnswer(_ reply: Reply, to call: String?) -> Answer {
         guard let verdict else { fatalError("invariant broken: \(id) has no verdict") }
-        let target = targets.first { $0.state == state }
-        return Answer(
+        var answer = Answer(
             attempt: id,
             state: state,
             index: verdict.moment.index,
-            next: target.map { .redirect(url: $0.url) } ?? .hangup,
+            next: .hangup,
             flow: flow.definition.digest
         )
+        if call != nil, level > .one || reply == .turnedAway {
+            answer.isCallVerified = state == .verified && reply != .turnedAway
+        }
+        guard reply == .final else {
+            answer.prompt = reply == .turnedAway ? .otherCall : .error
+            return answer
+        }
+        guard let target = targets.first(where: { $0.state == state }) else { return answer }
+        answer.next = .redirect(url: target.url)
+        if let proofKey, let seconds = flow.definition.call?.proofSeconds {
+            answer.proof = Proof(
+                key: proofKey,
+                call: call ?? verifiedCall,
+                issuedAt: verdict.moment.time,
+                expiresAt: verdict.moment.time.advanced(bySeconds: seconds)
+            )
+        }
+        return answer
     }
 
     /// The attempt as it was when it was opened: the answer to its open, the same for ever.
@@ -72,7 +128,7 @@ extension AttemptRecord {
     private var outcome: Outcome? {
         guard let verdict else { return nil }
         let line = verdict.callback.map { callbacks[$0] }
-        return Outcome(
+        var outcome = Outcome(
             state: state,
             index: verdict.moment.index,
             decidedAt: verdict.moment.time,
@@ -80,6 +136,8 @@ extension AttemptRecord {
             call: line?.call,
             region: line?.origin.region
         )
+        outcome.verifiedCall = verifiedCall
+        return outcome
     }
 
     /// Everything recorded, in log order.
@@ -158,6 +216,12 @@ extension AttemptRecord {
         line.channel = record.channel
         line.status = record.status
         line.claimed = record.outcome
+        line.check = record.check
+        line.answeredBy = record.answeredBy
+        line.isTurnedAway = record.reply == .turnedAway && record.disposition != .mismatched
+        line.wasReceivedInTime =
+            record.check != nil && line.stateBefore == .expired
+            && record.origin.receivedAt.milliseconds < expiresAt.milliseconds
         line.disposition = record.disposition
         line.differs = record.differs.names
         line.repeats = record.repeats.count

@@ -68,6 +68,14 @@ struct AttemptRecord: Sendable {
     /// and the final answer.
     var isCompact = false
 
+    /// That of its open; the fields below are `nil` at level 1.
+    var level = FeatureLevel.one
+    var namedCall: String?
+    var codeShape: DigitsShape?
+    var proofKey: String?
+    /// Fixed by the verifying entry; outlasts the retention time.
+    var verifiedCall: String?
+
     init(_ open: OpenAttempt, ordinal: UInt64, flow: FlowReference, at moment: Moment) {
         id = open.attempt
         self.ordinal = ordinal
@@ -83,6 +91,10 @@ struct AttemptRecord: Sendable {
         origin = open.origin
         movedIndex = moment.index
         bytes = open.variableBytes
+        level = open.level
+        namedCall = open.call
+        codeShape = open.codeShape
+        proofKey = open.proofKey
     }
 
     var triesLeft: UInt8 { maxTries > triesUsed ? maxTries - triesUsed : 0 }
@@ -102,10 +114,10 @@ struct AttemptRecord: Sendable {
         var decided = AttemptState.expired
         if let graceEnds, graceEnds < expiresAt {
             let call = calls[lastEnded]
-            decided = EventTable.stateAfterGrace(
-                wasAnswered: call.wasAnswered,
-                status: call.status
-            )
+            decided =
+                isMachine(call.id)
+                ? .unreachable
+                : EventTable.stateAfterGrace(wasAnswered: call.wasAnswered, status: call.status)
         }
         decide(decided, at: moment, by: nil)
     }
@@ -130,6 +142,8 @@ struct AttemptRecord: Sendable {
         guard let verdict, !isCompact else { return }
         subject = ""
         challenge = nil
+        namedCall = nil
+        codeShape = nil
         targets = targets.filter { $0.state == state }
         origin = .none
         openRepeats = RepeatCount()
@@ -159,6 +173,7 @@ struct AttemptRecord: Sendable {
     /// changed since, or be another one on another node, without the caller's doing.
     func differences(from other: OpenAttempt, flow otherFlow: FlowReference) -> [String] {
         var names: [String] = []
+        if namedCall != other.call { names.append("call") }
         if challenge != other.challenge { names.append("challenge") }
         let changed = stated.symmetricDifference(other.stated)
         if changed.contains(.expiresIn)
@@ -172,6 +187,7 @@ struct AttemptRecord: Sendable {
         if changed.contains(.maxTries) || stated.contains(.maxTries) && maxTries != other.maxTries {
             names.append("max_tries")
         }
+        if changed.contains(.proof) { names.append("proof") }
         if subject != other.subject { names.append("subject") }
         if stated.targets(of: targets) != other.stated.targets(of: other.targets) {
             names.append("targets")
@@ -194,5 +210,6 @@ extension OpenAttempt {
     var variableBytes: Int {
         attempt.text.utf8.count + subject.utf8.count + (challenge?.count ?? 0)
             + origin.region.utf8.count + targets.reduce(0) { $0 + $1.url.utf8.count }
+            + (call?.utf8.count ?? 0)
     }
 }

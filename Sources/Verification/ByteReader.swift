@@ -117,6 +117,19 @@ struct ByteReader {
         return value
     }
 
+    mutating func rawOrZero<Value: RawRepresentable<UInt8>>(
+        _ field: String
+    ) throws(CommandDecodeError) -> Value? {
+        let byte = try byte()
+        guard byte != 0 else { return nil }
+        guard let value = Value(rawValue: byte) else { throw .invalid(field: field) }
+        return value
+    }
+
+    mutating func optionalText(_ field: String) throws(CommandDecodeError) -> String? {
+        try flag(field) ? try text(field) : nil
+    }
+
     mutating func wallTime() throws(CommandDecodeError) -> WallTime {
         WallTime(milliseconds: try fixed())
     }

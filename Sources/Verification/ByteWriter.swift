@@ -26,6 +26,17 @@ extension [UInt8] {
         append(contentsOf: text.utf8)
     }
 
+    /// 0, or 1 and the text.
+    mutating func append(optionalText text: String?) {
+        append(text == nil ? 0 : 1)
+        if let text { append(text: text) }
+    }
+
+    /// One byte, for a type that has no raw value 0.
+    mutating func append(orZero value: (some RawRepresentable<UInt8>)?) {
+        append(value?.rawValue ?? 0)
+    }
+
     /// Length, then the bytes.
     mutating func append(counted bytes: [UInt8]) {
         append(varint: UInt64(bytes.count))

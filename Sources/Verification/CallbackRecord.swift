@@ -75,6 +75,12 @@ enum Reply: UInt8, Sendable {
     /// Gather digits; the step and the tries left follow from the tries used by then.
     case gather = 2
     case wait = 3
+    /// The attempt is verified for another call, or for none.
+    case turnedAway = 4
+    /// The target of the outcome has failed.
+    case failed = 5
+    /// A machine has answered, and the flow does not talk to machines.
+    case hangup = 6
 }
 
 /// One line of an attempt's history: the first receipt of a callback, or of a mismatch.
@@ -98,6 +104,9 @@ struct CallbackRecord: Sendable {
     let reply: Reply
     let triesUsed: UInt8
     var repeats = RepeatCount()
+    // Only in attempts of level 2.
+    var check: DigitsCheck?
+    var answeredBy: AnsweredBy?
 
     init(
         _ callback: Callback,

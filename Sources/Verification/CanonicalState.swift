@@ -116,9 +116,6 @@ extension StateMachine {
 
 /// All of the state but the attempts, as a checkpoint's manifest holds it.
 extension StateMachine {
-    /// Of the head, and of the records of attempts.
-    package static let formatVersion: UInt8 = 1
-
     /// All that `init(restoring:)` needs.
     package func encodeHead() -> [UInt8] {
         var bytes: [UInt8] = []
@@ -127,7 +124,7 @@ extension StateMachine {
     }
 
     private func encodeHead(isForManifest: Bool, into bytes: inout [UInt8]) {
-        bytes.append(Self.formatVersion)
+        bytes.append(level.number)
         bytes.append(fixed: appliedIndex.number)
         bytes.append(fixed: time.milliseconds)
         retention.settings.encode(into: &bytes)
@@ -138,6 +135,7 @@ extension StateMachine {
         for request in reporters.newest { bytes.append(request) }
         bytes.append(varint: UInt64(flowList.count))
         for flow in flowList {
+            if level > .one { bytes.append(flow.definition.level.number) }
             bytes.append(counted: flow.definition.digest.bytes)
             flow.definition.encodeDefinition(into: &bytes)
         }
@@ -175,8 +173,7 @@ extension StateMachine {
     ) throws(CommandDecodeError) {
         self.init(limits: limits, hash: hash)
         var reader = ByteReader(head[...])
-        let version = try reader.byte()
-        guard version == Self.formatVersion else { throw .unsupportedVersion(version) }
+        level = try reader.level()
         appliedIndex = EntryIndex(try reader.fixed())
         time = LogTime(milliseconds: try reader.fixed())
         retention.settings = try RetentionSettings(from: &reader)
@@ -188,8 +185,9 @@ extension StateMachine {
         for _ in 0..<(try reader.count(ofAtLeast: 10)) { newest.append(try reader.request()) }
         reporters = RepeatReporters(newest: newest)
         for _ in 0..<(try reader.count(ofAtLeast: 10)) {
+            let version = level > .one ? try reader.level() : .one
             let digest = FlowDigest(bytes: Array(try reader.counted()))
-            define(try FlowDefinition(digest: digest, from: &reader))
+            define(try FlowDefinition(digest: digest, level: version, from: &reader))
         }
         for _ in 0..<(try reader.count(ofAtLeast: 19)) {
             let node: UInt32 = try reader.number("node")

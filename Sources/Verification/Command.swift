@@ -15,6 +15,16 @@ package enum Command: Hashable, Sendable {
     /// What most replicas had come to at an earlier entry, for each to compare with its own; and the
     /// next mark. `nil` if there is nothing to compare yet.
     case checkDigest(DigestMark?)
+
+    /// The lowest level that has this command, and its format version.
+    package var level: FeatureLevel {
+        switch self {
+        case .open(let open): open.level
+        case .callback(let callback): callback.level
+        case .defineFlow(let flow): flow.level
+        case .repeats, .tick, .settings, .readmit, .checkDigest: .one
+        }
+    }
 }
 
 /// A node's data directory takes the place of the one before.
@@ -98,6 +108,8 @@ package struct FlowDefinition: Hashable, Sendable {
     package var expirySeconds: UInt32
     /// Pause between polls of a waiting call, in seconds.
     package var waitSeconds: UInt8
+    /// `nil` at level 1.
+    package var call: CallSettings?
 
     package init(
         digest: FlowDigest = FlowDigest(bytes: []),
@@ -143,6 +155,13 @@ package struct OpenAttempt: Hashable, Sendable {
     /// What the caller said; the rest is the flow's or the node's configuration.
     package var stated: Stated
     package var origin: Origin
+    /// The rules that the attempt follows; the fields below need level 2.
+    package var level = FeatureLevel.one
+    /// The call that gets through if the verifying callback names none.
+    package var call: String?
+    package var codeShape: DigitsShape?
+    /// The ID of the key that signs the attempt's proofs; `nil` if it has none.
+    package var proofKey: String?
 
     package init(
         attempt: AttemptID,
@@ -172,6 +191,8 @@ package struct OpenAttempt: Hashable, Sendable {
         package init(rawValue: UInt16) { self.rawValue = rawValue }
         package static let expiresIn = Stated(rawValue: 1 << 0)
         package static let maxTries = Stated(rawValue: 1 << 1)
+        /// The caller asked for a proof.
+        package static let proof = Stated(rawValue: 1 << 2)
         /// The target of one state.
         package static func target(_ state: AttemptState) -> Stated {
             Stated(rawValue: 1 << (8 + UInt16(state.rawValue)))
@@ -331,6 +352,10 @@ public struct CallbackKey: Hashable, Sendable, CustomStringConvertible {
         text =
             "\(provider)/call/\(call)/\(EventKind.digits.name)/~\(String(decoding: name, as: UTF8.self))"
     }
+    /// A key of an event that has no sequence number, and that a label tells from others of its kind.
+    package init(provider: String, call: String, event: EventKind, label: String) {
+        text = "\(provider)/call/\(call)/\(event.name)/~\(label)"
+    }
     /// A key as the log has it.
     package init(logged text: String) { self.text = text }
     /// As log lines and traces show it.
@@ -359,6 +384,16 @@ package struct Callback: Hashable, Sendable {
     ///
     /// Once everything decided by then is forgotten, the ID may be another attempt's. `nil` where it never can be.
     package var notDecidedBefore: LogTime?
+    /// The cluster's level as the receiving node knew it; the fields below need level 2.
+    package var level = FeatureLevel.one
+    package var shape: DigitsShape?
+    package var answeredBy: AnsweredBy?
+    /// The platform sent the call here because a URL that is not Verdict's failed.
+    package var isFallback = false
+
+    /// The provider of callbacks in Verdict's own form.
+    package static let ownProvider = "verdict"
+    package var isFromPlatform: Bool { provider != Callback.ownProvider }
 
     package init(
         attempt: AttemptID,

@@ -3,7 +3,8 @@
 /// A format version, the kind, then the fields in order. A value has one encoding only, so bytes
 /// that decode are the bytes that their command encodes to.
 extension Command {
-    package static let formatVersion: UInt8 = 1
+    /// Of the kinds that no later level has changed.
+    private static let formatVersion = FeatureLevel.one.number
     /// Longest command that is decoded, in bytes.
     package static let maxEncodedLength = 1 << 20
 
@@ -21,7 +22,7 @@ extension Command {
 
     /// Appends the command's bytes.
     package func encode(into bytes: inout [UInt8]) {
-        bytes.append(Self.formatVersion)
+        bytes.append(level.number)
         switch self {
         case .open(let open):
             bytes.append(Kind.open.rawValue)
@@ -62,7 +63,12 @@ extension Command {
         }
     }
 
-    package init(decoding bytes: [UInt8]) throws(CommandDecodeError) {
+    /// Decodes a command as a release that supports no more than `limit` would.
+    package init(
+        decoding bytes: [UInt8],
+        upTo limit: FeatureLevel = .newest
+    ) throws(CommandDecodeError) {
+        if let version = bytes.first, version > limit.number { throw .unsupportedVersion(version) }
         try self.init(decoding: bytes[...])
     }
 
@@ -70,15 +76,14 @@ extension Command {
     package init(decoding bytes: ArraySlice<UInt8>) throws(CommandDecodeError) {
         guard bytes.count <= Self.maxEncodedLength else { throw .tooLong(bytes.count) }
         var reader = ByteReader(bytes)
-        let version = try reader.byte()
-        guard version == Self.formatVersion else { throw .unsupportedVersion(version) }
+        let version = try reader.level()
         let kind = try reader.byte()
         switch Kind(rawValue: kind) {
-        case .open: self = .open(try OpenAttempt(from: &reader))
-        case .callback: self = .callback(try Callback(from: &reader))
+        case .open: self = .open(try OpenAttempt(level: version, from: &reader))
+        case .callback: self = .callback(try Callback(level: version, from: &reader))
         case .defineFlow:
             let digest = FlowDigest(bytes: Array(try reader.counted()))
-            self = .defineFlow(try FlowDefinition(digest: digest, from: &reader))
+            self = .defineFlow(try FlowDefinition(digest: digest, level: version, from: &reader))
         case .repeats: self = .repeats(try RepeatBatch(from: &reader))
         case .tick: self = .tick
         case .readmit: self = .readmit(try Readmission(from: &reader, hasReplaced: false))
@@ -96,6 +101,7 @@ extension Command {
         case .settings: self = .settings(try RetentionSettings(from: &reader))
         case nil: throw .unknownCommand(kind)
         }
+        guard version == level else { throw .unsupportedVersion(version.number) }
         guard reader.remaining == 0 else { throw .trailingBytes(reader.remaining) }
     }
 }
@@ -105,7 +111,8 @@ extension Command {
     ///
     /// For looking ahead, without decoding: `nil` too if the bytes are no such command.
     package static func attemptID(in bytes: [UInt8]) -> ArraySlice<UInt8>? {
-        guard bytes.count > 3, bytes[0] == formatVersion else { return nil }
+        guard bytes.count > 3, (formatVersion...FeatureLevel.newest.number).contains(bytes[0])
+        else { return nil }
         let at: Int
         switch Kind(rawValue: bytes[1]) {
         case .open: at = 2
@@ -162,9 +169,14 @@ extension OpenAttempt {
         bytes.append(targets)
         bytes.append(varint: UInt64(stated.rawValue))
         bytes.append(origin)
+        guard level > .one else { return }
+        bytes.append(optionalText: call)
+        bytes.append(orZero: codeShape)
+        bytes.append(optionalText: proofKey)
     }
 
-    fileprivate init(from reader: inout ByteReader) throws(CommandDecodeError) {
+    fileprivate init(level: FeatureLevel, from reader: inout ByteReader) throws(CommandDecodeError)
+    {
         let attempt = try reader.attempt()
         let flow = FlowDigest(bytes: Array(try reader.counted()))
         let subject = try reader.text("subject")
@@ -186,6 +198,11 @@ extension OpenAttempt {
             stated: Stated(rawValue: stated),
             origin: try reader.origin()
         )
+        self.level = level
+        guard level > .one else { return }
+        call = try reader.optionalText("call")
+        codeShape = try reader.rawOrZero("code shape")
+        proofKey = try reader.optionalText("proof key")
     }
 }
 
@@ -232,9 +249,14 @@ extension Callback {
         if let occurredAt { bytes.append(fixed: occurredAt.milliseconds) }
         if let notDecidedBefore { bytes.append(fixed: notDecidedBefore.milliseconds) }
         bytes.append(origin)
+        guard level > .one else { return }
+        bytes.append(orZero: shape)
+        bytes.append(orZero: answeredBy)
+        bytes.append(isFallback ? 1 : 0)
     }
 
-    fileprivate init(from reader: inout ByteReader) throws(CommandDecodeError) {
+    fileprivate init(level: FeatureLevel, from reader: inout ByteReader) throws(CommandDecodeError)
+    {
         let presence = Presence(rawValue: try reader.byte())
         guard presence.isSubset(of: .all) else { throw .invalid(field: "presence") }
         let attempt = try reader.attempt()
@@ -267,6 +289,11 @@ extension Callback {
             origin: try reader.origin()
         )
         self.notDecidedBefore = notDecidedBefore
+        self.level = level
+        guard level > .one else { return }
+        shape = try reader.rawOrZero("shape")
+        answeredBy = try reader.rawOrZero("answered by")
+        isFallback = try reader.flag("fallback")
     }
 }
 

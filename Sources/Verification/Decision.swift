@@ -46,6 +46,14 @@ package struct Answer: Hashable, Sendable {
     package var next: NextStep
     /// The flow the attempt was opened with, for the wording of prompts.
     package var flow: FlowDigest
+    /// What the call hears with this step. Level 1 leaves gathers and waits to the platform's rendering.
+    package var prompt: Prompt?
+    /// The code has `*` or `#`, so no key may end the gather.
+    package var gathersSymbols = false
+    /// For a request that names a call of a decided attempt: whether that call passed.
+    package var isCallVerified: Bool?
+    /// To be signed and added to the redirect.
+    package var proof: Proof?
 
     package init(
         attempt: AttemptID,
@@ -62,6 +70,22 @@ package struct Answer: Hashable, Sendable {
     }
 }
 
+/// What a proof claims besides the attempt and its state.
+package struct Proof: Hashable, Sendable {
+    /// The ID of the signing key.
+    package var key: String
+    package var call: String?
+    package var issuedAt: LogTime
+    package var expiresAt: LogTime
+
+    package init(key: String, call: String?, issuedAt: LogTime, expiresAt: LogTime) {
+        self.key = key
+        self.call = call
+        self.issuedAt = issuedAt
+        self.expiresAt = expiresAt
+    }
+}
+
 package struct Decision: Hashable, Sendable {
     package var disposition: Disposition
     package var answer: Answer
@@ -71,6 +95,14 @@ package struct Decision: Hashable, Sendable {
         self.disposition = disposition
         self.answer = answer
         self.differs = differs
+    }
+
+    /// The decision as the sender of an event may know it.
+    ///
+    /// `contradicted` would tell that late digits are right, and late digits use no try.
+    package func disclosed(to event: EventKind) -> Decision {
+        guard event == .digits, disposition == .contradicted else { return self }
+        return Decision(disposition: .late, answer: answer)
     }
 }
 
@@ -113,6 +145,8 @@ package struct Outcome: Hashable, Sendable {
     package var channel: String?
     package var call: String?
     package var region: String?
+    /// The one call that may go to the verified target; `nil` if there is none, and at level 1.
+    package var verifiedCall: String?
     package init(
         state: AttemptState,
         index: EntryIndex,
@@ -200,6 +234,12 @@ package struct TimelineEntry: Hashable, Sendable {
     package var channel: String?
     package var status: EndStatus?
     package var claimed: ClaimedOutcome?
+    package var check: DigitsCheck?
+    package var answeredBy: AnsweredBy?
+    /// The attempt was verified, but not for this callback's call.
+    package var isTurnedAway = false
+    /// Digits that a node received before the expiry, and that were committed after it.
+    package var wasReceivedInTime = false
     package var disposition: Disposition?
     package var differs: [String] = []
     package var stateBefore: AttemptState

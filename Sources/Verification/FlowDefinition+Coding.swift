@@ -1,9 +1,7 @@
 extension FlowDefinition {
-    private static let formatVersion: UInt8 = 1
-
     /// What `digest` is the SHA-256 of: a format version and every field but the digest.
     package var canonicalBytes: [UInt8] {
-        var bytes = [Self.formatVersion]
+        var bytes = [level.number]
         encodeDefinition(into: &bytes)
         return bytes
     }
@@ -20,9 +18,12 @@ extension FlowDefinition {
         bytes.append(varint: UInt64(graceSeconds))
         bytes.append(varint: UInt64(expirySeconds))
         bytes.append(waitSeconds)
+        call?.encode(into: &bytes)
     }
 
-    init(digest: FlowDigest, from reader: inout ByteReader) throws(CommandDecodeError) {
+    init(digest: FlowDigest, level: FeatureLevel, from reader: inout ByteReader)
+        throws(CommandDecodeError)
+    {
         let name = try reader.text("flow name")
         let kind: FlowKind = try reader.raw("flow kind")
         let prompt = try reader.text("prompt")
@@ -45,5 +46,6 @@ extension FlowDefinition {
             expirySeconds: expiry,
             waitSeconds: try reader.byte()
         )
+        if level > .one { call = try CallSettings(from: &reader) }
     }
 }

@@ -4,8 +4,6 @@
 /// A format version, the form (0 full, 1 compact), ordinal, state and time of the decision in front, so
 /// that whoever copies records sees what has become of them; then the fields in order.
 extension AttemptRecord {
-    static let formatVersion = StateMachine.formatVersion
-
     private enum Form: UInt8 {
         case full = 0
         case compact = 1
@@ -13,7 +11,7 @@ extension AttemptRecord {
 
     /// Appends the record's bytes.
     func encode(into bytes: inout [UInt8]) {
-        bytes.append(Self.formatVersion)
+        bytes.append(level.number)
         bytes.append((isCompact ? Form.compact : .full).rawValue)
         bytes.append(varint: ordinal)
         bytes.append(state.rawValue)
@@ -23,6 +21,15 @@ extension AttemptRecord {
         if let verdict { bytes.append(varint: verdict.moment.index.number) }
         bytes.append(targets)
         if !isCompact { encodeDetails(into: &bytes) }
+        guard level > .one else { return }
+        bytes.append(optionalText: verifiedCall)
+        bytes.append(optionalText: proofKey)
+        bytes.append(optionalText: namedCall)
+        bytes.append(orZero: codeShape)
+        for at in callbacks.indices {
+            bytes.append(orZero: callbacks[at].check)
+            bytes.append(orZero: callbacks[at].answeredBy)
+        }
     }
 
     private func encodeDetails(into bytes: inout [UInt8]) {
@@ -67,8 +74,7 @@ extension AttemptRecord {
         flows: [FlowReference]
     ) throws(CommandDecodeError) {
         var reader = ByteReader(bytes)
-        let version = try reader.byte()
-        guard version == Self.formatVersion else { throw .unsupportedVersion(version) }
+        let level = try reader.level()
         let form: Form = try reader.raw("form")
         let ordinal = try reader.varint()
         let state: AttemptState = try reader.raw("state")
@@ -103,6 +109,17 @@ extension AttemptRecord {
                 decided: moment,
                 targets: targets
             )
+        }
+        self.level = level
+        if level > .one {
+            verifiedCall = try reader.optionalText("verified call")
+            proofKey = try reader.optionalText("proof key")
+            namedCall = try reader.optionalText("call")
+            codeShape = try reader.rawOrZero("code shape")
+            for at in callbacks.indices {
+                callbacks[at].check = try reader.rawOrZero("check")
+                callbacks[at].answeredBy = try reader.rawOrZero("answered by")
+            }
         }
         guard reader.remaining == 0 else { throw .trailingBytes(reader.remaining) }
     }
@@ -194,8 +211,7 @@ extension AttemptRecord {
         _ hash: AttemptHash
     ) throws(CommandDecodeError) -> (hash: UInt64, ordinal: UInt64, isOpen: Bool) {
         var reader = ByteReader(bytes)
-        let version = try reader.byte()
-        guard version == formatVersion else { throw .unsupportedVersion(version) }
+        _ = try reader.level()
         _ = try reader.byte()
         let ordinal = try reader.varint()
         let state: AttemptState = try reader.raw("state")
@@ -207,7 +223,7 @@ extension AttemptRecord {
     static func decidedAt(in bytes: ArraySlice<UInt8>) -> (at: LogTime, isCompact: Bool)? {
         var reader = ByteReader(bytes)
         do {
-            guard try reader.byte() == formatVersion else { return nil }
+            _ = try reader.level()
             let form: Form = try reader.raw("form")
             _ = try reader.varint()
             let state: AttemptState = try reader.raw("state")

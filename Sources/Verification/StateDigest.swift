@@ -158,6 +158,7 @@ extension AttemptRecord {
         bytes.append(varint: counts.repeated)
         bytes.append(varint: counts.mismatched &+ counts.late)
         bytes.append(varint: counts.contradicted &+ counts.stale)
+        if level > .one { bytes.append(optionalText: verifiedCall) }
     }
 }
 

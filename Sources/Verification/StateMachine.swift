@@ -25,6 +25,10 @@ package struct StateMachine: ~Copyable {
     package internal(set) var retention = Retention()
     /// Attempts opened so far, forgotten ones included.
     package internal(set) var openedCount: UInt64 = 0
+    /// The highest level that was activated.
+    package internal(set) var level = FeatureLevel.one
+    /// Collects the attempts that entries decide, unless it is `nil`; no part of the replicated state.
+    package var newlyDecided: [AttemptID]?
 
     var flows: [FlowDigest: FlowReference] = [:]
     /// By their numbers.
@@ -97,6 +101,15 @@ package struct StateMachine: ~Copyable {
     /// passes, and with it deadlines.
     package mutating func applyNothing(at index: EntryIndex, time: LogTime) {
         _ = begin(index, time)
+    }
+
+    /// Applies an activation entry; the level never decreases.
+    package mutating func activate(_ wanted: FeatureLevel, at index: EntryIndex, time: LogTime) {
+        _ = begin(index, time)
+        level = max(level, wanted)
+        let number = level.number
+        digest.fold { $0.append(number) }
+        digest.endEntry(index)
     }
 
     /// Applies an entry whose command this version cannot decode: counted, and only its time
@@ -199,12 +212,17 @@ package struct StateMachine: ~Copyable {
         for element in due {
             willChange(element.attempt)
             attempts[element.attempt].passDeadline(at: moment)
-            counters.decide(attempts[element.attempt].state)
+            noteDecision(of: element.attempt)
             digest.fold {
                 $0.append(text: attempts[element.attempt].id.text)
                 attempts[element.attempt].fold(into: &$0)
             }
         }
+    }
+
+    private mutating func noteDecision(of position: Int) {
+        counters.decide(attempts[position].state)
+        newlyDecided?.append(attempts[position].id)
     }
 
     // MARK: Commands
@@ -274,7 +292,7 @@ package struct StateMachine: ~Copyable {
         case .refused(let refusal): return .refused(refusal)
         case .decided(let decision, let isCounted):
             if isCounted { counters.count(decision.disposition) }
-            if attempts[position].state != state { counters.decide(attempts[position].state) }
+            if attempts[position].state != state { noteDecision(of: position) }
             let newDeadline = attempts[position].deadline
             if newDeadline != deadline { deadlines.set(newDeadline, of: position) }
             digest.fold { attempts[position].fold(into: &$0) }
@@ -308,6 +326,7 @@ package struct StateMachine: ~Copyable {
     package func knownAnswer(to callback: Callback) -> Decision? {
         look(callback.attempt) { record -> Decision? in
             if record.isCompact { return record.decisionWithoutDetails(callback) }
+            let callback = record.identified(callback, limits: limits)
             guard let line = record.position(of: callback.key),
                 record.callbacks[line].differences(from: callback).isEmpty
             else { return nil }
@@ -316,6 +335,13 @@ package struct StateMachine: ~Copyable {
                 answer: record.answer(toCallback: line)
             )
         } ?? nil
+    }
+
+    /// The key under which the timeline has a callback: further digits at one step have a numbered one.
+    package func recordedKey(of callback: Callback) -> CallbackKey {
+        guard callback.event == .digits else { return callback.key }
+        return look(callback.attempt) { $0.identified(callback, limits: limits).key }
+            ?? callback.key
     }
 
     /// The answer to a callback that is new here, of an attempt that is decided here: every node gives it
@@ -341,8 +367,17 @@ package struct StateMachine: ~Copyable {
     }
 
     /// The answer to a poll from this state; `nil` if the attempt is unknown here.
-    package func pollAnswer(for attempt: AttemptID) -> Answer? {
-        look(attempt) { $0.pollAnswer }
+    package func pollAnswer(
+        for attempt: AttemptID,
+        call: String? = nil,
+        isFallback: Bool = false
+    ) -> Answer? {
+        look(attempt) { $0.currentAnswer(to: call, isFallback: isFallback, at: level) }
+    }
+
+    /// The flow definition that an attempt was opened with, whose level is the attempt's.
+    package func flow(of attempt: AttemptID) -> FlowDefinition? {
+        look(attempt) { $0.flow.definition }
     }
 
     package func attempt(_ id: AttemptID) -> AttemptView? {
@@ -376,7 +411,11 @@ extension AttemptRecord {
         )
         return Decision(
             disposition: EventTable.disposition(ofClaim: claim, decided: state),
-            answer: terminalAnswer
+            answer: currentAnswer(
+                to: callback.call,
+                isFallback: callback.isFallback,
+                at: callback.level
+            )
         )
     }
 }

@@ -9,6 +9,7 @@ struct Attempt: Decodable, Sendable {
         var channel: String?
         var call: String?
         var region: String?
+        var verified_call: String?
     }
     struct Counts: Decodable, Sendable {
         var callbacks: UInt64
@@ -38,6 +39,7 @@ struct Attempt: Decodable, Sendable {
             let origin = [outcome.channel, outcome.call, outcome.region].compactMap { $0 }
             rows.append(("decided", "\(outcome.decided_at) by entry \(outcome.index)"))
             if !origin.isEmpty { rows.append(("from", origin.joined(separator: ", "))) }
+            rows.append(("verified call", outcome.verified_call))
         }
         if let counts {
             rows.append(
@@ -49,7 +51,7 @@ struct Attempt: Decodable, Sendable {
                 )
             )
         }
-        let width = rows.map(\.0.count).max() ?? 0
+        let width = rows.filter { $0.1 != nil }.map(\.0.count).max() ?? 0
         return rows.compactMap { label, value in
             value.map { "\(label.padded(to: width))  \($0)" }
         }.joined(separator: "\n")
@@ -71,6 +73,10 @@ package struct Timeline: Decodable, Sendable {
         var state_before: String?
         var state_after: String?
         var repeats: UInt64?
+        var code: String?
+        var answered_by: String?
+        var turned_away: Bool?
+        var received_in_time: Bool?
     }
     var attempt: String
     var entries: [Entry]
@@ -84,13 +90,14 @@ package struct Timeline: Decodable, Sendable {
                 entry.node.map { "\($0) \(entry.region ?? "")" } ?? entry.region ?? "-",
                 entry.provider ?? "-", entry.call ?? "-", entry.event ?? "-",
                 entry.disposition ?? "-", before == after ? after : "\(before) → \(after)",
-                entry.repeats.map { $0 == 0 ? "" : "\($0)" } ?? "",
+                entry.repeats.map { $0 == 0 ? "" : "\($0)" } ?? "", entry.notes,
             ]
         }
+        let hasNotes = entries.contains { !$0.notes.isEmpty }
         return Terminal.table(
             [
                 "index", "at", "node", "provider", "call", "event", "disposition", "state",
-                "repeats",
+                "repeats", hasNotes ? "notes" : "",
             ],
             rows,
             right: [0, 8]
@@ -99,6 +106,14 @@ package struct Timeline: Decodable, Sendable {
 }
 
 extension Timeline.Entry {
+    fileprivate var notes: String {
+        [
+            code.map { "\($0) code" }, answered_by.map { "answered by \($0)" },
+            turned_away == true ? "turned away" : nil,
+            received_in_time == true ? "received before the expiry" : nil,
+        ].compactMap(\.self).joined(separator: ", ")
+    }
+
     /// The entry's time in the log, with the time of receipt where that is another by more than a commit
     /// takes: a callback that waited in an intake, or a clock that is wrong.
     fileprivate var time: String {

@@ -10,7 +10,7 @@ package enum Commands {
             RegionCommand.command, InspectCommand.command, BackupCommand.command,
             RestoreCommand.command,
         ]
-        + AttemptCommands.all + MemberCommands.all + LocalCommands.all
+        + AttemptCommands.all + MemberCommands.all + UpgradeCommands.all + LocalCommands.all
 
     package static func run(_ words: [String]) -> ExitStatus {
         do throws(CommandFailure) {

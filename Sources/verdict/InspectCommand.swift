@@ -231,6 +231,7 @@ enum InspectCommand {
         switch entry.kind {
         case .noop: return "noop"
         case .configuration: return "configuration"
+        case .activation: return "activate level \(entry.payload.first ?? 0)"
         case .command: break
         }
         guard let command = try? Verification.Command(decoding: entry.payload) else {

@@ -156,6 +156,7 @@ private struct LocalSecrets {
     let operate = randomHex(bytes: 24)
     let twilio = randomHex(bytes: 16)
     let digestKey = randomHex(bytes: 32)
+    let signingKey = randomHex(bytes: 32)
 
     var document: String {
         """
@@ -167,6 +168,7 @@ private struct LocalSecrets {
             operate: ["\(operate)"],
           },
           digest_key: "\(digestKey)", // never to be changed
+          signing_keys: ["\(signingKey)"], // for proofs; the first one signs
           providers: {
             twilio: { secrets: ["\(twilio)"] },
           },

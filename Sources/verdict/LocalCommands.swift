@@ -250,6 +250,9 @@ enum LocalCommands {
               \(verdict) --help
             """
         )
+        if let advice = UpgradeSummary(ClusterSummary(asking: file, within: .seconds(1))).advice {
+            Terminal.print("\nNote: \(advice)")
+        }
         return .done
     }
 

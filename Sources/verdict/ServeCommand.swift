@@ -25,6 +25,7 @@ enum CheckConfigCommand {
         details: """
             Checks a node's configuration and the file of secrets that it names. Prints every
             finding as FILE:LINE: FIELD: PROBLEM and exits 2, or a summary and exits 0.
+            Warnings, such as a prompt without a translation, do not change the exit status.
             """
     ) { arguments throws(CommandFailure) in
         let configuration: NodeConfiguration
@@ -35,6 +36,9 @@ enum CheckConfigCommand {
         } catch {
             Terminal.error("\(error)")
             return .usage
+        }
+        for warning in configuration.warnings(with: secrets) {
+            Terminal.error("warning: \(warning)")
         }
         let twilio = secrets.twilio == nil ? "not set" : "set"
         Terminal.print("\(configuration.summary)\ntwilio   \(twilio)")

@@ -20,7 +20,7 @@ package struct RunReport {
         "rotten runs", "found by scrub", "backups", "restored", "broken links",
         "journal reads", "accepted", "repeated", "mismatched", "late", "contradicted", "stale",
         "verified", "rejected", "abandoned", "unreachable", "expired", "cancelled",
-        "without details", "too old", "repaired records",
+        "without details", "too old", "repaired records", "turned away", "upgrades",
     ]
 
     init(seed: UInt64) { self.seed = seed }
@@ -43,7 +43,9 @@ package struct RunReport {
         ]
         counts += s.dispositions[1...6].map { UInt64($0) }
         counts += s.outcomes[1...6].map { UInt64($0) }
-        counts += [UInt64(s.withoutDetails), UInt64(s.tooOld), s.repairedRecords]
+        counts += [
+            UInt64(s.withoutDetails), UInt64(s.tooOld), s.repairedRecords, s.turnedAway, s.upgrades,
+        ]
     }
 
     /// One line for the parent.

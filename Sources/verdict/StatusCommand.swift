@@ -48,6 +48,8 @@ package struct ClusterView: Decodable, Sendable {
         var intake: Intake?
         var clock_correction_ms: Int64?
         var log_missing_entries: UInt64?
+        var version: String?
+        var supported_level: Int?
     }
     /// Callbacks that a node has acknowledged and the log does not have yet.
     package struct Intake: Codable, Sendable {
@@ -65,6 +67,7 @@ package struct ClusterView: Decodable, Sendable {
     package var nodes: [Node]
     /// Older nodes do not say.
     var retention: Retention?
+    var level: Int?
     /// The node that would lead best, and the mean of a decision with this leader and that one.
     var best_leader: Int?
     var decision_ms: Double?
@@ -102,6 +105,10 @@ package struct ClusterSummary: Encodable, Sendable {
         var clock_correction_ms: Int64?
         /// Entries of the log that are not on its disk.
         var log_missing_entries: UInt64?
+        /// Its release, the highest feature level of that, and the level that it has applied.
+        var version: String?
+        var supported_level: Int?
+        var level: Int?
     }
     /// Of the highest term that a node knows of.
     package var leader: Int?
@@ -140,6 +147,10 @@ package struct ClusterSummary: Encodable, Sendable {
                 row.intake = own?.intake
                 row.clock_correction_ms = own?.clock_correction_ms
                 row.log_missing_entries = own?.log_missing_entries
+                // The first release says none of the three.
+                row.version = own?.version ?? "0.1.0"
+                row.supported_level = own?.supported_level ?? 1
+                row.level = answer.view.level ?? 1
             }
             row.problem = failures[member.node]
             row.refuses_token = refusingToken.contains(member.node)
@@ -247,6 +258,7 @@ package struct ClusterSummary: Encodable, Sendable {
             )
             text += "\ndecided attempts: \(kept)"
         }
+        if let advice = UpgradeSummary(self).advice { text += "\n\(advice)" }
         if leader == nil, let advice = tooFewVoters { text += "\n\(advice)" }
         for node in nodes {
             if let problem = node.problem { text += "\nnode \(node.node): \(problem)" }

@@ -251,7 +251,7 @@ extension ClusterTests {
                 // What it asks for again is held again, and is still the same.
                 let query = String(again.dropFirst("../twilio/open".count))
                 let held = try cluster.twilio(.redirected(to: query), of: "open", at: 3)
-                #expect(held.body == refused.body)
+                #expect(held.redirect == again.replacing("&held=1-", with: "&held=2-"))
                 // Where a platform has no such words (our own form) it is 503.
                 let own = try cluster.send(
                     "POST",

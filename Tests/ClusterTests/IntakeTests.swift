@@ -54,7 +54,9 @@ extension ClusterTests {
 
                 // Held through what might be an election, and taken in at its end.
                 let taken = try cluster.twilio(.completed(), of: "open", at: 3)
-                #expect(taken.status == 200 && taken.body.isEmpty && taken.disposition == nil)
+                #expect(
+                    taken.status == 200 && taken.text == "<Response/>" && taken.disposition == nil
+                )
                 #expect(taken.headers.first("verdict-pending") == "intake")
                 try eventually("node 3 knows that it is alone") {
                     try cluster.get("/readyz", at: 3, token: nil).status == 503

@@ -169,7 +169,7 @@ extension ClusterTests {
                     of: "va_2",
                     at: 1
                 )
-                #expect(other.disposition == "contradicted")
+                #expect(other.disposition == "late")
                 #expect(other.body == last.body)
             }
         }
@@ -186,7 +186,7 @@ extension ClusterTests {
                 )
                 #expect(opened.status == 201, "\(opened.text)")
                 let voice = try cluster.twilio(.voice(), of: "va_3", at: 2)
-                #expect(voice.text.contains("<Pause length="), "\(voice.text)")
+                #expect(voice.text.contains("Please confirm"), "\(voice.text)")
                 #expect(voice.text.contains("../twilio/va_3?poll=1"))
                 let before = try cluster.commitIndex(at: 2)
                 let poll = try cluster.twilio(.polled(1), of: "va_3", at: 3)

@@ -99,12 +99,12 @@ struct BenchTests {
         let origin = try #require(PublicOrigin(origins[node]))
         let other = try #require(PublicOrigin(origins[1 - node]))
         for request in try requests([.decide, .repeated], node: node) {
-            let callback = try twilio.receive(request, at: origin)
+            let callback = try twilio.receive(request, at: [origin])
             #expect(callback.event == .digits)
             #expect(callback.sequence == 1)
             #expect(callback.wantsDocument)
             #expect(throws: CallbackError.unauthenticated(.signatureMismatch)) {
-                try twilio.receive(request, at: other)
+                try twilio.receive(request, at: [other])
             }
         }
     }

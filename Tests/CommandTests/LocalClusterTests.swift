@@ -40,7 +40,7 @@ struct LocalClusterTests {
             let configuration = try NodeConfiguration.load(
                 "\(directory.path)/node-\(node.node).json5"
             )
-            #expect(configuration.publicOrigin.description == node.http)
+            #expect(configuration.publicOrigins.map(\.text) == [node.http])
             #expect(configuration.region == node.region)
             #expect(configuration.dataDirectory == "\(directory.path)/node-\(node.node)")
             #expect(configuration.peers.count == 5)

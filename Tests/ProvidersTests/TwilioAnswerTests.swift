@@ -31,11 +31,16 @@ import Verification
             next: next,
             flow: flow.digest
         )
-        return TwilioAnswer.response(
-            to: answer,
-            flow: flow,
+        let callback = NormalizedCallback(
+            call: Example.call,
+            event: .poll,
             wantsDocument: wantsDocument,
             pollNumber: poll
+        )
+        return Provider.twilio(try Example.provider()).response(
+            to: callback,
+            answer: answer,
+            flow: flow
         )
     }
 
@@ -92,6 +97,24 @@ import Verification
         #expect(try document(.wait(seconds: 5), poll: .max).contains("poll=4294967295<"))
     }
 
+    @Test(
+        "at level 2 a call whose polls are not held pauses, and is reminded twice a minute",
+        arguments: [UInt8(1), 7, 60]
+    )
+    func reminders(seconds: UInt8) throws {
+        var flow = Self.flow
+        flow.call = CallSettings(speech: flow.speech)
+        var silence = 0
+        for poll: UInt32 in 1...100 {
+            let text = try document(.wait(seconds: seconds), flow: flow, poll: poll)
+            if text.contains("<Say") { silence = 0 }
+            silence += try #require(
+                text.firstMatch(of: /<Pause length="(\d+)"/).flatMap { Int($0.1) }
+            )
+            #expect(silence <= 30)
+        }
+    }
+
     @Test("redirect, hang-up and nothing have one wording each, whatever the poll")
     func others() throws {
         for poll: UInt32 in [0, 9] {
@@ -105,7 +128,7 @@ import Verification
         }
     }
 
-    @Test("a status callback is answered with an empty 200, whatever was decided")
+    @Test("at level 1 a status callback is answered with an empty 200, whatever was decided")
     func statusCallbacks() throws {
         for next: NextStep in [
             .none, .hangup, .wait(seconds: 1), .redirect(url: "https://a"),
@@ -148,7 +171,7 @@ import Verification
         let provider = Provider.twilio(try Example.provider())
         #expect(provider.name == "twilio")
         let request = Example.post("/v1/callbacks/twilio/va_1?poll=2", Example.document())
-        let callback = try provider.receive(request, at: Example.origin())
+        let callback = try provider.receive(request, at: [Example.origin()], level: .one)
         let answer = Answer(
             attempt: try Example.attempt(),
             state: .open,

@@ -6,14 +6,13 @@ import Verification
 @Suite("what a Twilio request reports") struct TwilioCallbackTests {
     func receive(_ query: String = "", _ form: [(String, String)]) throws -> NormalizedCallback {
         let request = Example.post("/v1/callbacks/twilio/va_1" + query, form)
-        return try Example.provider().receive(request, at: Example.origin())
+        return try Example.provider().receive(request, at: [Example.origin()])
     }
 
-    /// The field that a refusal names.
+    /// The field that a refusal names, or that made a live call's request a poll.
     func field(_ query: String = "", _ form: [(String, String)]) throws -> String? {
         do {
-            _ = try receive(query, form)
-            return nil
+            return try receive(query, form).unreadableField
         } catch let error as CallbackError {
             guard case .malformed(let field, _) = error else { throw error }
             #expect(error.status == 400)
@@ -27,7 +26,7 @@ import Verification
             "/v1/callbacks/twilio/va_1",
             Example.document([("Digits", "482913")])
         )
-        let callback = try Example.provider().receive(request, at: Example.origin())
+        let callback = try Example.provider().receive(request, at: [Example.origin()])
         #expect(callback.event == .digits)
         #expect(callback.sequence == nil)
         #expect(callback.digits?.bytes == Array("482913".utf8))
@@ -90,6 +89,8 @@ import Verification
             let answered = try receive("", Example.document([code, other]))
             #expect(answered.event == .answered)
         }
+        let overridden = try receive("", Example.document([code, failed("?poll=3#rc=2")]))
+        #expect(overridden.pollNumber == 3 && !overridden.isFallback)
         let own = try receive("?step=3", Example.document([digits, code, failed("?step=2")]))
         #expect(own.sequence == 3)
         #expect(try field("", Example.document([code, failed("?step=x")])) == "step")
@@ -151,10 +152,6 @@ import Verification
         }
         #expect(try field("?step=1&step=2", Example.document([("Digits", "1")])) == "step")
         #expect(try field("?step=%zz", Example.document()) == "query")
-        #expect(
-            try field(Example.document([("RecordingStatus", "completed")])) == "RecordingStatus"
-        )
-        #expect(try field([("AnsweredBy", "fax"), ("CallSid", Example.call)]) == "AnsweredBy")
     }
 
     @Test("a body that does not decode is refused before anything is believed")
@@ -162,7 +159,7 @@ import Verification
         var request = Example.post(Example.document())
         request.body += Array("&a=%zz".utf8)
         #expect(throws: CallbackError.self) {
-            try Example.provider().receive(request, at: Example.origin())
+            try Example.provider().receive(request, at: [Example.origin()])
         }
     }
 }

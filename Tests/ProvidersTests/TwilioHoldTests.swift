@@ -10,19 +10,32 @@ import Verification
     private func receive(_ query: String, _ form: [(String, String)]) throws -> NormalizedCallback {
         try Example.provider().receive(
             Example.post("/v1/callbacks/twilio/va_1" + query, form),
-            at: Example.origin()
+            at: [Example.origin()]
         )
     }
 
     private func hold(_ callback: NormalizedCallback, digits: [UInt8]? = nil) throws -> String? {
         let twilio = Provider.twilio(try Example.provider())
-        let response = twilio.hold(callback, of: try Example.attempt(), digits: digits)
+        let origin = Origin(
+            node: 1,
+            region: "a",
+            receivedAt: WallTime(milliseconds: callback.hold == nil ? 500 : 900),
+            request: RequestID(node: 1, incarnation: 0, sequence: 0)
+        )
+        let taken = callback.callback(
+            of: try Example.attempt(),
+            provider: twilio.name,
+            digits: digits,
+            origin: origin
+        )
+        let response = twilio.hold(callback, as: taken, flow: TwilioAnswerTests.flow)
         return response.map { String(decoding: $0.body, as: UTF8.self) }
     }
 
     private func document(_ query: String) -> String {
-        #"<Response><Pause length="2"/><Redirect method="POST">../twilio/va_1"# + query
-            + "</Redirect></Response>"
+        #"<Response><Say language="en-US">Please wait a moment.</Say><Pause length="2"/>"#
+            + #"<Redirect method="POST">../twilio/va_1"# + (query.isEmpty ? "?" : query + "&amp;")
+            + "held=1-500-0</Redirect></Response>"
     }
 
     @Test("the voice URL is asked for again as it was")
@@ -42,12 +55,12 @@ import Verification
     func digits() throws {
         let first = try receive("?step=3", Example.document([("Digits", "482913")]))
         let held = try hold(first, digits: digest)
-        #expect(held == document("?step=3&amp;digest=\(digestText)"))
+        #expect(held == document("?step=3&amp;digest=\(digestText)&amp;shape=6"))
 
         // As Twilio asks for that URL: without the digits, or with what it drags along.
         for dragged in [[], [("Digits", "482913")], [("Digits", "")]] {
             let again = try receive(
-                "?step=3&digest=\(digestText)",
+                "?step=3&digest=\(digestText)&shape=6",
                 Example.document(dragged)
             )
             #expect(again.event == .digits && again.sequence == 3)
@@ -59,25 +72,33 @@ import Verification
     @Test("digits that no step numbers keep their digest, which numbers them")
     func digitsWithoutStep() throws {
         let first = try receive("", Example.document([("Digits", "12")]))
-        #expect(try hold(first, digits: digest) == document("?digest=\(digestText)"))
+        #expect(try hold(first, digits: digest) == document("?digest=\(digestText)&amp;shape=2"))
         let again = try receive("?digest=\(digestText)", Example.document())
         #expect(again.event == .digits && again.sequence == nil && again.digitsDigest == digest)
     }
 
-    @Test("a digest that was not handed out is refused")
+    @Test("a request that is held again keeps the time of its first receipt, and counts its holds")
+    func history() throws {
+        let again = try hold(receive("?held=1-500-0", Example.document()))
+        #expect(
+            again
+                == #"<Response><Pause length="2"/><Redirect method="POST">../twilio/va_1?held=2-500-0</Redirect></Response>"#
+        )
+        let failed = ("ErrorUrl", Example.originText + "/v1/callbacks/twilio/va_1?held=2-500-0")
+        #expect(
+            try hold(receive("", Example.document([failed])))?.contains("?held=3-500-1<") == true
+        )
+    }
+
+    @Test("a digest that was not handed out is not taken")
     func malformed() throws {
         for query in [
             "?digest=", "?digest=00", "?digest=\(digestText)&digest=\(digestText)",
             "?digest=zz" + digestText.dropFirst(2), "?poll=1&digest=\(digestText)",
         ] {
-            let error = #expect(throws: CallbackError.self) {
-                try receive(query, Example.document())
-            }
-            guard case .malformed(let field, _) = error else {
-                Issue.record("\(query) is \(String(describing: error))")
-                continue
-            }
-            #expect(field == "digest")
+            let callback = try receive(query, Example.document())
+            #expect(callback.event == .poll && callback.digitsDigest == nil)
+            #expect(callback.unreadableField == "digest")
         }
     }
 

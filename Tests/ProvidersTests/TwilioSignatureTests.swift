@@ -13,7 +13,7 @@ import Verification
         let provider = try provider ?? Example.provider()
         let origin = try Example.origin(origin)
         do throws(CallbackError) {
-            _ = try provider.receive(request, at: origin)
+            _ = try provider.receive(request, at: [origin])
             return nil
         } catch {
             guard case .unauthenticated(let reason) = error else { throw error }
@@ -97,7 +97,7 @@ import Verification
             target: target,
             headers: Headers([("X-Twilio-Signature", signature)])
         )
-        let callback = try Example.provider().receive(request, at: Example.origin())
+        let callback = try Example.provider().receive(request, at: [Example.origin()])
         #expect(callback.event == .digits && callback.sequence == 2)
         request.body = Array("Digits=13".utf8)
         #expect(try reason(request) == .bodyNotCovered)
@@ -113,14 +113,14 @@ import Verification
             moved.body = Example.encode([(field, "")] + form)
             let provider = try Example.provider()
             #expect(throws: CallbackError.self, "\(field)") {
-                try provider.receive(moved, at: Example.origin())
+                try provider.receive(moved, at: [Example.origin()])
             }
         }
         // The signature itself holds there, which is why the check is needed.
         var moved = signed
         moved.target = "/v1/callbacks/twilio/va_1"
         moved.body = Example.encode([("2", "")] + form)
-        #expect(try Example.provider().authenticate(moved, at: Example.origin()) != nil)
+        #expect(try Example.provider().authenticate(moved, at: [Example.origin()]) != nil)
     }
 
     @Test("no header, two headers, or no base64 is no signature")
@@ -176,7 +176,7 @@ import Verification
             body: body
         )
         #expect(throws: CallbackError.unsupportedType) {
-            try Example.provider().receive(request, at: Example.origin())
+            try Example.provider().receive(request, at: [Example.origin()])
         }
     }
 
@@ -235,8 +235,8 @@ import Verification
     func configuration() throws {
         #expect(throws: ProviderConfigurationError.noSecret) { try Example.provider([]) }
         #expect(throws: ProviderConfigurationError.emptySecret) { try Example.provider(["a", ""]) }
-        #expect(throws: ProviderConfigurationError.tooManySecrets(limit: 2)) {
-            try Example.provider(["a", "b", "c"])
+        #expect(throws: ProviderConfigurationError.tooManySecrets(limit: 16)) {
+            try Example.provider((0...16).map { "token-\($0)" })
         }
         let key = TwilioSharedKey(id: "one", secret: Secret("k"))
         #expect(throws: ProviderConfigurationError.duplicateKey(id: "one")) {
@@ -265,7 +265,7 @@ import Verification
             "/v1/callbacks/twilio/va_1?step=1",
             Example.document([("Digits", "482913")])
         )
-        let callback = try Example.provider().receive(request, at: Example.origin())
+        let callback = try Example.provider().receive(request, at: [Example.origin()])
         var text = "\(callback) \(String(reflecting: callback)) \(try Example.provider())"
         dump(callback, to: &text)
         dump(try Example.provider(), to: &text)

@@ -59,7 +59,7 @@ import Testing
             body: Array(vector.request.body.utf8)
         )
         do throws(CallbackError) {
-            _ = try provider.authenticate(request, at: origin)
+            _ = try provider.authenticate(request, at: [origin])
             return "ok"
         } catch {
             guard case .unauthenticated(let reason) = error else { return "\(error)" }

@@ -12,7 +12,7 @@ struct ConfigurationTests {
         #expect(configuration.dataDirectory == "etc/node-1")
         #expect(configuration.secretsFile == "etc/secrets.json5")
         #expect(configuration.http == SocketAddress(host: "127.0.0.1", port: 8101))
-        #expect(configuration.publicOrigin.description == "https://verdict.example")
+        #expect(configuration.publicOrigins.map(\.text) == ["https://verdict.example"])
         #expect(configuration.peers.map(\.region) == ["us-east", "eu-west", "ap-south"])
         #expect(configuration.peers[2].address == SocketAddress(host: "c.example", port: 9101))
         #expect(configuration.timers.heartbeat == .milliseconds(50))

@@ -144,7 +144,7 @@ struct CodecTests {
             }
             // Half of them get past the first two bytes.
             if round.isMultiple(of: 2), bytes.count > 1 {
-                bytes[0] = Command.formatVersion
+                bytes[0] = UInt8.random(in: 1...2, using: &generator)
                 bytes[1] = UInt8.random(in: 1...7, using: &generator)
             }
             if let decoded = try? Command(decoding: bytes) { #expect(encoded(decoded) == bytes) }
@@ -161,7 +161,7 @@ struct CodecTests {
 
     @Test("numbers have one form: a longer one, or one beyond 64 bits, is refused")
     func numbers() {
-        let prefix = [Command.formatVersion, 4]
+        let prefix = [FeatureLevel.one.number, 4]
         let rest = [UInt8](repeating: 0, count: 10)
         for number: [UInt8] in [
             [0x81, 0x00], [0x80, 0x80, 0x00],

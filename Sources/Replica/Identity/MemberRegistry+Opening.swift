@@ -1,5 +1,6 @@
 internal import Journal
 internal import Raft
+internal import Verification
 
 extension ReplicaConfiguration {
     fileprivate var members: [NodeID] {
@@ -14,7 +15,12 @@ extension MemberRegistry {
         _ configuration: ReplicaConfiguration
     ) throws(JournalError) {
         guard configuration.identity != nil else { return }
-        try IdentityFile.check(&disk, configuration.journal, members: configuration.members)
+        try IdentityFile.check(
+            &disk,
+            configuration.journal,
+            members: configuration.members,
+            supportedLevel: configuration.release.level.number
+        )
     }
 
     /// Opens the directory's identity for this process, with what there is to say of it.
@@ -22,7 +28,8 @@ extension MemberRegistry {
         on disk: inout some Disk,
         _ configuration: ReplicaConfiguration,
         _ directory: IdentityConfiguration,
-        hasLog: Bool
+        hasLog: Bool,
+        level: FeatureLevel
     ) throws(JournalError) -> (registry: MemberRegistry, notices: [Notice]) {
         let members = configuration.members
         let opened = try IdentityFile.open(
@@ -32,7 +39,8 @@ extension MemberRegistry {
             fresh: directory.fresh,
             place: directory.place,
             run: configuration.incarnation,
-            hasLog: hasLog
+            hasLog: hasLog,
+            level: level.number
         )
         let identity = opened.file.identity
         var notices: [Notice] = [

@@ -350,6 +350,18 @@ final class MemberRegistry {
         needsWrite = true
     }
 
+    // MARK: Feature level
+
+    /// Makes older releases refuse this directory, once the next write is durable.
+    func require(_ level: FeatureLevel) {
+        guard level.number > file.identity.level else { return }
+        file.identity.level = level.number
+        needsWrite = true
+    }
+
+    /// A level was required and is not durable yet: nothing of that level may be stored.
+    var isFencePending: Bool { file.identity.level > durable.level }
+
     // MARK: Disk
 
     /// What has to be written, if anything has.

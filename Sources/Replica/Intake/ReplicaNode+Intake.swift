@@ -53,6 +53,9 @@ extension ReplicaNode {
     /// The caller must have it taken in before it answers.
     package mutating func lateDecision(on callback: Callback) -> Decision? {
         guard isServing, condition != .excluded, isAtHand(callback.attempt) else { return nil }
+        var callback = callback
+        // A retry gets the first response, though the level may have risen since.
+        if let held = intake.record(of: callback) { callback.level = held.callback.level }
         return machine.lateDecision(on: callback)
     }
 

@@ -110,7 +110,7 @@ extension ReplicaNode {
                         UInt32(clamping: now.nanoseconds(since: $0) / 1_000_000)
                     } ?? .max
                 )
-            }
+            } + configuration.release.announcement
         )
     }
 

@@ -82,6 +82,7 @@ extension PeerMessage {
         static let members: UInt8 = 8
         static let pull: UInt8 = 16
         static let roundTrips: UInt8 = 24
+        static let activationWanted: UInt8 = 25
     }
 
     func encode(into out: inout [UInt8]) {
@@ -122,6 +123,9 @@ extension PeerMessage {
         case .roundTrips(let report):
             out.append(Tag.roundTrips)
             report.encode(into: &out)
+        case .activationWanted(let level):
+            out.append(Tag.activationWanted)
+            out.append(level.number)
         }
     }
 
@@ -148,6 +152,7 @@ extension PeerMessage {
             self = .members(try reader.members(), isFormed: isFormed)
         case Tag.pull: self = .pull(try PullMessage(from: &reader))
         case Tag.roundTrips: self = .roundTrips(try RoundTripReport(from: &reader))
+        case Tag.activationWanted: self = .activationWanted(FeatureLevel(try reader.byte()))
         default: throw .invalid(field: "message type")
         }
     }

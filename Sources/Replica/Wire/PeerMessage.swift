@@ -20,6 +20,8 @@ package enum PeerMessage: Hashable, Sendable {
     case members([MemberTag], isFormed: Bool)
     /// The sender's ways to all nodes.
     case roundTrips(RoundTripReport)
+    /// Asks the leader to activate a level; sent only to a node that has announced it.
+    case activationWanted(FeatureLevel)
     /// What one node fetches from another.
     case pull(PullMessage)
 }

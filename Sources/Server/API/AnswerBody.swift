@@ -7,7 +7,7 @@ package import Verification
 /// have a fixed order, nothing is spaced, and nothing in it comes from a clock or a configuration.
 /// Changing a byte here breaks the promise to callers who were answered before.
 package enum AnswerBody {
-    package static func bytes(_ answer: Answer) -> [UInt8] {
+    package static func bytes(_ answer: Answer, proof: String? = nil) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
         json.member("attempt", answer.attempt.text)
@@ -15,17 +15,19 @@ package enum AnswerBody {
         json.member("terminal", answer.state.isTerminal)
         json.member("index", answer.index.number)
         json.key("next")
-        write(answer.next, to: &json)
+        write(answer.next, proof: proof, to: &json)
+        if let isVerified = answer.isCallVerified { json.member("call_verified", isVerified) }
         json.endObject()
         return json.bytes
     }
 
-    private static func write(_ next: NextStep, to json: inout JSONText) {
+    private static func write(_ next: NextStep, proof: String?, to json: inout JSONText) {
         json.beginObject()
         switch next {
         case .redirect(let url):
             json.member("action", "redirect")
             json.member("url", url)
+            if let proof { json.member("proof", proof) }
         case .hangup:
             json.member("action", "hangup")
         case .gather(let digits, let triesLeft, let step):
@@ -43,7 +45,7 @@ package enum AnswerBody {
     }
 
     /// The whole answer to a callback: 200 with the disposition, or 422 when the key was mismatched.
-    package static func response(_ decision: Decision) -> Response {
+    package static func response(_ decision: Decision, proof: String? = nil) -> Response {
         guard decision.disposition != .mismatched else {
             var response = Problem.mismatched(differs: decision.differs).response
             response.headers.append(dispositionHeader, decision.disposition.name)
@@ -53,7 +55,7 @@ package enum AnswerBody {
             status: 200,
             contentType: JSONBody.contentType,
             headers: Headers([(dispositionHeader, decision.disposition.name)]),
-            body: bytes(decision.answer)
+            body: bytes(decision.answer, proof: proof)
         )
     }
 

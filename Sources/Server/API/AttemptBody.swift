@@ -59,6 +59,7 @@ package enum AttemptBody {
         if let channel = outcome.channel { json.member("channel", channel) }
         if let call = outcome.call { json.member("call", call) }
         if let region = outcome.region { json.member("region", region) }
+        if let call = outcome.verifiedCall { json.member("verified_call", call) }
         json.endObject()
     }
 

@@ -33,10 +33,14 @@ package struct BodyReader {
     }
 
     /// Reads the body that opens an attempt; an empty one leaves everything to the flow.
+    ///
+    /// `level` is the cluster's, and `signingKey` the ID of the key for new proofs.
     package func open(
         _ attempt: AttemptID,
         _ request: Request,
-        origin: Origin
+        origin: Origin,
+        level: FeatureLevel = .newest,
+        signingKey: String? = nil
     ) throws(Problem) -> Opening {
         var body = OpenBody.none
         if !request.body.isEmpty {
@@ -66,12 +70,23 @@ package struct BodyReader {
             }
             challenge = digest(attempt, Array(digits.utf8))
         }
-        let definition = configured.definition
+        if let call = body.call, !Token.isValid(call.utf8) {
+            throw .invalid(field: "call", "must be 1 to 128 characters of A-Z a-z 0-9 . _ : -")
+        }
+        let hasProof = body.proof ?? configured.hasProof
+        let definition = configured.definition(at: level)
+        if definition.level == .one, hasProof || body.call != nil {
+            throw .upgradeNotFinished(field: hasProof ? "proof" : "call")
+        }
+        if hasProof, signingKey == nil {
+            throw .invalid(field: "proof", "needs signing_keys in this node's secrets file")
+        }
         var stated: OpenAttempt.Stated = []
+        if body.proof == true { stated.insert(.proof) }
         if body.expiresIn != nil { stated.insert(.expiresIn) }
         if body.challenge?.maxTries != nil { stated.insert(.maxTries) }
         for target in body.targets?.list ?? [] { stated.insert(.target(target.state)) }
-        let open = OpenAttempt(
+        var open = OpenAttempt(
             attempt: attempt,
             flow: definition.digest,
             subject: subject,
@@ -82,6 +97,12 @@ package struct BodyReader {
             stated: stated,
             origin: origin
         )
+        open.level = definition.level
+        if open.level > .one {
+            open.call = body.call
+            open.codeShape = body.challenge?.digits.flatMap { DigitsShape(of: $0.utf8) }
+            open.proofKey = hasProof ? signingKey : nil
+        }
         return Opening(open: open, flow: definition)
     }
 
@@ -136,7 +157,7 @@ package struct BodyReader {
     }
 
     /// The provider's name of callbacks in Verdict's own form.
-    package static let provider = "verdict"
+    package static let provider = Callback.ownProvider
 
     private static func derivedKey(_ body: CallbackBody) -> CallbackKey {
         guard let call = body.call else {

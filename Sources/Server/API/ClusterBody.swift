@@ -34,6 +34,9 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
         package var clockCorrectionMilliseconds: Int64?
         /// Entries of the log that are not on its disk, and should be; `nil` for the other nodes.
         package var missingEntries: UInt64?
+        /// Its release and the highest feature level of that; `nil` for a peer not heard of.
+        package var version: String?
+        package var supportedLevel: UInt8?
 
         package init(
             node: UInt32,
@@ -59,6 +62,8 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
 
         private enum CodingKeys: String, CodingKey {
             case node, region, role, disk, http, condition, directory, starts, refused, intake
+            case version
+            case supportedLevel = "supported_level"
             case commitIndex = "commit_index"
             case appliedIndex = "applied_index"
             case isReachable = "reachable"
@@ -120,6 +125,8 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
     /// The silence of a leader that starts an election, in milliseconds.
     package var electionTimeoutMilliseconds: Double?
     package var retention: Retention
+    /// The feature level, as of what the answering node has applied.
+    package var level: UInt8 = 1
 
     package init(
         leader: UInt32?,
@@ -142,6 +149,7 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
         json.member("leader", orNull: leader.map { UInt64($0) })
         json.member("term", term)
         json.member("node", node)
+        json.member("level", level)
         json.member("best_leader", orNull: bestLeader.map { UInt64($0) })
         json.milliseconds("decision_ms", decisionMilliseconds)
         json.milliseconds("best_decision_ms", bestDecisionMilliseconds)
@@ -186,6 +194,8 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
                 json.null()
             }
             json.member("log_missing_entries", orNull: node.missingEntries)
+            json.member("version", orNull: node.version)
+            json.member("supported_level", orNull: node.supportedLevel.map { UInt64($0) })
             json.endObject()
         }
         json.endArray()
@@ -204,6 +214,11 @@ package enum HandOverBody {
         json.endObject()
         return json.bytes
     }
+}
+
+/// The body that answers the end of an upgrade: the level that is active now.
+enum UpgradeBody {
+    static func bytes(level: UInt8) -> [UInt8] { Array(#"{"level":\#(level)}"#.utf8) }
 }
 
 /// The body that answers a readmission: which directory stands for the node now.

@@ -1,3 +1,4 @@
+internal import Digest
 package import Verification
 
 /// The body of `PUT /v1/attempts/{attempt}`; every member may be left out.
@@ -7,6 +8,8 @@ struct OpenBody: Decodable {
     var expiresIn: UInt32?
     var challenge: Challenge?
     var targets: Targets?
+    var call: String?
+    var proof: Bool?
 
     static let none = OpenBody()
     private init() {}
@@ -15,13 +18,15 @@ struct OpenBody: Decodable {
         let object = try StrictObject(
             from: decoder,
             at: "",
-            members: ["flow", "subject", "expires_in", "challenge", "targets"]
+            members: ["flow", "subject", "expires_in", "challenge", "targets", "call", "proof"]
         )
         flow = try object.value(String.self, "flow", expected: "a string")
         subject = try object.value(String.self, "subject", expected: "a string")
         expiresIn = try object.value(UInt32.self, "expires_in", expected: "whole seconds")
         challenge = try object.value(Challenge.self, "challenge", expected: "an object")
         targets = try object.value(Targets.self, "targets", expected: "an object")
+        call = try object.value(String.self, "call", expected: "a string")
+        proof = try object.value(Bool.self, "proof", expected: "true or false")
     }
 
     struct Challenge: Decodable {
@@ -64,9 +69,28 @@ package struct ConfiguredFlow: Sendable {
     package var definition: FlowDefinition
     /// At most one a state.
     package var targets: [Target]
-    package init(definition: FlowDefinition, targets: [Target]) {
+    package var hasProof: Bool
+    package init(definition: FlowDefinition, targets: [Target], hasProof: Bool = false) {
         self.definition = definition
         self.targets = targets
+        self.hasProof = hasProof
+    }
+
+    /// The definition without the settings that a level lacks.
+    func definition(at level: FeatureLevel) -> FlowDefinition {
+        guard definition.level > level else { return definition }
+        var older = definition
+        older.call = nil
+        return older.withDigest
+    }
+}
+
+extension FlowDefinition {
+    /// With the digest by which the log names it.
+    var withDigest: FlowDefinition {
+        var named = self
+        named.digest = FlowDigest(bytes: SHA256.hash(of: canonicalBytes))
+        return named
     }
 }
 

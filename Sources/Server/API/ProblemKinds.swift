@@ -1,4 +1,5 @@
 package import HTTP
+internal import Raft
 package import Replica
 package import Verification
 
@@ -20,6 +21,8 @@ extension Problem.Kind {
     static let notWaiting = Self("not-waiting", 409, "The node does not wait to be let in")
     static let otherNode = Self("other-node", 409, "Another node has to be asked")
     static let stateNeeded = Self("state-needed", 409, "This node's state is needed")
+    static let upgradeNotFinished = Self("upgrade-not-finished", 409, "The upgrade is not finished")
+    static let upgradeRefused = Self("upgrade-refused", 409, "Not every node supports the level")
     static let tooLarge = Self("too-large", 413, "The request is too large")
     static let unsupportedType = Self("unsupported-type", 415, "Unsupported content type")
     static let mismatched = Self("mismatched", 422, "The key was used with another meaning")
@@ -41,6 +44,7 @@ extension Problem.Kind {
     static let notAdmitted = Self("not-admitted", 503, "This node takes no part")
     static let flowNotReady = Self("flow-not-ready", 503, "The flow is not in the log yet")
     static let noBackupNow = Self("no-backup-now", 503, "No backup can be taken here now")
+    static let noSigningKey = Self("no-signing-key", 503, "This node cannot sign the proof")
     static let tooManyAttempts = Self("too-many-attempts", 507, "No room for another attempt")
     static let tooManyFlows = Self("too-many-flows", 507, "No room for another flow")
     static let diskFull = Self("disk-full", 507, "The disks are full")
@@ -55,6 +59,7 @@ extension Problem.Kind {
         tooManyCallbacks, tooManyBytes, overloaded, noQuorum, undecidedInTime, stopping,
         diskStalled, quarantined, notAdmitted, flowNotReady, tooManyAttempts, tooManyFlows,
         diskFull, intakeFull, unknownBackup, noBackupNow, notHandedOver, stateNeeded, malformed,
+        upgradeNotFinished, upgradeRefused, noSigningKey,
     ]
 }
 
@@ -279,6 +284,35 @@ extension Problem {
     package static func noBackupNow(_ reason: String) -> Problem {
         busy(.noBackupNow, "\(reason); ask another node", 5, leader: nil)
     }
+
+    package static func upgradeNotFinished(field: String) -> Problem {
+        var problem = Problem(
+            .upgradeNotFinished,
+            "this needs feature level 2; upgrade every node, then run verdict upgrade finish"
+        )
+        problem.field = field
+        return problem
+    }
+
+    static func upgradeRefused(by blockers: [UpgradeBlocker], level: FeatureLevel) -> Problem {
+        let reasons = blockers.map { blocker in
+            "node \(blocker.node.number) "
+                + (blocker.release.map { "runs \($0.version), which supports level \($0.level)" }
+                    ?? "cannot be reached")
+        }
+        return Problem(
+            .upgradeRefused,
+            "level \(level) was not activated: \(reasons.joined(separator: "; ")); "
+                + "run the new release on every node, then try again"
+        )
+    }
+
+    static let noSigningKey = busy(
+        .noSigningKey,
+        "the redirect needs a proof; add signing_keys to this node's secrets file, or ask another node",
+        5,
+        leader: nil
+    )
 
     package static func otherNode(_ node: UInt32) -> Problem {
         Problem(.otherNode, "node \(node) has to be asked itself")

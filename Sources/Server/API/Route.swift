@@ -16,6 +16,10 @@ package enum Route: Hashable, Sendable {
     case readmit
     /// Builds the answering node's state anew from its log.
     case rebuild
+    /// Activates the newest feature level.
+    case finishUpgrade
+    /// The public keys of proofs.
+    case proofKeys
     /// Begins a copy of the answering node.
     case beginBackup
     case showBackup(String)
@@ -41,6 +45,8 @@ package enum Route: Hashable, Sendable {
         case .handOver: .handOver
         case .readmit: .readmit
         case .rebuild: .rebuild
+        case .finishUpgrade: .finishUpgrade
+        case .proofKeys: .proofKeys
         case .beginBackup: .beginBackup
         case .showBackup: .showBackup
         case .endBackup: .endBackup
@@ -56,7 +62,7 @@ package enum Route: Hashable, Sendable {
 /// The rows of the API's table; also the label `route` of the metrics.
 package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case openAttempt, showAttempt, callback, platformCallback, timeline
-    case cluster, handOver, readmit, rebuild
+    case cluster, handOver, readmit, rebuild, finishUpgrade, proofKeys
     case beginBackup, showBackup, endBackup, backupFile, backupLog
     case livez, readyz, metrics
 
@@ -71,6 +77,8 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .handOver: "hand_over"
         case .readmit: "readmit"
         case .rebuild: "rebuild"
+        case .finishUpgrade: "finish_upgrade"
+        case .proofKeys: "proof_keys"
         case .beginBackup: "begin_backup"
         case .showBackup: "show_backup"
         case .endBackup: "end_backup"
@@ -86,11 +94,11 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     package var methods: [String] {
         switch self {
         case .openAttempt: ["PUT"]
-        case .callback, .handOver, .readmit, .rebuild, .beginBackup: ["POST"]
+        case .callback, .handOver, .readmit, .rebuild, .finishUpgrade, .beginBackup: ["POST"]
         case .endBackup: ["DELETE"]
         case .platformCallback: ["GET", "POST"]
         case .showAttempt, .timeline, .cluster, .showBackup, .backupFile, .backupLog, .livez,
-            .readyz, .metrics:
+            .readyz, .metrics, .proofKeys:
             ["GET"]
         }
     }
@@ -106,6 +114,8 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .handOver: "/v1/cluster/leader"
         case .readmit: "/v1/cluster/readmit"
         case .rebuild: "/v1/cluster/rebuild"
+        case .finishUpgrade: "/v1/cluster/upgrade"
+        case .proofKeys: "/.well-known/jwks.json"
         case .beginBackup: "/v1/backups"
         case .showBackup, .endBackup: "/v1/backups/{backup}"
         case .backupFile: "/v1/backups/{backup}/files/{file}"
@@ -122,7 +132,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .openAttempt, .showAttempt, .callback, .platformCallback, .timeline: true
         // What is copied is looked at by itself: a node that does not serve has no backups.
         case .cluster, .handOver, .readmit, .rebuild, .beginBackup, .showBackup, .endBackup,
-            .backupFile, .backupLog, .livez, .readyz, .metrics:
+            .backupFile, .backupLog, .livez, .readyz, .metrics, .finishUpgrade, .proofKeys:
             false
         }
     }
@@ -133,9 +143,9 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .openAttempt, .callback: .ingest
         case .showAttempt, .timeline, .cluster: .read
         case .handOver, .readmit, .rebuild, .beginBackup, .showBackup, .endBackup, .backupFile,
-            .backupLog:
+            .backupLog, .finishUpgrade:
             .operate
-        case .platformCallback, .livez, .readyz, .metrics: nil
+        case .platformCallback, .livez, .readyz, .metrics, .proofKeys: nil
         }
     }
 }
@@ -175,6 +185,7 @@ extension Route {
         rest = rest.dropFirst()
         let root = nextSegment(of: &rest)
         guard root == "v1" else {
+            if path == RouteKind.proofKeys.template { return fixed(.proofKeys, method, .get) }
             guard rest.isEmpty, !path.hasSuffixSlash else { return .unknown }
             switch root {
             case "livez": return fixed(.livez, method, .get)
@@ -197,6 +208,7 @@ extension Route {
             case "leader": return fixed(.handOver, method, .post)
             case "readmit": return fixed(.readmit, method, .post)
             case "rebuild": return fixed(.rebuild, method, .post)
+            case "upgrade": return fixed(.finishUpgrade, method, .post)
             default: return .unknown
             }
         case "backups": return matchBackup(method, path, &rest)

@@ -39,6 +39,10 @@ package enum TimelineBody {
         if let channel = entry.channel { json.member("channel", channel) }
         if let status = entry.status { json.member("status", status.name) }
         if let claimed = entry.claimed { json.member("outcome", claimed.name) }
+        if let check = entry.check { json.member("code", check.name) }
+        if let answeredBy = entry.answeredBy { json.member("answered_by", answeredBy.name) }
+        if entry.isTurnedAway { json.member("turned_away", true) }
+        if entry.wasReceivedInTime { json.member("received_in_time", true) }
         if let disposition = entry.disposition { json.member("disposition", disposition.name) }
         if !entry.differs.isEmpty {
             json.key("differs")

@@ -8,6 +8,8 @@ final class ConfigurationDocument {
     let isSecret: Bool
     private let map: SourceMap
     private var findings: [ConfigurationError.Finding] = []
+    /// What an operator should change, though it keeps no node from starting.
+    private(set) var warnings: [ConfigurationError.Finding] = []
 
     init(_ file: ConfigurationFile, isSecret: Bool) throws(ConfigurationError) {
         self.file = file
@@ -43,6 +45,11 @@ final class ConfigurationDocument {
 
     func report(_ path: FieldPath, _ problem: String) {
         findings.append(
+            .init(file: file.path, line: line(of: path), field: shown(path), problem: problem)
+        )
+    }
+    func warn(_ path: FieldPath, _ problem: String) {
+        warnings.append(
             .init(file: file.path, line: line(of: path), field: shown(path), problem: problem)
         )
     }
@@ -98,6 +105,9 @@ final class FieldReader {
     /// The length of a list; `nil` if there is none.
     func count(of name: String) -> Int? {
         if case .array(let items)? = fields[name] { items.count } else { nil }
+    }
+    func isObject(_ name: String) -> Bool {
+        if case .object? = fields[name] { true } else { false }
     }
     /// A string as it stands; empty if there is none.
     func text(_ name: String) -> String {

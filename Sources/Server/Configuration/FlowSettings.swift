@@ -23,6 +23,10 @@ package struct FlowSettings: Hashable, Sendable {
     package var wait: Int = 2
     /// Where calls go, unless the attempt says otherwise; sorted by state.
     package var targets: [Target] = []
+    /// Whether redirects carry a proof, unless the attempt says otherwise.
+    package var hasProof = false
+    /// What takes effect at level 2; `nil` stands for the defaults.
+    package var call: CallSettings?
 
     package init(name: String, kind: FlowKind) {
         self.name = name
@@ -39,6 +43,12 @@ package struct FlowSettings: Hashable, Sendable {
 
     /// What goes into the log; its digest is still to be set.
     package var definition: FlowDefinition {
+        var definition = levelOneDefinition
+        definition.call = call ?? CallSettings(speech: definition.speech)
+        return definition
+    }
+
+    private var levelOneDefinition: FlowDefinition {
         FlowDefinition(
             name: name,
             kind: kind,
@@ -90,6 +100,8 @@ extension FlowSettings {
         flow.grace = fields.integer("grace", 0...3600, default: flow.grace)
         flow.expiresIn = fields.integer("expires_in", 10...86_400, default: flow.expiresIn)
         flow.wait = fields.integer("wait", 1...60, default: flow.wait)
+        flow.hasProof = fields.flag("proof", default: false)
+        flow.call = readCallSettings(fields, of: flow)
 
         let targets = fields.object("targets")
         for stateName in targets.names {
@@ -109,6 +121,64 @@ extension FlowSettings {
         return flow
     }
 
+    private static func readCallSettings(_ fields: FieldReader, of flow: FlowSettings)
+        -> CallSettings
+    {
+        let voice = fields.string("voice", default: "", problem: voiceProblem)
+        let isEnglish = flow.language.lowercased().split(separator: "-").first == "en"
+        var call = CallSettings { prompt in
+            let standard = flow.levelOneDefinition.speech(prompt).text
+            let text = fields.string(prompt.setting, default: "") { text in
+                // These two were checked before.
+                prompt == .first || prompt == .retry ? nil : promptProblem(text)
+            }
+            guard text.isEmpty, !isEnglish else {
+                return Speech(text.isEmpty ? standard : text, language: flow.language, voice: voice)
+            }
+            // Asking again in the caller's language is better than explaining in English.
+            let asksAgain = fields.has("prompt") && (prompt == .retry || prompt == .incomplete)
+            if prompt != .incomplete || flow.kind == .code {
+                fields.document.warn(
+                    fields.path.appending(prompt.setting),
+                    "has no translation for \(flow.language); callers hear "
+                        + (asksAgain ? "prompt instead" : "the English default")
+                )
+            }
+            return asksAgain
+                ? Speech(flow.prompt, language: flow.language, voice: voice) : Speech(standard)
+        }
+        call.timeoutSeconds = UInt8(
+            fields.integer("timeout", 1...120, default: Int(call.timeoutSeconds))
+        )
+        call.hangsUpOnMachine = fields.choice(
+            "on_machine",
+            ["continue": false, "hangup": true],
+            default: false
+        )
+        call.connectionOverrides = fields.string(
+            "connection_overrides",
+            default: "",
+            problem: overridesProblem
+        )
+        call.proofSeconds = UInt32(
+            fields.integer("proof_expires_in", 10...86_400, default: Int(call.proofSeconds))
+        )
+        return call
+    }
+
+    private static func voiceProblem(_ text: String) -> String? {
+        Token.isValid(text.utf8) ? nil : "must be the name of a voice, such as Polly.Joanna"
+    }
+
+    private static func overridesProblem(_ text: String) -> String? {
+        let pairs = text.split(separator: "&", omittingEmptySubsequences: false)
+        let isValid = pairs.allSatisfy { pair in
+            pair.split(separator: "=").count == 2
+                && pair.utf8.allSatisfy { $0.isDigit || $0.isLetter || "=,-".utf8.contains($0) }
+        }
+        return isValid && text.utf8.count <= 200 ? nil : "must be like rc=2&rp=ct,rt, without the #"
+    }
+
     private static func promptProblem(_ text: String) -> String? {
         // It is spoken through XML or JSON, neither of which carries control characters.
         guard (1...1000).contains(text.utf8.count),
@@ -124,5 +194,18 @@ extension FlowSettings {
                 && $0.utf8.allSatisfy { $0.isDigit || $0.isLetter }
         }
         return isTag && text.utf8.count <= 35 ? nil : "must be a language tag such as en-US"
+    }
+}
+
+extension Prompt {
+    fileprivate var setting: String {
+        switch self {
+        case .first: "prompt"
+        case .retry: "retry_prompt"
+        case .incomplete: "incomplete_prompt"
+        case .hold: "hold_prompt"
+        case .otherCall: "other_call_prompt"
+        case .error: "error_prompt"
+        }
     }
 }

@@ -25,12 +25,16 @@ extension NodeConfiguration {
         let http = fields.listening("http")
         let peerListen = fields.listening("peer")
         if let http, http == peerListen { fields.report("peer", "must differ from http, \(http)") }
-        let publicOrigin = fields.parsed(
-            "public",
-            as: "an origin such as https://node.example, without a trailing slash",
-            PublicOrigin.init(_:)
-        )
+        publicOrigins = fields.publicOrigins()
         peers = NodeConfiguration.readPeers(fields, node: node, region: region)
+        // Where platforms call this node at its HTTP address, they call the others at theirs.
+        if let own = peers.first(where: { [node] in $0.node == node }),
+            publicOrigins.contains(where: { $0.text == "http://\(own.http)" })
+        {
+            for at in peers.indices where peers[at].publicOrigin == nil {
+                peers[at].publicOrigin = PublicOrigin("http://\(peers[at].http)")
+            }
+        }
 
         let prefixes = fields.strings("allowed_targets") { text in
             TargetAllowList.Prefix(text) == nil
@@ -64,12 +68,12 @@ extension NodeConfiguration {
         fields.close()
 
         try document.finish()
-        guard let http, let peerListen, let publicOrigin else {
+        warnings = document.warnings
+        guard let http, let peerListen else {
             fatalError("an address is missing but was not reported")
         }
         self.http = http
         self.peerListen = peerListen
-        self.publicOrigin = publicOrigin
     }
 
     static let nodeNumbers = 1...65_535
@@ -88,6 +92,7 @@ extension NodeConfiguration {
             let peerRegion = reader.string("region", problem: nameProblem)
             let address = reader.address("peer")
             let http = reader.address("http")
+            let origin = reader.publicOrigin(isRequired: false)
             reader.close()
 
             if reader.has("node") {
@@ -121,9 +126,9 @@ extension NodeConfiguration {
                 )
             }
             if let address, let http {
-                peers.append(
-                    Peer(node: number, region: peerRegion, address: address, http: http)
-                )
+                var peer = Peer(node: number, region: peerRegion, address: address, http: http)
+                peer.publicOrigin = origin
+                peers.append(peer)
             }
         }
         if fields.has("peers"), fields.has("node"), numbers[node] == nil {
@@ -264,6 +269,25 @@ extension NodeConfiguration.Log {
 }
 
 extension FieldReader {
+    private static let originForm =
+        "an origin such as https://node.example, without a trailing slash"
+
+    fileprivate func publicOrigin(isRequired: Bool) -> PublicOrigin? {
+        let text = string("public", default: isRequired ? nil : "") {
+            PublicOrigin($0) == nil ? "must be \(FieldReader.originForm)" : nil
+        }
+        return PublicOrigin(text)
+    }
+    /// One origin, or a short list: a forged request costs an HMAC for each.
+    fileprivate func publicOrigins() -> [PublicOrigin] {
+        guard let count = count(of: "public") else {
+            return publicOrigin(isRequired: true).map { [$0] } ?? []
+        }
+        if !(1...8).contains(count) { report("public", "must be a list of 1…8, has \(count)") }
+        return strings("public") {
+            PublicOrigin($0) == nil ? "must be \(FieldReader.originForm)" : nil
+        }.compactMap { PublicOrigin($0.text) }
+    }
     fileprivate func address(_ name: String) -> SocketAddress? {
         parsed(name, as: "an address such as 10.0.0.1:9101") { text in
             SocketAddress(text).flatMap { $0.port == 0 ? nil : $0 }

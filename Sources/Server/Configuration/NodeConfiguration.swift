@@ -12,6 +12,8 @@ package struct NodeConfiguration: Sendable {
         package var address: SocketAddress
         /// Where its HTTP interface is reached.
         package var http: SocketAddress
+        /// Where platforms reach it, for moving a call there; `nil` if that is not known.
+        package var publicOrigin: PublicOrigin?
 
         package init(node: NodeID, region: String, address: SocketAddress, http: SocketAddress) {
             self.node = node
@@ -96,8 +98,8 @@ package struct NodeConfiguration: Sendable {
     package var secretsFile: String
     /// Where this node listens for HTTP.
     package var http: SocketAddress
-    /// The origin in the URLs that platforms call and sign.
-    package var publicOrigin: PublicOrigin
+    /// The origins in the URLs that platforms call and sign; at least one.
+    package var publicOrigins: [PublicOrigin]
     /// Where this node listens for its peers.
     package var peerListen: SocketAddress
     /// All nodes of the cluster, this one included, sorted by number.
@@ -121,6 +123,7 @@ package struct NodeConfiguration: Sendable {
     package var dataMayMove: Bool
     /// The leader has the nodes compare their states this often; `nil`: never.
     package var digestInterval: Duration?
+    var warnings: [ConfigurationError.Finding]
 
     /// The flow of that name; `nil` names the default one.
     package func flow(named name: String?) -> FlowSettings? {
@@ -129,6 +132,16 @@ package struct NodeConfiguration: Sendable {
 }
 
 extension NodeConfiguration {
+    /// What an operator should change, though the node starts with it.
+    package func warnings(with secrets: Secrets) -> [String] {
+        let unsigned = secrets.signingKeys.isEmpty ? flows.filter(\.hasProof) : []
+        return warnings.map(\.description)
+            + unsigned.map {
+                "\(source): flows.\($0.name).proof: needs signing_keys in \(secretsFile); "
+                    + "until then this flow opens no attempt"
+            }
+    }
+
     /// The main settings, one a line, for people.
     package var summary: String {
         let nodes = peers.map { "\($0.node.number) (\($0.region))" }
@@ -137,7 +150,7 @@ extension NodeConfiguration {
             \(source): good
             cluster  \(cluster)
             node     \(node.number) (\(region))
-            http     \(http), called as \(publicOrigin)
+            http     \(http), called as \(publicOrigins.map(\.text).joined(separator: ", "))
             peer     \(peerListen)
             nodes    \(nodes.joined(separator: ", "))
             data     \(dataDirectory)

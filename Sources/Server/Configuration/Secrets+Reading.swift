@@ -33,6 +33,12 @@ extension Secrets {
             seen.note(fields.text("digest_key"), at: .root.appending("digest_key"))
         }
 
+        let seeds = fields.strings("signing_keys") {
+            keyBytes($0) == nil ? "must be 32 bytes in hex or base64" : nil
+        }
+        for seed in seeds { seen.note(seed.text, at: seed.path) }
+        signingKeys = seeds.compactMap { keyBytes($0.text) }.map { Secret(bytes: $0) }
+
         let providers = fields.object("providers")
         twilio = providers.optionalObject("twilio").flatMap { Twilio(reading: $0, &seen) }
         providers.close()
@@ -45,27 +51,28 @@ extension Secrets.Twilio {
     /// - Returns: `nil` after a report.
     fileprivate init?(reading fields: FieldReader, _ seen: inout SecretUses) {
         let keys = fields.object("shared_keys")
+        let bound = fields.list("account_tokens")
         secrets = seen.secrets(
             fields,
             "secrets",
-            (keys.names.isEmpty ? 1 : 0)...TwilioProvider.maxSecrets
+            (keys.names.isEmpty && bound.isEmpty ? 1 : 0)...TwilioProvider.maxSecrets
         )
-        sharedKeys = []
-        for id in keys.names {
-            let text = keys.string(id, problem: secretProblem)
-            if text.isEmpty { continue }
-            seen.note(text, at: keys.path.appending(id))
-            sharedKeys.append(TwilioSharedKey(id: id, secret: Secret(text)))
+        var accountTokens: [String: [Secret]] = [:]
+        for item in bound {
+            let entry = FieldReader(fields.document, item.node, at: item.path)
+            let account = entry.string("account", problem: accountProblem)
+            // Only a label: a request does not say which region has signed it.
+            _ = entry.string("region", default: "")
+            accountTokens[account, default: []] += seen.secrets(entry, "secrets", 1...2)
+            entry.close()
         }
-        accounts = fields.strings("accounts") { text in
-            (1...64).contains(text.utf8.count)
-                && text.utf8.allSatisfy { $0.isDigit || $0.isLetter }
-                ? nil : "must be an account SID"
-        }.map(\.text)
+        sharedKeys = keys.names.compactMap { TwilioSharedKey(reading: $0, in: keys, &seen) }
+        accounts = fields.strings("accounts", problem: accountProblem).map(\.text)
         fields.close()
         do throws(ProviderConfigurationError) {
             provider = try TwilioProvider(
                 secrets: secrets,
+                accountTokens: accountTokens,
                 sharedKeys: sharedKeys,
                 accounts: accounts
             )
@@ -74,6 +81,28 @@ extension Secrets.Twilio {
             if !fields.document.hasFindings { fields.document.report(fields.path, "has \(error)") }
             return nil
         }
+    }
+}
+
+extension TwilioSharedKey {
+    /// Reads a secret, or an object with the secret and its algorithm.
+    ///
+    /// - Returns: `nil` after a report.
+    fileprivate init?(reading id: String, in keys: FieldReader, _ seen: inout SecretUses) {
+        var (fields, name, algorithm) = (keys, id, HMACKey.Algorithm.sha256)
+        if keys.isObject(id) {
+            (fields, name) = (keys.object(id), "secret")
+            algorithm = fields.choice(
+                "algorithm",
+                ["HMAC_SHA1": .sha1, "HMAC_SHA256": .sha256],
+                default: algorithm
+            )
+        }
+        let text = fields.string(name, problem: secretProblem)
+        if fields !== keys { fields.close() }
+        guard !text.isEmpty else { return nil }
+        seen.note(text, at: fields.path.appending(name))
+        self.init(id: id, secret: Secret(text), algorithms: [algorithm])
     }
 }
 
@@ -121,6 +150,11 @@ private struct SecretUses {
 private func secretProblem(_ text: String) -> String? {
     Secrets.lengths.contains(text.utf8.count) && text.utf8.allSatisfy { (0x21...0x7e).contains($0) }
         ? nil : "must be 16…512 visible ASCII characters, has \(text.utf8.count)"
+}
+
+private func accountProblem(_ text: String) -> String? {
+    (1...64).contains(text.utf8.count) && text.utf8.allSatisfy { $0.isDigit || $0.isLetter }
+        ? nil : "must be an account SID"
 }
 
 private func keyBytes(_ text: String) -> [UInt8]? {

@@ -9,7 +9,7 @@ package struct Secrets: Sendable, CustomStringConvertible, CustomReflectable {
         package var operate: [Secret]
     }
     package struct Twilio: Sendable {
-        /// The account's Auth Tokens, at most two.
+        /// Auth Tokens that may sign for any account.
         package var secrets: [Secret]
         /// Sorted by ID.
         package var sharedKeys: [TwilioSharedKey]
@@ -22,6 +22,8 @@ package struct Secrets: Sendable, CustomStringConvertible, CustomReflectable {
     /// Keys the digests of challenges; 32 bytes, the same on all nodes, and for ever: with another
     /// key no open attempt's digits would match.
     package var digestKey: Secret
+    /// Ed25519 seeds for proofs; the first one signs for new attempts.
+    package var signingKeys: [Secret]
     package var twilio: Twilio?
 
     package var description: String {

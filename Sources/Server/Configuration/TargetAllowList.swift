@@ -12,7 +12,9 @@ package struct TargetAllowList: Hashable, Sendable {
 
         /// - Returns: `nil` if the text is no URL, or has a query or a fragment.
         package init?(_ text: String) {
-            guard let parts = TargetURL(text), parts.query == nil else { return nil }
+            guard let parts = TargetURL(text), parts.query == nil, !text.contains("#") else {
+                return nil
+            }
             origin = parts.origin
             path = parts.path
         }
@@ -48,9 +50,11 @@ struct TargetURL {
 
     /// - Returns: `nil` for anything that two programs could read in two ways.
     init?(_ text: String) {
+        // The fragment is for the platform, which does not send it.
+        let parts = text.split(separator: "#", maxSplits: 1, omittingEmptySubsequences: false)
         guard text.utf8.count <= TargetURL.maxBytes,
-            text.utf8.allSatisfy(TargetURL.isPlain),
-            let (origin, rest) = WebOrigin.split(text)
+            parts.allSatisfy({ $0.utf8.allSatisfy(TargetURL.isPlain) }),
+            let (origin, rest) = WebOrigin.split(String(parts[0]))
         else { return nil }
         self.origin = origin
         let path = rest.prefix { $0 != "?" }
@@ -62,7 +66,7 @@ struct TargetURL {
         guard TargetURL.escapes(in: rest) != nil else { return nil }
     }
 
-    /// Visible ASCII without what a URL may not hold, and without fragments.
+    /// Visible ASCII without what a URL may not hold, and without `#`.
     private static func isPlain(_ byte: UInt8) -> Bool {
         (0x21...0x7e).contains(byte) && !"\"#<>\\^`{|}".utf8.contains(byte)
     }

@@ -64,6 +64,10 @@ struct Exchange {
         /// A callback becomes durable in the intake; then this is the decision that it is answered with, if there is
         /// one yet. If it cannot, it is submitted, where it was not before: under the ID that the intake gave it.
         case takingIn(Callback, as: RequestID?, Decision?, ReplyForm, orSubmitting: Bool)
+        /// A waiting call's poll is held; the answer is what it gets unless the attempt is decided first.
+        case awaitingOutcome(Answer, Callback, ReplyForm)
+        /// The newest feature level is being activated.
+        case upgrading
         /// A linearizable read has been asked for.
         case reading(Read)
         /// The record of an attempt is being read from the disk.
@@ -80,7 +84,10 @@ struct Exchange {
         case timeline(AttemptID)
         /// A callback whose attempt is not known here yet.
         case callback(Callback, ReplyForm)
-        case poll(AttemptID, ReplyForm)
+        /// A poll, or a live call's request that its attempt has no room to record.
+        case poll(Callback, ReplyForm)
+        /// An open that has to know the cluster's level.
+        case open(AttemptID, Request)
     }
     /// What goes on once a record is in memory.
     enum Loading {
@@ -92,13 +99,19 @@ struct Exchange {
     enum ReplyForm {
         case opened
         /// Verdict's own form.
-        case own
+        case own(EventKind)
         case platform(Provider, NormalizedCallback)
 
         /// What acknowledges the callback without a decision; nil where the answer has to say one.
         var acknowledgement: Response? {
             guard case .platform(let provider, let callback) = self else { return nil }
             return provider.acknowledgement(of: callback)
+        }
+
+        /// Whether a caller is on the line and waits for the answer.
+        var isLiveCall: Bool {
+            guard case .platform(_, let callback) = self else { return false }
+            return callback.wantsDocument
         }
 
         /// How long the client waits, if that is known.
@@ -113,6 +126,8 @@ struct Exchange {
     var isHead: Bool
     var keepsAlive: Bool
     var step: Step?
+    /// Takes the place of any error: the request came to the fallback URL, so the platform has nowhere else to go.
+    var apology: Response?
 }
 
 /// Connections by slot.

@@ -262,7 +262,7 @@ extension NodeLoop {
             fatalError("invariant broken: an answer without a request")
         }
         connection.exchange = nil
-        var response = response
+        var response = response.status >= 400 ? exchange.apology ?? response : response
         response.headers.append("Verdict-Node", nodeHeader)
         let isLast = connection.inputHasEnded && connection.parser.bufferedByteCount == 0
         let keepsAlive =
@@ -367,6 +367,7 @@ extension NodeLoop {
     }
 
     private func close(_ connection: HTTPConnection) {
+        keepCallback(of: connection)
         poller.remove(connection.descriptor)
         connection.isClosing = true
         connections.remove(connection)

@@ -36,28 +36,28 @@ extension NodeLoop {
                 answer(connection, (problem ?? notTakenIn()).response)
             }
             return
+        } else if form.isLiveCall || callback.event == .digits && problem == nil {
+            // The caller may hang up before anybody sends this again.
+            if takeIn(callback, as: id, nil, form, connection) { return }
         }
-        holdOn(callback.attempt, form, digits: callback.digits, connection, else: problem)
+        holdOn(callback, form, connection, else: problem)
     }
 
-    /// The call is told to hold on and ask again, where its platform has words for that; nothing is
-    /// guessed.
-    func holdOn(
-        _ attempt: AttemptID,
-        _ form: Exchange.ReplyForm,
-        digits: [UInt8]?,
-        _ connection: HTTPConnection,
-        else problem: Problem? = nil
-    ) {
-        guard case .platform(let provider, let callback) = form,
-            var document = provider.hold(callback, of: attempt, digits: digits)
-        else {
-            answer(connection, (problem ?? timedOut()).response)
-            return
+    /// Queues what a call has reported on a connection that ends before its answer.
+    func keepCallback(of connection: HTTPConnection) {
+        let pending: (callback: Callback, id: RequestID?)
+        switch connection.exchange?.step {
+        case .committing(let form, let callback?)
+        where form.isLiveCall || callback.event == .digits:
+            pending = (callback, callback.origin.request)
+        case .reading(.callback(let callback, let form))
+        where form.isLiveCall || callback.event == .digits:
+            pending = (callback, nil)
+        default: return
         }
-        metrics.holds += 1
-        document.headers.append(NodeLoop.pendingHeader, "hold")
-        answer(connection, document)
+        connection.exchange?.step = nil
+        _ = replica.takeIn(pending.callback, as: pending.id, context: connection.context, at: now)
+        needsTurn = true
     }
 
     // MARK: Intake
@@ -98,7 +98,7 @@ extension NodeLoop {
         switch replica.takeIn(callback, as: id, context: connection.context, at: now) {
         case .known(let isRepeat):
             if isRepeat { decision?.disposition = .repeated }
-            answer(connection, acknowledgement(decision, form))
+            acknowledge(callback, decision, form, connection)
         case .taken(let taken, let isHeld):
             if isHeld { decision?.disposition = .repeated }
             connection.exchange?.step = .takingIn(
@@ -114,13 +114,17 @@ extension NodeLoop {
         return true
     }
 
-    private func acknowledgement(_ decision: Decision?, _ form: Exchange.ReplyForm) -> Response {
-        if let decision { return response(decision, form) }
-        guard var response = form.acknowledgement else {
-            fatalError("invariant broken: a callback taken in that needs a next step")
-        }
+    /// Answers a callback that is in the intake; one that needs a next step and has no decision is held.
+    private func acknowledge(
+        _ callback: Callback,
+        _ decision: Decision?,
+        _ form: Exchange.ReplyForm,
+        _ connection: HTTPConnection
+    ) {
+        if let decision { return answer(connection, response(decision, form)) }
+        guard var response = form.acknowledgement else { return holdOn(callback, form, connection) }
         response.headers.append(NodeLoop.pendingHeader, "intake")
-        return response
+        answer(connection, response)
     }
 
     /// A callback is durable in the intake, or could not be made so.
@@ -143,7 +147,7 @@ extension NodeLoop {
         case .takenIn(let isRepeat):
             var decision = decision
             if isRepeat { decision?.disposition = .repeated }
-            answer(connection, acknowledgement(decision, form))
+            acknowledge(callback, decision, form, connection)
             return
         case .notTakenIn: problem = notTakenIn()
         case .timedOut: problem = .diskStalled(retryAfter: 2)
@@ -155,7 +159,7 @@ extension NodeLoop {
             submit(.callback(callback), definition: nil, as: id, form, connection)
             needsTurn = true
         } else {
-            holdOn(callback.attempt, form, digits: callback.digits, connection, else: problem)
+            holdOn(callback, form, connection, else: problem)
         }
     }
 

@@ -37,6 +37,8 @@ extension NodeLoop {
                 own.refused = replica.exclusion
                 own.clockCorrectionMilliseconds = replica.clockCorrection
                 own.missingEntries = replica.missingEntries
+                own.version = replica.configuration.release.version
+                own.supportedLevel = replica.configuration.release.level.number
                 return own
             }
             let state = replica.peerStates.first { $0.node == peer.node }
@@ -58,6 +60,8 @@ extension NodeLoop {
             node.directory = record?.directory.description
             node.starts = record?.starts
             node.refused = state?.refusal?.description
+            node.version = state?.release?.version
+            node.supportedLevel = state?.release?.level.number
             return node
         }
         let kept = replica.machine.retention.settings
@@ -73,6 +77,7 @@ extension NodeLoop {
         )
         let placement = replica.placementView
         func milliseconds(_ nanoseconds: UInt64) -> Double { Double(nanoseconds / 1000) / 1000 }
+        body.level = replica.machine.level.number
         body.bestLeader = placement.best?.number
         body.decisionMilliseconds = placement.mean.map(milliseconds)
         body.bestDecisionMilliseconds = placement.bestMean.map(milliseconds)
@@ -108,6 +113,9 @@ extension NodeLoop {
             var problem = Problem.noQuorum(retryAfter: 1, leader: replica.raft.leader?.number)
             if depth.records > 0 { problem.detail += "; \(depth.words)" }
             return problem.response
+        }
+        if replica.isActivating(at: now) {
+            return Problem.notAdmitted("the new cluster is activating its feature level").response
         }
         // It says what it knows, but may not learn what the others decide.
         if replica.isDiskStalled { return Problem.diskStalled(retryAfter: 2).response }
@@ -224,6 +232,21 @@ extension NodeLoop {
         )
     }
 
+    /// Activates this release's feature level; answered when this node has applied that.
+    func finishUpgrade(_ connection: HTTPConnection) throws(Problem) {
+        let blockers = replica.finishUpgrade(context: connection.context, at: now)
+        guard blockers.isEmpty else {
+            throw .upgradeRefused(by: blockers, level: replica.configuration.release.level)
+        }
+        connection.exchange?.step = .upgrading
+        needsTurn = true
+    }
+
+    func upgraded(_ result: Completion.Result, _ connection: HTTPConnection) {
+        guard case .applied = result else { return answer(connection, timedOut().response) }
+        answer(connection, json(UpgradeBody.bytes(level: replica.machine.level.number)))
+    }
+
     func metricsPage() -> Response {
         let counters = replica.counters
         metrics.proposals = counters.proposed
@@ -252,6 +275,7 @@ extension NodeLoop {
             version: VerdictVersion.text
         )
         gauges.role = Gauges.Role(rawValue: replica.raft.role.rawValue) ?? .follower
+        gauges.featureLevel = UInt64(replica.machine.level.number)
         gauges.term = replica.raft.currentTerm.number
         gauges.leader = replica.raft.leader?.number ?? 0
         let placement = replica.placementView

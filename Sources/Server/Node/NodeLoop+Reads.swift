@@ -12,7 +12,7 @@ extension NodeLoop {
         connection.exchange?.step = .reading(read)
         let maxHold: Duration? =
             switch read {
-            case .attempt, .timeline: nil
+            case .attempt, .timeline, .open: nil
             case .callback(_, let form), .poll(_, let form): form.maxHold
             }
         replica.beginRead(context: connection.context, maxHold: maxHold, at: now)
@@ -37,11 +37,10 @@ extension NodeLoop {
         else problem: Problem? = nil
     ) {
         switch read {
-        case .attempt, .timeline: answer(connection, (problem ?? timedOut()).response)
+        case .attempt, .timeline, .open: answer(connection, (problem ?? timedOut()).response)
         case .callback(let callback, let form):
             undecided(callback, as: nil, form, connection, else: problem)
-        case .poll(let attempt, let form):
-            holdOn(attempt, form, digits: nil, connection, else: problem)
+        case .poll(let callback, let form): holdOn(callback, form, connection, else: problem)
         }
     }
 
@@ -103,7 +102,7 @@ extension NodeLoop {
         }
     }
 
-    private func finish(_ read: Exchange.Read, _ connection: HTTPConnection) {
+    func finish(_ read: Exchange.Read, _ connection: HTTPConnection) {
         guard isAvailable(read.attemptID, .read(read), connection) else { return }
         switch read {
         case .attempt(let attempt): showAttempt(attempt, connection)
@@ -115,14 +114,26 @@ extension NodeLoop {
             }
             take(callback, form, connection)
             needsTurn = true
-        case .poll(let attempt, let form):
-            guard let known = replica.machine.pollAnswer(for: attempt) else {
+        case .open(let attempt, let request):
+            do throws(Problem) {
+                try open(attempt, request, connection, isLevelCurrent: true)
+            } catch {
+                answer(connection, error.response)
+            }
+            needsTurn = true
+        case .poll(let callback, let form):
+            guard
+                let known = replica.machine.pollAnswer(
+                    for: callback.attempt,
+                    call: callback.call,
+                    isFallback: callback.isFallback
+                )
+            else {
                 metrics.refused(.unknownAttempt)
                 answer(connection, Problem.unknownAttempt.response)
                 return
             }
-            metrics.polls += 1
-            answer(connection, response(known, form))
+            answerPoll(known, callback, form, connection)
         }
     }
 
@@ -153,8 +164,8 @@ extension NodeLoop {
 extension Exchange.Read {
     fileprivate var attemptID: AttemptID {
         switch self {
-        case .attempt(let attempt), .timeline(let attempt), .poll(let attempt, _): attempt
-        case .callback(let callback, _): callback.attempt
+        case .attempt(let attempt), .timeline(let attempt), .open(let attempt, _): attempt
+        case .callback(let callback, _), .poll(let callback, _): callback.attempt
         }
     }
 }

@@ -43,8 +43,8 @@ extension NodeLoop {
         if !replica.isServing, route.kind.isAnsweredFromState {
             let problem = Problem.quarantined(isRebuilding: replica.isRebuilding)
             // Otherwise it is for an operator to end: the platform's next URL serves the call sooner.
-            guard replica.quarantine == nil || replica.isRebuilding else { throw problem }
-            try postpone(route, request, else: problem, connection)
+            let mayHold = replica.quarantine == nil || replica.isRebuilding
+            try postpone(route, request, mayHold: mayHold, else: problem, connection)
             return
         }
         if let attempt = route.attemptOfToken {
@@ -69,7 +69,7 @@ extension NodeLoop {
             }
         case .callback(let attempt):
             let callback = try bodies.callback(attempt, request, origin: makeOrigin())
-            take(callback, .own, connection)
+            take(callback, .own(callback.event), connection)
         case .platformCallback(let name, let attempt):
             try takePlatform(name, attempt, request, connection)
         case .cluster:
@@ -80,6 +80,8 @@ extension NodeLoop {
             try readmit(NodeID(try bodies.handOver(request)), connection)
         case .rebuild:
             try rebuild(NodeID(try bodies.handOver(request)), connection)
+        case .finishUpgrade: try finishUpgrade(connection)
+        case .proofKeys: answer(connection, json(signer.keySet))
         case .beginBackup: try beginBackup(request, connection)
         case .showBackup(let name): try showBackup(name, connection)
         case .endBackup(let name): try endBackup(name, connection)
@@ -107,18 +109,35 @@ extension NodeLoop {
 
     // MARK: Commands
 
-    private func open(
+    /// `isLevelCurrent` says that a linearizable read has just been made.
+    func open(
         _ attempt: AttemptID,
         _ request: Request,
-        _ connection: HTTPConnection
+        _ connection: HTTPConnection,
+        isLevelCurrent: Bool = false
     ) throws(Problem) {
-        let opening = try bodies.open(attempt, request, origin: makeOrigin())
+        // An attempt keeps the level of its open, and this node may not have applied the activation yet.
+        let mayLag = !replica.isFullyUpgraded && !isLevelCurrent
+        let opening: BodyReader.Opening
+        do {
+            opening = try bodies.open(
+                attempt,
+                request,
+                origin: makeOrigin(),
+                level: replica.machine.level,
+                signingKey: signer.currentKey
+            )
+        } catch {
+            guard mayLag, error.kind == .upgradeNotFinished else { throw error }
+            return read(.open(attempt, request), connection)
+        }
         // Opened here before with this meaning: the answer never changes.
         if let view = replica.machine.knownAnswer(to: opening.open) {
             answer(connection, json(AttemptBody.opened(view)))
             return
         }
         guard replica.clusterRoom(at: now) == .enough else { throw noRoom() }
+        guard !mayLag else { return read(.open(attempt, request), connection) }
         submit(.open(opening.open), definition: opening.flow, .opened, connection)
     }
 
@@ -128,62 +147,68 @@ extension NodeLoop {
         _ request: Request,
         _ connection: HTTPConnection
     ) throws(Problem) {
-        let (provider, received) = try receive(name, request)
+        var (provider, received) = try receive(name, request, level: replica.machine.level)
         // Only now: strangers have nothing read from the disk.
         let route = Route.platformCallback(provider: name, attempt)
         guard isAvailable(attempt, .request(route, request), connection) else { return }
-        let form = Exchange.ReplyForm.platform(provider, received)
-        guard received.event != .poll else {
-            poll(attempt, form, connection)
-            return
+        if let level = replica.machine.flow(of: attempt)?.level, level != received.level {
+            (provider, received) = try receive(name, request, level: level)
         }
-        let digits = digits(in: received, of: attempt)
-        let key: CallbackKey
-        if let digits, received.sequence == nil {
-            key = CallbackKey(
-                provider: provider.name,
-                call: received.call,
-                digitsDigest: digits
-            )
-        } else {
-            key = CallbackKey(
-                provider: provider.name,
-                call: received.call,
-                event: received.event,
-                sequence: received.sequence
+        if received.isIgnored, let acknowledgement = provider.acknowledgement(of: received) {
+            return answer(connection, acknowledgement)
+        }
+        if let field = received.unreadableField {
+            metrics.malformed += 1
+            log.warning(
+                "http",
+                "a live call's request could not be read and was not recorded; the call is told its current step",
+                [
+                    "attempt": .text(attempt.text), "call": .text(received.call),
+                    "field": .text(field),
+                ]
             )
         }
-        let callback = Callback(
-            attempt: attempt,
-            key: key,
-            provider: provider.name,
-            call: received.call,
-            event: received.event,
-            sequence: received.sequence,
-            digits: digits,
-            status: received.status,
-            outcome: nil,
-            channel: "voice",
-            occurredAt: received.occurredAt,
-            origin: makeOrigin()
+        if received.isLastResort {
+            connection.exchange?.apology = provider.apology(flow: spokenFlow(of: attempt))
+        }
+        take(
+            callback(received, from: provider, of: attempt),
+            .platform(provider, received),
+            connection
         )
-        take(callback, form, connection)
     }
 
     private func receive(
         _ name: String,
-        _ request: Request
+        _ request: Request,
+        level: FeatureLevel
     ) throws(Problem) -> (Provider, NormalizedCallback) {
         guard let provider = provider(named: name) else { throw .unknownProvider }
         do {
-            return (provider, try provider.receive(request, at: configuration.publicOrigin))
+            let received = try provider.receive(
+                request,
+                at: configuration.publicOrigins,
+                level: level
+            )
+            if received.wantsDocument { failover.noteCall(at: now) }
+            return (provider, received)
         } catch {
             throw Problem(error, metrics: &metrics)
         }
     }
 
-    private func digits(in received: NormalizedCallback, of attempt: AttemptID) -> [UInt8]? {
-        received.digits.map { bodies.digest(attempt, $0.bytes) } ?? received.digitsDigest
+    private func callback(
+        _ received: NormalizedCallback,
+        from provider: Provider,
+        of attempt: AttemptID
+    ) -> Callback {
+        received.callback(
+            of: attempt,
+            provider: provider.name,
+            digits: received.digits.map { bodies.digest(attempt, $0.bytes) }
+                ?? received.digitsDigest,
+            origin: makeOrigin()
+        )
     }
 
     /// This node cannot serve a request for now: a call is told to hold on and ask again, where its platform has
@@ -191,15 +216,19 @@ extension NodeLoop {
     func postpone(
         _ route: Route,
         _ request: Request,
+        mayHold: Bool = true,
         else problem: Problem,
         _ connection: HTTPConnection
     ) throws(Problem) {
         guard case .platformCallback(let name, let attempt) = route else { throw problem }
-        let (provider, received) = try receive(name, request)
+        let (provider, received) = try receive(name, request, level: replica.machine.level)
+        if received.isLastResort {
+            connection.exchange?.apology = provider.apology(flow: spokenFlow(of: attempt))
+        }
+        guard mayHold else { throw problem }
         holdOn(
-            attempt,
+            callback(received, from: provider, of: attempt),
             .platform(provider, received),
-            digits: digits(in: received, of: attempt),
             connection,
             else: problem
         )
@@ -215,15 +244,19 @@ extension NodeLoop {
         _ connection: HTTPConnection
     ) {
         guard callback.event != .poll else {
-            poll(callback.attempt, form, connection)
+            poll(callback, form, connection)
             return
         }
+        var callback = callback
+        callback.level = replica.machine.level
         if let decision = replica.answerLocally(callback) {
             answer(connection, response(decision, form))
         } else if takeInIfLate(callback, form, connection)
             || takeInWithoutQuorum(callback, form, connection)
         {
             return
+        } else if shouldMove(form) {
+            undecided(callback, as: nil, form, connection)
         } else if replica.machine.state(of: callback.attempt) == nil, replica.diskRoom != .none {
             read(.callback(callback, form), connection)
         } else if replica.clusterRoom(at: now) != .none {
@@ -241,16 +274,17 @@ extension NodeLoop {
     /// Only a terminal state is told at once: this node may be behind, and after the decision every
     /// poll gets it.
     private func poll(
-        _ attempt: AttemptID,
+        _ callback: Callback,
         _ form: Exchange.ReplyForm,
         _ connection: HTTPConnection
     ) {
-        guard let known = replica.machine.pollAnswer(for: attempt), known.state.isTerminal else {
-            read(.poll(attempt, form), connection)
-            return
+        if replica.machine.state(of: callback.attempt)?.isTerminal == true {
+            finish(.poll(callback, form), connection)
+        } else if shouldMove(form) {
+            holdOn(callback, form, connection)
+        } else {
+            read(.poll(callback, form), connection)
         }
-        metrics.polls += 1
-        answer(connection, response(known, form))
     }
 
     func submit(
@@ -315,6 +349,9 @@ extension NodeLoop {
             readmitted(node, directory, completion.result, connection)
             return
         }
+        if case .upgrading = connection.exchange?.step {
+            return upgraded(completion.result, connection)
+        }
         if case .takingIn(let callback, let id, let decision, let form, let maySubmit) =
             connection.exchange?.step
         {
@@ -346,7 +383,11 @@ extension NodeLoop {
             answer(connection, response(decision, form))
         case .applied(.refused(let refusal)):
             metrics.refused(refusal)
-            answer(connection, Problem(refusal).response)
+            if let callback, form.isLiveCall, refusal.isBoundOfAttempt {
+                finish(.poll(callback, form), connection)
+            } else {
+                answer(connection, Problem(refusal).response)
+            }
         case .applied(.flowDefined), .applied(.noted), .takenIn, .notTakenIn:
             fatalError("invariant broken: a request answered with \(completion.result)")
         }
@@ -363,22 +404,41 @@ extension NodeLoop {
     // MARK: Wording
 
     func response(_ decision: Decision, _ form: Exchange.ReplyForm) -> Response {
-        metrics.decided(decision.disposition)
-        guard case .platform = form else { return AnswerBody.response(decision) }
-        var response = response(decision.answer, form)
-        response.headers.append(AnswerBody.dispositionHeader, decision.disposition.name)
-        return response
-    }
-
-    func response(_ answer: Answer, _ form: Exchange.ReplyForm) -> Response {
         switch form {
         case .opened: fatalError("invariant broken: an open answered like a callback")
-        case .own: return json(AnswerBody.bytes(answer))
+        case .own(let event):
+            var decision = decision.disclosed(to: event)
+            metrics.decided(decision.disposition)
+            do {
+                let proof = try signer.sign(&decision.answer)
+                return AnswerBody.response(decision, proof: proof)
+            } catch {
+                return error.response
+            }
+        case .platform(_, let callback):
+            let disposition = decision.disclosed(to: callback.event).disposition
+            metrics.decided(disposition)
+            var response = response(decision.answer, form)
+            response.headers.append(AnswerBody.dispositionHeader, disposition.name)
+            return response
+        }
+    }
+
+    func response(_ answer: Answer, _ form: Exchange.ReplyForm, wasHeld: Bool = false) -> Response {
+        var answer = answer
+        var proof: String?
+        // An acknowledgement has no redirect.
+        if answer.proof != nil, form.acknowledgement == nil {
+            do { proof = try signer.sign(&answer) } catch { return error.response }
+        }
+        switch form {
+        case .opened: fatalError("invariant broken: an open answered like a callback")
+        case .own: return json(AnswerBody.bytes(answer, proof: proof))
         case .platform(let provider, let callback):
             guard let flow = replica.machine.flow(answer.flow) else {
                 fatalError("invariant broken: an attempt's flow \(answer.flow) is not known")
             }
-            return provider.response(to: callback, answer: answer, flow: flow)
+            return provider.response(to: callback, answer: answer, flow: flow, wasHeld: wasHeld)
         }
     }
 
@@ -404,6 +464,13 @@ extension Route {
             attempt
         default: nil
         }
+    }
+}
+
+extension Refusal {
+    /// The attempt has no room to record more; its calls still need their next step.
+    fileprivate var isBoundOfAttempt: Bool {
+        [.tooManyCalls, .tooManyCallbacks, .tooManyBytes].contains(kind)
     }
 }
 

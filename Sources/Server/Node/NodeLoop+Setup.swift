@@ -9,9 +9,11 @@ extension NodeLoop {
     static func prepare(_ settings: [FlowSettings]) -> [String: ConfiguredFlow] {
         var flows: [String: ConfiguredFlow] = [:]
         for flow in settings {
-            var definition = flow.definition
-            definition.digest = FlowDigest(bytes: SHA256.hash(of: definition.canonicalBytes))
-            flows[flow.name] = ConfiguredFlow(definition: definition, targets: flow.targets)
+            flows[flow.name] = ConfiguredFlow(
+                definition: flow.definition.withDigest,
+                targets: flow.targets,
+                hasProof: flow.hasProof
+            )
         }
         return flows
     }
@@ -77,6 +79,7 @@ extension NodeLoop {
             }
             secrets = fresh
             authorizer = Authorizer(fresh)
+            signer = ProofSigner(issuer: configuration.cluster, seeds: fresh.signingKeys)
             log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
         } catch {
             log.error(

@@ -16,6 +16,9 @@ final class NodeLoop {
     var secrets: Secrets
     var authorizer: Authorizer
     var bodies: BodyReader
+    var signer: ProofSigner
+    var heldPolls = HeldPolls()
+    var failover: CallFailover
     /// Definitions and targets of the configured flows, ready for the log.
     let flows: [String: ConfiguredFlow]
     let log: Log
@@ -102,6 +105,8 @@ final class NodeLoop {
         self.makesRoomAgainAt = now
         self.nodeHeader = String(configuration.node.number)
         self.authorizer = Authorizer(secrets)
+        self.signer = ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys)
+        self.failover = CallFailover(configuration)
         self.flows = NodeLoop.prepare(configuration.flows)
         self.bodies = NodeLoop.makeBodyReader(configuration, flows, secrets)
         let descriptors = try DescriptorLimit.raise()
@@ -228,6 +233,9 @@ final class NodeLoop {
         metrics.replicaTurned(nanoseconds: Clock.monotonic() - start + mailTime)
         mailTime = 0
         carryOut()
+        releaseDecidedPolls()
+        if nextSweepAt <= now { sweepCalls() }
+        if ending != nil { releasePolls(dueBy: .distantFuture) }
         serveFurtherRequests()
         flush()
         if nextSweepAt <= now { sweep() }
@@ -316,6 +324,7 @@ final class NodeLoop {
             case .state(let completion): stateIsWritten(completion)
             case .intake(let completion): intakeIsDone(completion)
             case .resolved(let slot, let result): addressIsKnown(slot: slot, result)
+            case .probed(let node, let result): failover.probed(node, result, at: now)
             }
         }
         mail.removeAll(keepingCapacity: true)
@@ -442,6 +451,18 @@ final class NodeLoop {
                 "replica",
                 "an entry of the log does not decode in this version; it moved nothing",
                 ["index": .number(Int64(index.number)), "error": .text(reason)]
+            )
+        case .levelActivated(let level, let index):
+            log.info(
+                "replica",
+                "feature level activated; older releases can no longer run this node",
+                ["feature_level": .count(UInt64(level.number)), "index": .count(index.number)]
+            )
+        case .levelUnsupported(let level):
+            log.error(
+                "replica",
+                "the cluster uses a feature level that this release lacks; this node cannot follow the log; upgrade it",
+                ["feature_level": .count(UInt64(level.number))]
             )
         case .installBegun(let entry, let peer):
             log.info(
@@ -593,6 +614,8 @@ enum LoopMessage: Sendable {
     case intake(DiskCompletion)
     /// Where the peer of this link is.
     case resolved(slot: Int, Result<[ResolvedAddress], SystemError>)
+    /// What a peer's `/readyz` said.
+    case probed(NodeID, Probe.Result)
 }
 
 extension HostPort {

@@ -45,6 +45,8 @@ package struct Metrics {
     package var polls: UInt64 = 0
     /// Calls that were told to hold on and ask again.
     package var holds: UInt64 = 0
+    /// Calls that were sent to another node or to their fallback URL.
+    package var movedCalls: UInt64 = 0
     package var unauthenticated: UInt64 = 0
     package var malformed: UInt64 = 0
 

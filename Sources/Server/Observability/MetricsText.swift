@@ -51,6 +51,7 @@ package struct Gauges: Sendable {
     package var region: String
     package var version: String
     package var role = Role.follower
+    package var featureLevel: UInt64 = 1
     package var term: UInt64 = 0
     /// The node that leads; 0 when none is known.
     package var leader: UInt32 = 0
@@ -203,6 +204,11 @@ extension Metrics {
         }
         text.counter("verdict_polls_total", polls, "Polls answered from state.")
         text.counter("verdict_holds_total", holds, "Calls told to hold on and ask again.")
+        text.counter(
+            "verdict_calls_moved_total",
+            movedCalls,
+            "Calls sent to another node or to their fallback URL."
+        )
         text.begin(
             "verdict_outcomes_total",
             .counter,
@@ -233,6 +239,7 @@ extension Metrics {
             gauges.missingEntries,
             "Entries of the log that are not on this disk, and are fetched from the others."
         )
+        text.gauge("verdict_feature_level", gauges.featureLevel, "The active feature level.")
         text.gauge("verdict_raft_term", gauges.term, "The current term.")
         text.begin("verdict_raft_role", .gauge, help: "1 for the role this node has.")
         for role in Gauges.Role.allCases {

@@ -29,7 +29,10 @@ struct ClusterView: Decodable {
         var commit_index: UInt64?
         var applied_index: UInt64?
         var disk: String?
+        var version: String?
+        var supported_level: Int?
     }
+    var level: Int
     var leader: Int?
     var term: UInt64
     var nodes: [Node]
@@ -42,6 +45,13 @@ struct AttemptDocument: Decodable {
     var state: String
     var terminal: Bool
     var tries_left: Int?
+    var expires_at: String?
+    var outcome: Outcome?
+
+    struct Outcome: Decodable {
+        var call: String?
+        var verified_call: String?
+    }
 }
 
 struct TimelineDocument: Decodable {
@@ -54,6 +64,12 @@ struct TimelineDocument: Decodable {
         var state_before: String
         var state_after: String
         var repeats: Int?
+        var call: String?
+        var received_at: String?
+        var code: String?
+        var answered_by: String?
+        var turned_away: Bool?
+        var received_in_time: Bool?
     }
     var attempt: String
     var entries: [Entry]

@@ -69,6 +69,18 @@ final class Connection {
     /// Says that nothing more will be sent; answers can still be received.
     func finishSending() { _ = shutdown(descriptor, Int32(SHUT_WR)) }
 
+    /// Has the connection end with a reset, as when a platform gives a request up.
+    func resetWhenClosed() {
+        var option = linger(l_onoff: 1, l_linger: 0)
+        _ = unsafe setsockopt(
+            descriptor,
+            SOL_SOCKET,
+            SO_LINGER,
+            &option,
+            socklen_t(MemoryLayout<linger>.size)
+        )
+    }
+
     /// The next response of the connection.
     func receive(within limit: Duration = .seconds(15)) throws(Failure) -> Outcome {
         let deadline = ContinuousClock.now + limit

@@ -326,11 +326,12 @@ final class LocalCluster {
         _ callback: TwilioCallback,
         of attempt: String,
         at node: Int,
-        secret: String? = nil
+        secret: String? = nil,
+        origin: String? = nil
     ) throws -> String {
         let target = "/v1/callbacks/twilio/\(attempt)" + callback.query
         let signature = TwilioSignature.sign(
-            url: try member(node).public + target,
+            url: try (origin ?? member(node).public) + target,
             form: callback.form,
             authToken: secret ?? document.providers.twilio.secret
         )
@@ -342,7 +343,9 @@ final class LocalCluster {
                 ("Content-Type", "application/x-www-form-urlencoded"),
                 ("X-Twilio-Signature", signature),
             ],
-            body: callback.form.map { "\($0.0)=\($0.1)" }.joined(separator: "&")
+            body: callback.form.map { "\($0.0)=\($0.1.replacing("&", with: "%26"))" }.joined(
+                separator: "&"
+            )
         )
     }
 
@@ -372,7 +375,7 @@ final class LocalCluster {
     }
 }
 
-/// One of the callbacks of a call; the values need no escaping in a form.
+/// One of the callbacks of a call; in a form its values need no escaping but that of `&`.
 struct TwilioCallback {
     var query = ""
     var form: [(String, String)]

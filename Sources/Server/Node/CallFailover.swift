@@ -1,0 +1,78 @@
+import Providers
+import Raft
+import Reactor
+
+/// Finds out where a call can go on while this node is not ready.
+///
+/// Raft cannot tell a node whether it is cut off or the others are down, and a call that is sent to a dead node ends. So
+/// this node asks the others' `/readyz`, for as long as it has calls.
+struct CallFailover {
+    enum Destination {
+        case here
+        case node(PublicOrigin)
+        /// Others may be able to decide, but only the platform can reach them.
+        case fallbackURL
+    }
+
+    private enum Health { case unknown, ready, notReady, unreachable }
+
+    private struct Peer {
+        var settings: NodeConfiguration.Peer
+        var health = Health.unknown
+        /// `nil` while a probe is in flight.
+        var nextProbeAt: Instant? = Instant(nanoseconds: 0)
+    }
+
+    static let probeTimeout = Duration.seconds(2)
+    private static let probeInterval = Duration.seconds(1)
+    /// Longer than any pause between two requests of a live call that is held.
+    private static let callMemory = Duration.seconds(30)
+
+    private var peers: [Peer]
+    private let quorum: Int
+    private var hasCallsUntil = Instant(nanoseconds: 0)
+
+    init(_ configuration: NodeConfiguration) {
+        peers = configuration.peers.filter { $0.node != configuration.node }.map {
+            Peer(settings: $0)
+        }
+        quorum = configuration.peers.count / 2 + 1
+    }
+
+    mutating func noteCall(at now: Instant) {
+        hasCallsUntil = now.advanced(by: CallFailover.callMemory)
+    }
+
+    func hasCalls(at now: Instant) -> Bool { now < hasCallsUntil }
+
+    /// The peers to probe now; `probed` must be called for each. Without the need, old results are dropped.
+    mutating func takeDueProbes(isNeeded: Bool, at now: Instant) -> [NodeConfiguration.Peer] {
+        var due: [NodeConfiguration.Peer] = []
+        for at in peers.indices {
+            if !isNeeded {
+                peers[at].health = .unknown
+            } else if let next = peers[at].nextProbeAt, next <= now {
+                peers[at].nextProbeAt = nil
+                due.append(peers[at].settings)
+            }
+        }
+        return due
+    }
+
+    mutating func probed(_ node: NodeID, _ result: Probe.Result, at now: Instant) {
+        guard let at = peers.firstIndex(where: { $0.settings.node == node }) else { return }
+        peers[at].nextProbeAt = now.advanced(by: CallFailover.probeInterval)
+        peers[at].health =
+            switch result {
+            case .reached(let bytes): bytes.starts(with: "HTTP/1.1 200 ".utf8) ? .ready : .notReady
+            case .unreachable: .unreachable
+            }
+    }
+
+    var destination: Destination {
+        let ready = peers.filter { $0.health == .ready }
+        if let origin = ready.compactMap(\.settings.publicOrigin).first { return .node(origin) }
+        let unreachable = peers.count { $0.health == .unreachable }
+        return !ready.isEmpty || unreachable >= quorum ? .fallbackURL : .here
+    }
+}

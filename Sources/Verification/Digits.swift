@@ -1,0 +1,130 @@
+/// What the state machine may know about digits besides their keyed digest.
+package struct DigitsShape: RawRepresentable, Hashable, Sendable {
+    /// The length, plus 64 if there are symbols.
+    package let rawValue: UInt8
+
+    package init?(rawValue: UInt8) {
+        guard (1...32).contains(rawValue & ~64) else { return nil }
+        self.rawValue = rawValue
+    }
+
+    /// - Returns: `nil` unless there are 1 to 32 keys.
+    package init?(of keys: some Collection<UInt8>) {
+        guard keys.count <= 32 else { return nil }
+        let isNumeric = keys.allSatisfy { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
+        self.init(rawValue: UInt8(keys.count) | (isNumeric ? 0 : 64))
+    }
+
+    package var length: UInt8 { rawValue & ~64 }
+    /// There is a key other than 0 to 9.
+    package var hasSymbols: Bool { rawValue & 64 != 0 }
+
+    /// Whether an entry of this shape can be a code of the other.
+    func fits(_ code: DigitsShape) -> Bool {
+        length == code.length && (code.hasSymbols || !hasSymbols)
+    }
+}
+
+/// How digits compared with the attempt's code.
+package enum DigitsCheck: UInt8, Hashable, Sendable, CaseIterable {
+    case right = 1
+    case wrong = 2
+    /// They cannot be the code, and used no try.
+    case incomplete = 3
+    /// A wrong entry that had arrived by another route, and used no further try.
+    case duplicate = 4
+
+    /// The name used in timelines.
+    package var name: String {
+        switch self {
+        case .right: "right"
+        case .wrong: "wrong"
+        case .incomplete: "incomplete"
+        case .duplicate: "duplicate"
+        }
+    }
+}
+
+/// The rules on which digits are a guess.
+extension AttemptRecord {
+    /// Entries per attempt that cost no try because they cannot be the code.
+    static let maxIncompleteEntries = 3
+    /// Other digits per key that may be told apart from a right code sent under that key.
+    static let maxRevealingMismatches = 3
+
+    /// Whether digits match the challenge of a `code` flow.
+    ///
+    /// Both sides are keyed digests, so the time a comparison takes tells nothing of the digits.
+    func isRight(_ digits: [UInt8]?) -> Bool {
+        guard flow.definition.kind == .code, let digits, let challenge else { return false }
+        return digits == challenge
+    }
+
+    /// Compares the digits of a new callback; `nil` at level 1, or if there is nothing to compare.
+    func check(_ callback: Callback) -> DigitsCheck? {
+        guard level > .one, callback.event == .digits, flow.definition.kind == .code,
+            challenge != nil
+        else { return nil }
+        if isRight(callback.digits) { return .right }
+        guard state == .open, position(of: callback.key) == nil else { return .wrong }
+        if callbacks.contains(where: { $0.isSameEntry(as: callback) }) { return .duplicate }
+        if callback.isFromPlatform, let shape = callback.shape, let codeShape,
+            !shape.fits(codeShape),
+            incompleteEntries(before: callbacks.count) < Self.maxIncompleteEntries
+        {
+            return .incomplete
+        }
+        return .wrong
+    }
+
+    func incompleteEntries(before position: Int) -> Int {
+        callbacks[..<position].count { $0.check == .incomplete }
+    }
+
+    /// The callback as it is recorded, which differs only for digits under a key that has other digits.
+    ///
+    /// A platform never changes digits in a retry. Its call was sent to the same step again, so the digits are a new
+    /// entry and get a numbered key.
+    ///
+    /// If the key may have the right code, `repeated` confirms a guess. After a few guesses every further one is
+    /// therefore treated as a retry. That must not depend on whether a late entry was right: its sender was not told.
+    func identified(_ callback: Callback, limits: VerificationLimits) -> Callback {
+        guard callback.event == .digits, max(level, callback.level) > .one,
+            let first = position(of: callback.key), callbacks[first].digits != callback.digits
+        else { return callback }
+        let numbered = callback.key.text + "."
+        let entries = callbacks[first...].filter {
+            $0.key == callback.key || callback.isFromPlatform && $0.key.text.hasPrefix(numbered)
+        }
+        var callback = callback
+        if let same = entries.first(where: { $0.digits == callback.digits }) {
+            callback.key = same.key
+            return callback
+        }
+        if callback.isFromPlatform {
+            callback.key = CallbackKey(logged: "\(numbered)\(entries.count + 1)")
+        }
+        let secret =
+            entries.first { $0.disposition == .accepted && isRight($0.digits) }
+            ?? entries.last { $0.disposition == .late || $0.disposition == .contradicted }
+        if let secret,
+            entries.count > Self.maxRevealingMismatches
+                || refusal(ofLine: callback, limits: limits) != nil
+        {
+            callback.key = secret.key
+            callback.digits = secret.digits
+        }
+        return callback
+    }
+}
+
+extension CallbackRecord {
+    /// Whether a callback with another key reports the entry that this line has judged.
+    fileprivate func isSameEntry(as other: Callback) -> Bool {
+        guard disposition == .accepted, call != nil, call == other.call, digits != nil,
+            digits == other.digits
+        else { return false }
+        guard sequence == nil || other.sequence == nil else { return sequence == other.sequence }
+        return provider != Callback.ownProvider || other.isFromPlatform
+    }
+}

@@ -1,0 +1,27 @@
+/// A version of the replicated rules and their formats.
+///
+/// A cluster changes level by an activation entry, so all replicas change at the same index. Each open and callback
+/// carries the level of the node that received it, and an attempt keeps the level of its open. That keeps the responses
+/// to older callbacks, which are recomputed and not stored, the same.
+package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvertible {
+    package let number: UInt8
+    package init(_ number: UInt8) { self.number = number }
+
+    /// Release 0.1: every call of a verified attempt goes to the verified target.
+    package static let one = FeatureLevel(1)
+    /// Release 0.2: only the verified call does.
+    package static let two = FeatureLevel(2)
+    package static let newest = two
+
+    package static func < (a: FeatureLevel, b: FeatureLevel) -> Bool { a.number < b.number }
+    package var description: String { "\(number)" }
+}
+
+extension ByteReader {
+    /// Reads the format version of a command, record or checkpoint head, which is its level.
+    mutating func level() throws(CommandDecodeError) -> FeatureLevel {
+        let level = FeatureLevel(try byte())
+        guard level >= .one, level <= .newest else { throw .unsupportedVersion(level.number) }
+        return level
+    }
+}

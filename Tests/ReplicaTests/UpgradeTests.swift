@@ -1,0 +1,114 @@
+import Journal
+import Raft
+import Replica
+import Testing
+import Verification
+
+@Suite("a level is activated only where every member supports it")
+struct UpgradeTests {
+    /// What each node runs at its next start.
+    private final class Releases {
+        var of: [Release]
+        init(_ releases: [Release]) { of = releases }
+    }
+
+    private func cluster(_ releases: Releases, keepsLittleLog: Bool = false) throws -> Cluster {
+        let cluster = try Cluster(hasDirectories: true) {
+            $0.release = releases.of[Int($0.raft.node.number) - 1]
+            // As in a server: the reports carry the announcements.
+            $0.placement = PlacementSettings()
+            $0.placement?.moves = false
+            guard keepsLittleLog else { return }
+            $0.state.checkpointBytes = 1
+            $0.keepLittleLog()
+        }
+        try cluster.awaitLeader()
+        cluster.run(for: .seconds(1))
+        return cluster
+    }
+
+    private func restart(_ node: Int, as release: Release, _ releases: Releases, _ cluster: Cluster)
+        throws
+    {
+        releases.of[node] = release
+        cluster.crash(node)
+        try cluster.start(node)
+        try cluster.awaitLeader()
+        cluster.run(for: .seconds(1))
+    }
+
+    private func levels(_ cluster: Cluster) -> [FeatureLevel?] {
+        (0..<3).map { cluster.look($0) { $0.machine.level } }
+    }
+
+    private func finish(at node: Int, _ cluster: Cluster) -> [UpgradeBlocker]? {
+        cluster.with(node) { $0.finishUpgrade(context: 1000, at: cluster.now) }
+    }
+
+    @Test("a cluster with an old release waits for the operator, and can roll back until then")
+    func rolling() throws {
+        let releases = Releases([.current, .current, .first])
+        let cluster = try cluster(releases)
+        let blockers = try #require(finish(at: 0, cluster))
+        #expect(blockers.map(\.node) == [NodeID(3)] && blockers[0].release == .first)
+        for release in [Release.current, .first, .current] {
+            try restart(2, as: release, releases, cluster)
+            #expect(levels(cluster) == [.one, .one, .one])
+        }
+        let follower = (try cluster.awaitLeader() + 1) % 3
+        #expect(finish(at: follower, cluster) == [])
+        cluster.run(for: .seconds(1))
+        #expect(cluster.completions[1000]?.result == .applied(.noted))
+        #expect(levels(cluster) == [.two, .two, .two])
+        #expect(throws: JournalError.unsupportedVersion(file: "IDENTITY", found: 2, supported: 1)) {
+            try restart(2, as: .first, releases, cluster)
+        }
+    }
+
+    @Test(
+        "a node that was rolled back after its announcement stores nothing of the new level",
+        arguments: [false, true]
+    )
+    func staleAnnouncement(needsSnapshot: Bool) throws {
+        let releases = Releases([.current, .current, .first])
+        let cluster = try cluster(releases, keepsLittleLog: needsSnapshot)
+        try restart(2, as: .current, releases, cluster)
+        try cluster.elect(0)
+        cluster.cutOff(2)
+        #expect(finish(at: 0, cluster) == [])
+        cluster.run(for: .milliseconds(50))
+        cluster.crash(2)
+        for number in 0..<40 {
+            try cluster.open("va_\(number)", at: 0)
+            cluster.run(for: .milliseconds(50))
+        }
+        releases.of[2] = .first
+        try cluster.start(2)
+        cluster.heal()
+        cluster.run(for: .seconds(3))
+        #expect(levels(cluster) == [.two, .two, .one])
+        #expect(cluster.notices.contains { $0.node == 2 && $0.notice == .levelUnsupported(.two) })
+
+        try restart(2, as: .current, releases, cluster)
+        cluster.run(for: .seconds(5))
+        #expect(levels(cluster) == [.two, .two, .two])
+        #expect(
+            cluster.notices.contains { if case .installed = $0.notice { true } else { false } }
+                == needsSnapshot
+        )
+        #expect(throws: JournalError.self) { try restart(2, as: .first, releases, cluster) }
+    }
+
+    @Test("a command of a level that is not active moves nothing, as at level 1")
+    func gate() throws {
+        let cluster = try cluster(Releases([.current, .current, .first]))
+        try cluster.open("va_1", at: 0)
+        var digits = Example.callback("va_1", .digits, sequence: 1, digits: Example.right)
+        digits.level = .two
+        _ = try cluster.submit(.callback(digits), at: 0)
+        cluster.run(for: .milliseconds(300))
+        #expect(cluster.look(0) { $0.machine.counters.undecodable } == 1)
+        #expect(cluster.view("va_1", at: 0)?.state == .open)
+        cluster.expectEqualStates()
+    }
+}
