@@ -177,7 +177,7 @@ package struct AttemptScript: Hashable, Sendable {
         add(.ended("completed"), at: at, region, call: call)
     }
 
-    /// Retries, bursts, events that overtake each other, and a key with two meanings.
+    /// Retries, bursts, events that overtake each other, and other digits at a step that has some.
     private mutating func disturb(_ random: inout ChaosRandom) {
         if random.chance(percent: 30) {
             for place in posts.indices { posts[place].at += random.below(1500) }

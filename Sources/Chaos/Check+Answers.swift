@@ -1,17 +1,17 @@
 // Checks of what clients were answered.
 
 extension Check {
-    /// What an answer belongs to: the opening, or a callback's key.
+    /// What an answer belongs to: the opening, or a callback. Other digits at one step are another callback.
     private enum Question: Hashable {
         case open
-        case key(String)
+        case post(Int)
     }
 
     private static func question(_ exchange: Exchange, _ history: History) -> Question? {
         switch exchange.kind {
         case .open: return .open
         case .post(let post):
-            return history.scripts[exchange.attempt].key(of: post).map { .key($0) }
+            return history.scripts[exchange.attempt].posts[post].isPoll ? nil : .post(post)
         case .read, .localRead: return nil
         }
     }
@@ -85,6 +85,29 @@ extension Check {
                     }
                 )
             }
+        }
+        return check
+    }
+
+    static func oneCallGetsThrough(_ history: History, _ places: [[Int]]) -> Check {
+        var check = Check(
+            "one call gets through",
+            "at most one call of an attempt is ever sent to the verified target"
+        )
+        for (attempt, of) in places.enumerated() {
+            let script = history.scripts[attempt]
+            var calls: Set<Int> = []
+            for exchange in of.map({ history.exchanges[$0] }) {
+                guard case .post(let post) = exchange.kind, !script.posts[post].isOwnForm,
+                    let answer = exchange.goodAnswer,
+                    ToldState.leadsToVerifiedTarget(history.bodies[answer.body])
+                else { continue }
+                calls.insert(script.posts[post].call)
+            }
+            guard !calls.isEmpty else { continue }
+            check.note(
+                calls.count == 1 ? nil : "\(script.name): calls \(calls.sorted()) got through"
+            )
         }
         return check
     }

@@ -65,6 +65,7 @@ package struct Judgement: Sendable {
             Check.answeredOnce(history, places),
             Check.rightAnswers(history),
             Check.oneTerminalState(history, places, views),
+            Check.oneCallGetsThrough(history, places),
             Check.linearizability(history, places),
             Check.nothingLost(history, places, views),
             Check.noTryTwice(history, views),

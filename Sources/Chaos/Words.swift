@@ -28,6 +28,9 @@ package enum ToldState: Hashable, Sendable {
             self = state == "open" ? .open : Outcome(rawValue: state).map { .ended($0) } ?? .nothing
         } else if let word = ToldState.word(after: ToldState.targetStart, in: body) {
             self = Outcome(rawValue: word).map { .ended($0) } ?? .nothing
+        } else if ToldState.find("could not be verified", in: body) != nil {
+            // What another call hears.
+            self = .ended(.verified)
         } else if ToldState.find("<Gather ", in: body) != nil
             || ToldState.find("<Pause ", in: body) != nil
         {
@@ -35,6 +38,10 @@ package enum ToldState: Hashable, Sendable {
         } else {
             self = .nothing
         }
+    }
+
+    static func leadsToVerifiedTarget(_ body: [UInt8]) -> Bool {
+        word(after: targetStart, in: body) == Outcome.verified.rawValue
     }
 
     private static func word(after start: String, in body: [UInt8]) -> String? {
