@@ -114,7 +114,11 @@ let package = Package(
         tests(of: "Server", ["Server", "HTTP", "Providers", "Verification"]),
 
         // Real processes of the command, whole clusters of them.
-        tests(of: "Cluster", ["verdict", "Server", "HTTP", "Providers", "Digest"]),
+        tests(
+            of: "Cluster",
+            ["verdict", "Server", "HTTP", "Providers", "Digest"],
+            resources: [.copy("Fixtures")]
+        ),
 
         // This repository's own rules, and the commands of its README against the built command.
         tests(of: "Repository", ["verdict"]),
