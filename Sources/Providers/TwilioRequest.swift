@@ -17,6 +17,9 @@ struct TwilioRequest {
         "RecordingStatus", "StreamEvent", "TranscriptionEvent", "TranscriptionStatus",
         "StatusCallbackEvent", "UnstableSpeechResult",
     ]
+    private static let identifiersOfCall = [
+        "AccountSid", "ApplicationSid", "CallSid", "ParentCallSid",
+    ]
 
     init(_ request: Request, form: Form, level: FeatureLevel) throws(CallbackError) {
         guard let call = try TwilioProvider.single(form, "CallSid") else {
@@ -124,19 +127,22 @@ struct TwilioRequest {
             return callback
         }
         let callback = try documentRequest(query)
-        guard callback.event == .answered else { return callback }
-        // A request for a live call's first document has a status: `ringing` if the call is inbound.
-        guard let status else { return notice }
-        guard Self.progress(status) != nil else {
-            throw .malformed(field: "CallStatus", detail: "not a status of a call")
-        }
-        return callback
+        return callback.event == .answered && status == nil && namesOtherResource
+            ? notice : callback
     }
 
-    /// The action of a verb during which the call has ended; only our own gather's digits still count.
+    /// A callback about something else than the call names an event, or the ID of its subject.
+    private var namesOtherResource: Bool {
+        form.pairs.contains { name, _ in
+            name.hasSuffix("Event") || name.hasSuffix("Status")
+                || name.hasSuffix("Sid") && !Self.identifiersOfCall.contains(name)
+        }
+    }
+
+    /// The action of a verb during which the call has ended; a gather's digits still count.
     private func lastRequest(_ end: EndStatus) -> NormalizedCallback {
         guard let query = try? ownQuery(), var entry = try? documentRequest(query),
-            entry.digits != nil, entry.sequence != nil
+            entry.digits != nil
         else {
             return NormalizedCallback(call: call, event: .ended, status: end, wantsDocument: false)
         }

@@ -44,8 +44,17 @@ extension AttemptRecord {
     }
 
     /// What a request of a decided attempt is told; `requestLevel` is that of the node that received it.
-    func finalReply(to call: String?, isFallback: Bool, at requestLevel: FeatureLevel) -> Reply {
-        if state == .verified, let call, max(level, requestLevel) > .one, call != callThatPassed {
+    ///
+    /// A request that names no call only asks for the outcome, unless it is an entry of digits: those are some caller's.
+    func finalReply(
+        to call: String?,
+        isEntry: Bool,
+        isFallback: Bool,
+        at requestLevel: FeatureLevel
+    ) -> Reply {
+        if state == .verified, max(level, requestLevel) > .one,
+            call == nil ? isEntry : call != callThatPassed
+        {
             return .turnedAway
         }
         // The target has failed. Retries of this request look alike, so redirects could not be counted.

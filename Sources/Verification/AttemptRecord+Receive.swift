@@ -32,19 +32,22 @@ extension AttemptRecord {
             outcome: callback.outcome,
             digitsAreRight: isRight(callback.digits)
         )
+        let call = callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil
         // No bound blocks a decision. Tries and incomplete entries have bounds of their own.
         let isBounded =
             level == .one || state != .open || claim == nil && (check == nil || check == .duplicate)
-        if isBounded, let refusal = refusal(ofLine: callback, limits: limits) {
+        // Which calls are live decides who gets through. The bound on calls limits these lines.
+        let changesLiveCalls =
+            level > .one && state == .open && callback.event.isOfCall
+            && call.map { callback.event == .ended && calls[$0].progress.isLive } ?? true
+        if isBounded, !changesLiveCalls, let refusal = refusal(ofLine: callback, limits: limits) {
             return .refused(refusal)
         }
         let disposition: Disposition
         let reply: Reply
         if state == .open {
-            let call = callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil
-            if isBounded, callback.event.isOfCall, call == nil,
-                calls.count >= limits.callsPerAttempt
-            {
+            let hasRoomForCall = calls.count < limits.callsPerAttempt
+            if isBounded, callback.event.isOfCall, call == nil, !hasRoomForCall {
                 return .refused(.tooManyCalls(limit: limits.callsPerAttempt))
             }
             (disposition, reply) = move(
@@ -54,10 +57,18 @@ extension AttemptRecord {
                 call: call,
                 at: moment
             )
+            if level > .one, state == .verified {
+                // At the bound there may be live calls that were not recorded.
+                verifiedCall =
+                    hasRoomForCall
+                    ? callToVerify(named: callback.call, at: callbacks.count)
+                    : callback.call ?? namedCall
+            }
         } else {
             disposition = EventTable.disposition(ofClaim: claim, decided: state)
             reply = finalReply(
                 to: callback.call,
+                isEntry: callback.event == .digits,
                 isFallback: callback.isFallback,
                 at: callback.level
             )
@@ -105,7 +116,8 @@ extension AttemptRecord {
                 callback,
                 disposition: .mismatched,
                 differs: differs,
-                check: check(callback),
+                // It costs no try, so the timeline of an open attempt must not judge it.
+                check: state == .open ? nil : check(callback),
                 reply: callbacks[first].reply,
                 at: moment
             )
@@ -192,7 +204,7 @@ extension AttemptRecord {
         case .decide:
             // An outcome that names none claims nothing; it is recorded like any other callback.
             guard let claim else { return (.accepted, .nothing) }
-            decide(claim, naming: callback.call, at: moment)
+            decide(claim, at: moment, by: callbacks.count)
             return (.accepted, .final)
         case .unlogged:
             // The state machine turns polls away before they reach an attempt.
@@ -230,14 +242,6 @@ extension AttemptRecord {
         calls[call].sequence = max(sequence, calls[call].sequence ?? 0)
     }
 
-    /// Decides by the callback that is about to be recorded.
-    private mutating func decide(_ claim: AttemptState, naming call: String?, at moment: Moment) {
-        if level > .one, claim == .verified {
-            verifiedCall = callToVerify(named: call, at: callbacks.count)
-        }
-        decide(claim, at: moment, by: callbacks.count)
-    }
-
     private mutating func judge(
         call: Int,
         _ claim: AttemptState?,
@@ -247,7 +251,7 @@ extension AttemptRecord {
         calls[call].wasAnswered = true
         if calls[call].progress < .answered { advance(call, to: .answered) }
         if let claim {
-            decide(claim, naming: calls[call].id, at: moment)
+            decide(claim, at: moment, by: callbacks.count)
             return .final
         }
         guard flow.definition.kind == .code else { return .wait }
@@ -307,6 +311,7 @@ extension AttemptRecord {
             disposition: EventTable.disposition(ofClaim: claim, decided: state),
             answer: currentAnswer(
                 to: callback.call,
+                isEntry: callback.event == .digits && !isCompact,
                 isFallback: callback.isFallback,
                 at: callback.level
             )

@@ -19,11 +19,15 @@ extension AttemptRecord {
     }
 
     /// The answer to a request that is not recorded, such as a poll: the outcome, or the step that the call is at.
-    func currentAnswer(to call: String?, isFallback: Bool, at requestLevel: FeatureLevel) -> Answer
-    {
+    func currentAnswer(
+        to call: String?,
+        isEntry: Bool = false,
+        isFallback: Bool,
+        at requestLevel: FeatureLevel
+    ) -> Answer {
         answer(
             state.isTerminal
-                ? finalReply(to: call, isFallback: isFallback, at: requestLevel)
+                ? finalReply(to: call, isEntry: isEntry, isFallback: isFallback, at: requestLevel)
                 : currentStep(of: call),
             to: call,
             prompt: flow.definition.kind == .confirm ? .retry : .first,
@@ -80,7 +84,7 @@ extension AttemptRecord {
             next: .hangup,
             flow: flow.definition.digest
         )
-        if call != nil, level > .one || reply == .turnedAway {
+        if call != nil && level > .one || reply == .turnedAway {
             answer.isCallVerified = state == .verified && reply != .turnedAway
         }
         guard reply == .final else {

@@ -121,6 +121,17 @@ extension ClusterTests {
             }
         }
 
+        @Test("the timeline does not judge mismatches of an open attempt, which cost no try")
+        func unjudgedMismatch() throws {
+            try withCluster(nodes: 1) { cluster in
+                try cluster.begin("va_1")
+                for code in ["000000", LocalCluster.digits] {
+                    try cluster.report("va_1", digits(code, sequence: 1))
+                }
+                #expect(try cluster.callbacks("va_1", count: 2).map(\.code) == ["wrong", nil])
+            }
+        }
+
         @Test("guesses under one key of a rejected attempt are answered alike, right or wrong")
         func noOracleUnderOneKey() throws {
             try withCluster(nodes: 1) { cluster in
@@ -155,7 +166,10 @@ extension ClusterTests {
                     )
                 }
                 #expect(
-                    try cluster.report("va_1", #"{"call":"CA1","event":"ringing"}"#).status == 429
+                    try cluster.report(
+                        "va_1",
+                        #"{"call":"C\#(calls / 32 * 99)","event":"ringing"}"#
+                    ).status == 429
                 )
                 let caller = Phone(cluster, "va_1")
                 try caller.post()

@@ -43,6 +43,13 @@ extension ClusterTests {
                     try cluster.attempt("va_9").state == "abandoned"
                 }
                 #expect(try cluster.attempt("va_9").tries_left == 2)
+                // Also from a gather of the bank's own, which names no step.
+                try cluster.begin("va_8")
+                try Phone(cluster, "va_8").post(
+                    "",
+                    ["CallStatus": "completed", "Digits": LocalCluster.digits]
+                )
+                #expect(try cluster.attempt("va_8").state == "verified")
             }
         }
 
@@ -58,7 +65,10 @@ extension ClusterTests {
                 ]
                 for fields in rows { #expect(isAcknowledgement(try caller.post("", fields))) }
                 #expect(try cluster.timeline("va_1", at: 1).entries.count == 1)
-                #expect(try caller.post("", ["CallStatus": "ringing"]).text.contains("<Gather"))
+                for status in ["ringing", "unheard-of", nil] {
+                    #expect(try caller.post("", ["CallStatus": status]).text.contains("<Gather"))
+                }
+                #expect(try cluster.timeline("va_1", at: 1).entries.count == 2)
             }
         }
 
@@ -128,7 +138,7 @@ extension ClusterTests {
                 let caller = Phone(cluster, "va_1")
                 let rows: [(String, [String: String?])] = [
                     ("?step=1", ["Digits": "hangup"]), ("?step=x", ["Digits": "000000"]),
-                    ("?digest=00", [:]), ("", ["CallStatus": "resting"]),
+                    ("?digest=00", [:]),
                 ]
                 for (query, fields) in rows {
                     #expect(try caller.post(query, fields).text.contains("<Gather"))

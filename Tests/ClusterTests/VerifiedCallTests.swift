@@ -83,6 +83,50 @@ extension ClusterTests {
             }
         }
 
+        @Test(
+            "the bounds of an attempt do not change which call is the only live one",
+            arguments: [1, 31]
+        )
+        func bounds(endedCalls: Int) throws {
+            try withCluster(nodes: 1) { cluster in
+                try cluster.begin("va_1", flow: "app")
+                let calls = (0..<endedCalls).map { Phone(cluster, "va_1", call: "C\($0)") }
+                for call in calls { try call.post() }
+                for number in 0..<(endedCalls == 1 ? 255 : 0) {
+                    try cluster.report(
+                        "va_1",
+                        #"{"call":"C0","event":"ringing","sequence":\#(number)}"#
+                    )
+                }
+                for call in calls { try call.hangUp() }
+                let caller = Phone(cluster, "va_1")
+                try caller.post()
+                // The 33rd call waits too, though it is not recorded.
+                if endedCalls > 1 { try Phone(cluster, "va_1", call: "CA2").post() }
+                try cluster.report("va_1", Self.confirmation)
+                #expect(try caller.post("?poll=1").passes == (endedCalls == 1))
+            }
+        }
+
+        @Test("digits that name no call get through only if they verified the attempt")
+        func unnamedDigits() throws {
+            try withCluster(nodes: 1) { cluster in
+                try cluster.begin("va_1")
+                let told = try [("a", "482913"), ("b", "000000"), ("c", "482913"), ("a", "482913")]
+                    .map {
+                        try cluster.report(
+                            "va_1",
+                            #"{"event":"digits","digits":"\#($1)"}"#,
+                            key: $0
+                        ).text
+                    }
+                #expect(
+                    told.map { $0.contains(Phone.verifiedTarget) } == [true, false, false, true]
+                )
+                #expect(told[1].hasSuffix(#""call_verified":false}"#) && told[1] == told[2])
+            }
+        }
+
         @Test("in the other terminal states every call goes to that state's target")
         func rejected() throws {
             try withCluster(nodes: 1) { cluster in
