@@ -1,7 +1,9 @@
 // Checks of what clients were answered.
 
 extension Check {
-    /// What an answer belongs to: the opening, or a callback. Other digits at one step are another callback.
+    /// What an answer belongs to: the opening, or a callback.
+    ///
+    /// Other digits at one step are another callback.
     private enum Question: Hashable {
         case open
         case post(Int)

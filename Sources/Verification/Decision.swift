@@ -46,7 +46,9 @@ package struct Answer: Hashable, Sendable {
     package var next: NextStep
     /// The flow the attempt was opened with, for the wording of prompts.
     package var flow: FlowDigest
-    /// What the call hears with this step. Level 1 leaves gathers and waits to the platform's rendering.
+    /// What the call hears with this step.
+    ///
+    /// Level 1 leaves gathers and waits to the platform's rendering.
     package var prompt: Prompt?
     /// The code has `*` or `#`, so no key may end the gather.
     package var gathersSymbols = false

@@ -30,7 +30,9 @@ struct Activation {
 
     mutating func peerRequested() { isRequestedByPeer = true }
 
-    /// Whether anybody wants the activation now. A peer's request counts once, so a refused one cannot act later.
+    /// Whether anybody wants the activation now.
+    ///
+    /// A peer's request counts once, so a refused one cannot act later.
     mutating func takeDemand() -> Bool {
         defer { isRequestedByPeer = false }
         return isFounder || isRequestedByPeer || !waiters.isEmpty

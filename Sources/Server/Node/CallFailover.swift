@@ -45,7 +45,9 @@ struct CallFailover {
 
     func hasCalls(at now: Instant) -> Bool { now < hasCallsUntil }
 
-    /// The peers to probe now; `probed` must be called for each. Without the need, old results are dropped.
+    /// The peers to probe now; `probed` must be called for each.
+    ///
+    /// Without the need, old results are dropped.
     mutating func takeDueProbes(isNeeded: Bool, at now: Instant) -> [NodeConfiguration.Peer] {
         var due: [NodeConfiguration.Peer] = []
         for at in peers.indices {
