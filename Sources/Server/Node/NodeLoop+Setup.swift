@@ -81,6 +81,9 @@ extension NodeLoop {
             authorizer = Authorizer(fresh)
             signer = ProofSigner(issuer: configuration.cluster, seeds: fresh.signingKeys)
             log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
+            for warning in configuration.warnings(with: fresh) {
+                log.warning("node", "check the configuration", ["finding": .text(warning)])
+            }
         } catch {
             log.error(
                 "node",
