@@ -55,6 +55,9 @@ extension World {
             // A record that cannot be read costs the node its state: that would be a second one, and
             // those who are right have to be a majority.
             let isAnyWrong = hosts.contains { $0.isCorrupt || $0.disk.isStateDamaged }
+            // More than a few failed reads count as damage to the log, and this may be its last good copy.
+            let repairing = hosts.count { $0 !== host && isMending($0) }
+            if fault.amount > 3, repairing >= max(1, mostDamagedLogs) { break }
             if !isAnyWrong || speechless(but: host) < max(1, (hosts.count - 1) / 2) {
                 host.disk.failingReads = Int(fault.amount)
             }
