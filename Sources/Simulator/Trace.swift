@@ -1,3 +1,5 @@
+internal import Journal
+internal import Replica
 internal import Verification
 
 /// What happened in a run: a digest of all of it, and readable lines if someone wants them.
@@ -17,6 +19,38 @@ package struct Trace {
     var digest: UInt64 { fingerprint.value }
 
     mutating func fold(_ word: UInt64) { fingerprint.fold(word) }
+
+    mutating func fold(bytes: [UInt8]) { fingerprint.fold(bytes) }
+
+    mutating func fold(_ notice: Notice) { fold(text: String(describing: notice)) }
+
+    mutating func fold(_ read: DiskRead) { fold(8, read.file, read.offset, read.count) }
+
+    mutating func fold(_ operation: DiskOperation) {
+        switch operation {
+        case .create(let file, let size): fold(1, file, size)
+        case .write(let file, let offset, let bytes):
+            fold(2, file, offset)
+            fold(bytes: bytes)
+        case .sync(let file): fold(3, file)
+        case .syncDirectory: fold(4)
+        case .rename(let from, let to):
+            fold(5, from)
+            fold(text: to)
+        case .remove(let file): fold(6, file)
+        case .truncate(let file, let size): fold(7, file, size)
+        }
+    }
+
+    private mutating func fold(_ kind: UInt64, _ file: String, _ first: Int = 0, _ second: Int = 0)
+    {
+        fold(kind)
+        fold(text: file)
+        fold(UInt64(first))
+        fold(UInt64(second))
+    }
+
+    private mutating func fold(text: String) { fingerprint.fold(Array(text.utf8)) }
 
     /// Prints a line if lines are wanted; `text` is not made otherwise.
     func note(_ now: UInt64, _ text: @autoclosure () -> String) {

@@ -47,6 +47,7 @@ extension World {
             return
         }
         trace.fold(UInt64(node) << 8 | UInt64(5 + name.rawValue))
+        trace.fold(operation)
         do throws(DiskError) {
             try host.disk.perform(operation)
         } catch {

@@ -16,8 +16,9 @@ extension World {
             epoch: network.link(from, to).epoch,
             message: message
         )
+        PeerFrame.message(message).encode(into: &parcel.bytes)
+        trace.fold(bytes: parcel.bytes)
         if plan.isEncoded {
-            PeerFrame.message(message).encode(into: &parcel.bytes)
             if !isHealing, network.chance(from, to, perMillion: plan.corruption) {
                 let bit = network.below(from, to, UInt64(parcel.bytes.count * 8))
                 parcel.bytes[Int(bit / 8)] ^= 1 << UInt8(bit % 8)

@@ -261,6 +261,7 @@ extension World {
             send(envelope.message, from: host.number, to: Int(envelope.to.number) - 1)
         }
         for read in output.diskReads {
+            trace.fold(read)
             let delay = (20_000 + host.random.below(400_000)) * host.slowFactor
             queue.schedule(
                 .diskRead(node: host.number, run: process.run, read),
@@ -272,6 +273,7 @@ extension World {
         }
         if let batch = output.background { begin(batch, on: .background, host, process) }
         for read in output.loads {
+            trace.fold(read)
             let delay = (10_000 + host.random.below(400_000)) * host.slowFactor
             queue.schedule(
                 .diskRead(node: host.number, run: process.run, read),

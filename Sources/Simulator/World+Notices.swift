@@ -19,6 +19,7 @@ extension World {
     }
 
     func note(_ notice: Notice, _ host: Host) {
+        trace.fold(notice)
         switch notice {
         case .roleChanged(let change):
             if change.role == .leader { leaderSince = now }
