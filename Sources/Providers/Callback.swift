@@ -133,7 +133,7 @@ package enum CallbackError: Error, Hashable, Sendable {
     /// The platform sent it, but a field does not say what it should.
     case malformed(field: String, detail: String)
     /// The platform sent it, in a content type that its callbacks do not have.
-    case unsupportedType
+    case unsupportedType(expected: String)
 
     /// The HTTP status to answer with.
     package var status: Int {

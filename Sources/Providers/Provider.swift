@@ -1,90 +1,55 @@
 package import HTTP
 package import Verification
 
-/// A voice platform: authenticates its callbacks, says what they mean, words the answers.
-///
-/// An enum and not a protocol: the set is closed, and a `switch` costs no existential.
-package enum Provider: Sendable {
-    case twilio(TwilioProvider)
+/// A voice platform: authenticates its callbacks, parses them and renders the responses.
+package protocol Provider: Sendable {
+    /// The name in URLs, secrets, callback keys and metrics.
+    static var name: String { get }
 
-    /// The name in URLs, callback keys and metrics.
-    package var name: String {
-        switch self {
-        case .twilio: TwilioProvider.name
-        }
-    }
+    /// How long a callback may wait in all: the platform's read timeout, less the time on the network.
+    var maxHold: Duration { get }
 
-    /// How long a callback may be kept waiting, in all: below the platform's own read time-out by as much as
-    /// its request and our answer may be under way.
-    package var maxHold: Duration {
-        switch self {
-        // 15 s for the whole exchange (docs/providers.md).
-        case .twilio: .seconds(10)
-        }
-    }
-
-    /// What acknowledges a callback that needs no next step, whatever becomes of it; nil for one that does.
-    package func acknowledgement(of callback: NormalizedCallback) -> Response? {
-        switch self {
-        case .twilio:
-            callback.wantsDocument ? nil : TwilioAnswer.acknowledgement(at: callback.level)
-        }
-    }
-
-    /// The platform's way of saying "hold on and ask again", for a callback whose next step is not decided
-    /// in time.
+    /// Authenticates and parses a request to `/v1/callbacks/{provider}/{attempt}`.
     ///
-    /// Asked again it is the same callback: the same key, the same meaning.
+    /// `level` is the attempt's, so that a request has the same key before and after an upgrade.
+    func receive(
+        _ request: Request,
+        at origins: [PublicOrigin],
+        level: FeatureLevel
+    ) throws(CallbackError) -> NormalizedCallback
+
+    /// Renders a decision; the same arguments give the same bytes.
+    ///
+    /// `wasHeld` says that a poll has waited at this node, so the call need not pause before the next one.
+    func response(
+        to callback: NormalizedCallback,
+        answer: Answer,
+        flow: FlowDefinition,
+        wasHeld: Bool
+    ) -> Response
+
+    /// The response to a callback that needs no next step, whatever becomes of it; nil for one that does.
+    func acknowledgement(of callback: NormalizedCallback) -> Response?
+
+    /// Tells a call to wait and send the callback again, with the same key and meaning.
     ///
     /// - Parameters:
     ///   - received: the request.
     ///   - callback: the same, with its digits' digest and its time of receipt.
     ///   - flow: the attempt's, or the default flow if this node does not know the attempt.
     ///   - destination: the node that the call asks next; `nil` for this one.
-    /// - Returns: nil where the platform has no such words, or wants no document.
-    package func hold(
+    /// - Returns: nil if the platform cannot hold a call, or wants no document.
+    func hold(
         _ received: NormalizedCallback,
         as callback: Callback,
         flow: FlowDefinition,
-        movingTo destination: PublicOrigin? = nil
-    ) -> Response? {
-        switch self {
-        case .twilio: TwilioAnswer.hold(received, as: callback, flow: flow, movingTo: destination)
-        }
-    }
+        movingTo destination: PublicOrigin?
+    ) -> Response?
 
     /// Tells the caller that the call cannot go on, and ends it.
-    package func apology(flow: FlowDefinition) -> Response {
-        switch self {
-        case .twilio: TwilioAnswer.apology(flow: flow)
-        }
-    }
+    func apology(flow: FlowDefinition) -> Response
+}
 
-    /// Checks a request to `/v1/callbacks/{provider}/{attempt}` and says what it reports.
-    ///
-    /// `level` is the attempt's, so that a request has the same key before and after an upgrade.
-    package func receive(
-        _ request: Request,
-        at origins: [PublicOrigin],
-        level: FeatureLevel
-    ) throws(CallbackError) -> NormalizedCallback {
-        switch self {
-        case .twilio(let twilio): try twilio.receive(request, at: origins, level: level)
-        }
-    }
-
-    /// The platform's form of a decision; the same arguments give the same bytes.
-    ///
-    /// `wasHeld` says that a poll has waited at this node, so the call need not pause before the next one.
-    package func response(
-        to callback: NormalizedCallback,
-        answer: Answer,
-        flow: FlowDefinition,
-        wasHeld: Bool = false
-    ) -> Response {
-        switch self {
-        case .twilio:
-            TwilioAnswer.response(to: callback, answer: answer, flow: flow, wasHeld: wasHeld)
-        }
-    }
+extension Provider {
+    package var name: String { Self.name }
 }

@@ -40,7 +40,7 @@ enum CheckConfigCommand {
         for warning in configuration.warnings(with: secrets) {
             Terminal.error("warning: \(warning)")
         }
-        let twilio = secrets.twilio == nil ? "not set" : "set"
+        let twilio = secrets.providers["twilio"] == nil ? "not set" : "set"
         Terminal.print("\(configuration.summary)\ntwilio   \(twilio)")
         return .done
     }

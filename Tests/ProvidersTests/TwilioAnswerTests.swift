@@ -37,7 +37,7 @@ import Verification
             wantsDocument: wantsDocument,
             pollNumber: poll
         )
-        return Provider.twilio(try Example.provider()).response(
+        return try Example.provider().response(
             to: callback,
             answer: answer,
             flow: flow
@@ -168,7 +168,7 @@ import Verification
 
     @Test("the provider's switch gives what Twilio's own functions give")
     func dispatch() throws {
-        let provider = Provider.twilio(try Example.provider())
+        let provider = try Example.provider()
         #expect(provider.name == "twilio")
         let request = Example.post("/v1/callbacks/twilio/va_1?poll=2", Example.document())
         let callback = try provider.receive(request, at: [Example.origin()], level: .one)

@@ -15,7 +15,7 @@ import Verification
     }
 
     private func hold(_ callback: NormalizedCallback, digits: [UInt8]? = nil) throws -> String? {
-        let twilio = Provider.twilio(try Example.provider())
+        let twilio = try Example.provider()
         let origin = Origin(
             node: 1,
             region: "a",

@@ -175,7 +175,9 @@ import Verification
             ]),
             body: body
         )
-        #expect(throws: CallbackError.unsupportedType) {
+        #expect(
+            throws: CallbackError.unsupportedType(expected: "application/x-www-form-urlencoded")
+        ) {
             try Example.provider().receive(request, at: [Example.origin()])
         }
     }

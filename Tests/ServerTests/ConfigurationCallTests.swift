@@ -26,9 +26,17 @@ struct ConfigurationCallTests {
         if let settings { headers.append("X-Twilio-Webhooks-Signature-Settings", settings) }
         let body = form.map { "\($0.0)=\($0.1)" }.joined(separator: "&")
         let request = Request(method: .post, target: "/x", headers: headers, body: Array(body.utf8))
-        let provider = try #require(secrets.twilio).provider
+        let provider = try #require(secrets.providers["twilio"])
         let origin = try #require(PublicOrigin("https://a.example"))
-        return (try? provider.receive(request, at: [origin])) != nil
+        return (try? provider.receive(request, at: [origin], level: .newest)) != nil
+    }
+
+    @Test("a token signs for the listed accounts only")
+    func wholeFile() throws {
+        let secrets = try SecretsFixture.read()
+        #expect(try takes(secrets, account: "AC0123456789abcdef", key: "twilio-secret-0001"))
+        #expect(try !takes(secrets, account: "AC0123456789abcdef", key: "twilio-secret-0002"))
+        #expect(try !takes(secrets, account: "AC1", key: "twilio-secret-0001"))
     }
 
     @Test("each account and region has its own tokens, which sign for no other account")

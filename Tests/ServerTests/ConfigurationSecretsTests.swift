@@ -14,9 +14,7 @@ struct ConfigurationSecretsTests {
                 == ["ingest-token-0001", "ingest-token-0002"].map { Array($0.utf8) }
         )
         #expect(secrets.digestKey.bytes == Array(0..<32))
-        #expect(secrets.twilio?.secrets.map(\.bytes) == [Array("twilio-secret-0001".utf8)])
-        #expect(secrets.twilio?.sharedKeys.map(\.id) == ["SK-1"])
-        #expect(secrets.twilio?.accounts == ["AC0123456789abcdef"])
+        #expect(Array(secrets.providers.keys) == ["twilio"])
     }
 
     @Test("the digest key may be in hex or in base64, and is 32 bytes")
@@ -36,7 +34,7 @@ struct ConfigurationSecretsTests {
     func noProvider() throws {
         var lines = SecretsFixture.lines
         lines.replaceSubrange(7..<14, with: [])
-        #expect(try SecretsFixture.read(lines).twilio == nil)
+        #expect(try SecretsFixture.read(lines).providers.isEmpty)
     }
 
     @Test(

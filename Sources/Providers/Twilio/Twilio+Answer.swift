@@ -1,13 +1,13 @@
 private import Digest
-internal import HTTP
-internal import Verification
+package import HTTP
+package import Verification
 
 /// Words a decision in TwiML.
 ///
 /// A pure function of the decision, the flow's definition and the place in a row of polls, so every
 /// node gives the same bytes for ever. URLs of our own are relative to the callback's
 /// (`…/callbacks/twilio/ATTEMPT`): no origin stands in a document, and a proxy's prefix is kept.
-package enum TwilioAnswer {
+extension TwilioProvider {
     /// Silent polls in a row after which a call that is asked for digits is hung up.
     package static let maxSilentPolls: UInt32 = 3
     private static let contentType = "text/xml; charset=utf-8"
@@ -20,15 +20,19 @@ package enum TwilioAnswer {
     private static let heldPollSeconds: UInt8 = 10
 
     /// The answer to a status callback; Twilio logs an error for level 1's, which has no content type.
-    static func acknowledgement(at level: FeatureLevel) -> Response {
+    private func acknowledgement(at level: FeatureLevel) -> Response {
         level == .one ? Response(status: 200) : response(TwiML())
     }
 
-    static func response(
+    package func acknowledgement(of callback: NormalizedCallback) -> Response? {
+        callback.wantsDocument ? nil : acknowledgement(at: callback.level)
+    }
+
+    package func response(
         to callback: NormalizedCallback,
         answer: Answer,
         flow: FlowDefinition,
-        wasHeld: Bool
+        wasHeld: Bool = false
     ) -> Response {
         guard callback.wantsDocument else { return acknowledgement(at: flow.level) }
         var document = TwiML()
@@ -47,8 +51,9 @@ package enum TwilioAnswer {
             document.redirect(again)
         case .wait(let seconds):
             // The call waits in a held poll, since it could not be told of the outcome during a pause.
-            let interval = wasHeld ? heldPollSeconds : min(max(seconds, 1), reminderSeconds)
-            if poll % UInt32(reminderSeconds / interval) == 0 {
+            let interval =
+                wasHeld ? Self.heldPollSeconds : min(max(seconds, 1), Self.reminderSeconds)
+            if poll % UInt32(Self.reminderSeconds / interval) == 0 {
                 document.say(flow.speech(answer.prompt ?? .first))
             }
             if callback.event == .poll, !wasHeld { document.pause(seconds: interval) }
@@ -61,7 +66,7 @@ package enum TwilioAnswer {
                 action: url(answer.attempt, ["step=\(step)"], flow),
                 prompt: flow.speech(answer.prompt ?? (step > 1 ? .retry : .first))
             )
-            if poll < maxSilentPolls {
+            if poll < Self.maxSilentPolls {
                 document.redirect(again)
             } else {
                 document.hangup()
@@ -77,11 +82,11 @@ package enum TwilioAnswer {
     /// its place in the row, since a hold is no silence of the caller.
     ///
     /// - Returns: nil for a status callback, which wants no document.
-    static func hold(
+    package func hold(
         _ received: NormalizedCallback,
         as callback: Callback,
         flow: FlowDefinition,
-        movingTo destination: PublicOrigin?
+        movingTo destination: PublicOrigin? = nil
     ) -> Response? {
         guard received.wantsDocument else { return nil }
         var query: [String] = []
@@ -100,24 +105,24 @@ package enum TwilioAnswer {
         query.append("held=" + history.text)
         var document = TwiML()
         if before % 2 == 0 { document.say(flow.speech(.hold)) }
-        if destination == nil { document.pause(seconds: holdSeconds) }
+        if destination == nil { document.pause(seconds: Self.holdSeconds) }
         document.redirect(url(callback.attempt, query, flow, at: destination))
         return response(document)
     }
 
-    static func apology(flow: FlowDefinition) -> Response {
+    package func apology(flow: FlowDefinition) -> Response {
         var document = TwiML()
         document.say(flow.speech(.error))
         document.hangup()
         return response(document)
     }
 
-    private static func response(_ document: consuming TwiML) -> Response {
-        Response(status: 200, contentType: contentType, body: document.finish())
+    private func response(_ document: consuming TwiML) -> Response {
+        Response(status: 200, contentType: Self.contentType, body: document.finish())
     }
 
     /// An attempt ID needs no escaping in a path.
-    private static func url(
+    private func url(
         _ attempt: AttemptID,
         _ query: [String],
         _ flow: FlowDefinition,

@@ -3,10 +3,13 @@ package import HTTP
 package import Verification
 
 /// Twilio Programmable Voice: voice URL, `<Gather>` action, `<Redirect>` target and status callbacks.
-package struct TwilioProvider: Sendable {
+package struct TwilioProvider: Provider {
     package static let name = "twilio"
     /// Auth Tokens that are bound to no account, at most: a forged request costs an HMAC for each.
     package static let maxSecrets = 16
+
+    /// Twilio allows 15 s for the whole exchange.
+    package var maxHold: Duration { .seconds(10) }
 
     let authTokens: [TwilioKey]
     /// Auth Tokens that sign for one account only, by its SID.
@@ -52,7 +55,9 @@ package struct TwilioProvider: Sendable {
         at origins: [PublicOrigin],
         level: FeatureLevel = .newest
     ) throws(CallbackError) -> NormalizedCallback {
-        guard let form = try authenticate(request, at: origins) else { throw .unsupportedType }
+        guard let form = try authenticate(request, at: origins) else {
+            throw .unsupportedType(expected: "application/x-www-form-urlencoded")
+        }
         if request.method != .get { try TwilioProvider.checkBoundary(form) }
         if !accounts.isEmpty {
             guard let account = try TwilioProvider.single(form, "AccountSid"),

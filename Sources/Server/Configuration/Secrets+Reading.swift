@@ -39,20 +39,22 @@ extension Secrets {
         for seed in seeds { seen.note(seed.text, at: seed.path) }
         signingKeys = seeds.compactMap { keyBytes($0.text) }.map { Secret(bytes: $0) }
 
-        let providers = fields.object("providers")
-        twilio = providers.optionalObject("twilio").flatMap { Twilio(reading: $0, &seen) }
-        providers.close()
+        let platforms = fields.object("providers")
+        providers[TwilioProvider.name] = platforms.optionalObject(TwilioProvider.name).flatMap {
+            TwilioProvider(reading: $0, &seen)
+        }
+        platforms.close()
         fields.close()
         try document.finish()
     }
 }
 
-extension Secrets.Twilio {
+extension TwilioProvider {
     /// - Returns: `nil` after a report.
     fileprivate init?(reading fields: FieldReader, _ seen: inout SecretUses) {
         let keys = fields.object("shared_keys")
         let bound = fields.list("account_tokens")
-        secrets = seen.secrets(
+        let secrets = seen.secrets(
             fields,
             "secrets",
             (keys.names.isEmpty && bound.isEmpty ? 1 : 0)...TwilioProvider.maxSecrets
@@ -66,11 +68,11 @@ extension Secrets.Twilio {
             accountTokens[account, default: []] += seen.secrets(entry, "secrets", 1...2)
             entry.close()
         }
-        sharedKeys = keys.names.compactMap { TwilioSharedKey(reading: $0, in: keys, &seen) }
-        accounts = fields.strings("accounts", problem: accountProblem).map(\.text)
+        let sharedKeys = keys.names.compactMap { TwilioSharedKey(reading: $0, in: keys, &seen) }
+        let accounts = fields.strings("accounts", problem: accountProblem).map(\.text)
         fields.close()
         do throws(ProviderConfigurationError) {
-            provider = try TwilioProvider(
+            try self.init(
                 secrets: secrets,
                 accountTokens: accountTokens,
                 sharedKeys: sharedKeys,

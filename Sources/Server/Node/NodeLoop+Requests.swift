@@ -182,8 +182,8 @@ extension NodeLoop {
         _ name: String,
         _ request: Request,
         level: FeatureLevel
-    ) throws(Problem) -> (Provider, NormalizedCallback) {
-        guard let provider = provider(named: name) else { throw .unknownProvider }
+    ) throws(Problem) -> (any Provider, NormalizedCallback) {
+        guard let provider = secrets.providers[name] else { throw .unknownProvider }
         do {
             let received = try provider.receive(
                 request,
@@ -199,7 +199,7 @@ extension NodeLoop {
 
     private func callback(
         _ received: NormalizedCallback,
-        from provider: Provider,
+        from provider: any Provider,
         of attempt: AttemptID
     ) -> Callback {
         received.callback(
@@ -482,8 +482,8 @@ extension Problem {
             self = .badSignature(reason.rawValue)
         case .malformed(let field, let detail):
             self = .invalid(field: field, detail)
-        case .unsupportedType:
-            self = .unsupportedType(expected: "application/x-www-form-urlencoded")
+        case .unsupportedType(let expected):
+            self = .unsupportedType(expected: expected)
         }
     }
 }

@@ -51,12 +51,6 @@ extension NodeLoop {
         return key.authenticate(text)
     }
 
-    /// The platform of that name, if its secrets are configured.
-    func provider(named name: String) -> Provider? {
-        guard name == TwilioProvider.name, let twilio = secrets.twilio else { return nil }
-        return .twilio(twilio.provider)
-    }
-
     func takeSignals() {
         while let signal = signals.next() {
             switch signal {

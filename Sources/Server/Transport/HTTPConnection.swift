@@ -100,7 +100,7 @@ struct Exchange {
         case opened
         /// Verdict's own form.
         case own(EventKind)
-        case platform(Provider, NormalizedCallback)
+        case platform(any Provider, NormalizedCallback)
 
         /// What acknowledges the callback without a decision; nil where the answer has to say one.
         var acknowledgement: Response? {
