@@ -2,12 +2,15 @@ import FoundationEssentials
 import Testing
 import Verification
 
-/// The tables of `docs/verification.md`, written from the code.
+/// The tables of `docs/internals/state-machine.md`, written from the code.
 @Suite("the tables in the documentation are the tables in the code")
 struct TableTests {
     private func documentation() throws -> String {
         let root = #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
-        return try String(contentsOfFile: "/\(root)/docs/verification.md", encoding: .utf8)
+        return try String(
+            contentsOfFile: "/\(root)/docs/internals/state-machine.md",
+            encoding: .utf8
+        )
     }
 
     private func row(_ cells: [String]) -> String { "| " + cells.joined(separator: " | ") + " |" }
