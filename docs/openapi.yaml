@@ -5,9 +5,9 @@ info:
   summary: Commits the outcome of each phone verification exactly once, in every region.
   description: >-
     Every node serves every route. Times are RFC 3339 in UTC with milliseconds, durations whole
-    seconds. Every answer carries the header Verdict-Node; an error is a problem document (RFC 9457).
-    A message that cannot be parsed is answered with the problem malformed-message or too-large, one
-    that does not arrive in time with request-timed-out (408), and the connection is closed.
+    seconds. Every response has the header Verdict-Node. An error is a problem document (RFC 9457).
+    An unparsable request gets malformed-message or too-large, and a slow one gets request-timed-out
+    (408). The connection is then closed.
 servers:
   - url: http://127.0.0.1:8101
     description: The first node of a cluster on one machine.
@@ -26,7 +26,7 @@ paths:
         - $ref: "#/components/parameters/consistency"
       responses:
         "200":
-          description: The attempt as it is.
+          description: The attempt's current state.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
           content:
@@ -42,8 +42,8 @@ paths:
       operationId: openAttempt
       summary: Open an attempt
       description: >-
-        All members are optional and so is the body; what it leaves out is the flow's. The answer is the
-        attempt as it was when it was opened, also when it was decided in between.
+        The body and all its members are optional; the flow supplies the defaults. The response shows the
+        attempt as it was opened, even if it has been decided since.
       security: [{ bearer: [ingest] }]
       requestBody:
         required: false
@@ -59,7 +59,7 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/Opened" }
         "200":
-          description: Opened before with the same meaning; the body has the same bytes.
+          description: Already opened with the same values. The body is identical.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
           content:
@@ -80,7 +80,7 @@ paths:
       - $ref: "#/components/parameters/attempt"
     post:
       operationId: callback
-      summary: Report a callback in Verdict's own form
+      summary: Report a callback as JSON
       security: [{ bearer: [ingest] }]
       parameters:
         - $ref: "#/components/parameters/idempotencyKey"
@@ -91,7 +91,7 @@ paths:
             schema: { $ref: "#/components/schemas/Callback" }
       responses:
         "200":
-          description: The decision. For one key its bytes stay the same for ever, on any node.
+          description: The decision. One key always gets the same body, from any node.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
@@ -140,15 +140,15 @@ paths:
       - $ref: "#/components/parameters/attempt"
     get:
       operationId: platformCallbackGet
-      summary: A callback in a platform's form
+      summary: Receive a voice platform's callback
       description: >-
-        Authenticated by the platform's own signature, not by a token. A key that comes again with
-        another meaning gets the first answer again.
+        Authenticated by the platform's own signature, not by a token. A key that is reused with
+        different content gets the first response.
       security: []
       responses:
         "200":
           description: >-
-            The next step, worded as the platform asks for it; for Twilio TwiML. A status callback gets
+            The next step in the platform's format (TwiML for Twilio). A status callback gets
             an empty Response element, or no body and no content type for a level-1 attempt.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
@@ -169,15 +169,15 @@ paths:
         "507": { $ref: "#/components/responses/NoRoom" }
     post:
       operationId: platformCallbackPost
-      summary: A callback in a platform's form
+      summary: Receive a voice platform's callback
       description: >-
-        Authenticated by the platform's own signature, not by a token. A key that comes again with
-        another meaning gets the first answer again.
+        Authenticated by the platform's own signature, not by a token. A key that is reused with
+        different content gets the first response.
       security: []
       responses:
         "200":
           description: >-
-            The next step, worded as the platform asks for it; for Twilio TwiML. A status callback gets
+            The next step in the platform's format (TwiML for Twilio). A status callback gets
             an empty Response element, or no body and no content type for a level-1 attempt.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
@@ -215,7 +215,7 @@ paths:
   /v1/cluster/leader:
     post:
       operationId: handOver
-      summary: Hand leadership over
+      summary: Transfer leadership
       security: [{ bearer: [operate] }]
       requestBody:
         required: true
@@ -224,7 +224,7 @@ paths:
             schema: { $ref: "#/components/schemas/HandOver" }
       responses:
         "200":
-          description: The node leads.
+          description: The target node leads.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
           content:
@@ -241,7 +241,7 @@ paths:
   /v1/cluster/readmit:
     post:
       operationId: readmit
-      summary: Let a node in with the data directory it has now
+      summary: Readmit a node with its current data directory
       security: [{ bearer: [operate] }]
       requestBody:
         required: true
@@ -250,7 +250,7 @@ paths:
             schema: { $ref: "#/components/schemas/HandOver" }
       responses:
         "200":
-          description: The log says so.
+          description: The readmission is committed.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
           content:
@@ -267,7 +267,7 @@ paths:
   /v1/cluster/rebuild:
     post:
       operationId: rebuild
-      summary: Build the answering node's state anew
+      summary: Rebuild this node's state
       security: [{ bearer: [operate] }]
       requestBody:
         required: true
@@ -276,7 +276,7 @@ paths:
             schema: { $ref: "#/components/schemas/HandOver" }
       responses:
         "200":
-          description: It has begun.
+          description: The rebuild has started.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
           content:
@@ -325,16 +325,16 @@ paths:
   /v1/backups:
     post:
       operationId: beginBackup
-      summary: Begin a copy of the answering node
+      summary: Start a backup of this node
       security: [{ bearer: [operate] }]
       parameters:
         - name: log
           in: query
-          description: With `partial`, the log behind a gap will do where this node's log has one.
+          description: With `partial`, a log that has a gap is copied from after the gap.
           schema: { type: string, enum: [whole, partial], default: whole }
       responses:
         "201":
-          description: It is being prepared, or ready.
+          description: The backup is being prepared or is ready.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
           content:
@@ -350,11 +350,11 @@ paths:
       - $ref: "#/components/parameters/backup"
     get:
       operationId: showBackup
-      summary: What a copy consists of
+      summary: Read a backup's state and contents
       security: [{ bearer: [operate] }]
       responses:
         "200":
-          description: Whether it is ready, and what there is to copy.
+          description: The backup's state, and its files once it is ready.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
           content:
@@ -367,11 +367,11 @@ paths:
         "503": { $ref: "#/components/responses/Unavailable" }
     delete:
       operationId: endBackup
-      summary: Let go of what a copy consists of
+      summary: Release a backup
       security: [{ bearer: [operate] }]
       responses:
         "204":
-          description: It is over.
+          description: Released.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
@@ -384,7 +384,7 @@ paths:
       - $ref: "#/components/parameters/file"
     get:
       operationId: backupFile
-      summary: A piece of a file of a copy
+      summary: Download a chunk of a backup's file
       security: [{ bearer: [operate] }]
       parameters:
         - name: offset
@@ -392,7 +392,7 @@ paths:
           schema: { type: integer, minimum: 0, default: 0 }
       responses:
         "200":
-          description: At most 256 KiB of it, at least one byte.
+          description: Between 1 byte and 256 KiB of the file.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
           content:
@@ -409,7 +409,7 @@ paths:
       - $ref: "#/components/parameters/backup"
     get:
       operationId: backupLog
-      summary: Some entries of the log of a copy
+      summary: Download entries of a backup's log
       security: [{ bearer: [operate] }]
       parameters:
         - name: from
@@ -418,7 +418,7 @@ paths:
           schema: { type: integer, minimum: 1 }
       responses:
         "200":
-          description: Records of entries as the log has them, at least one.
+          description: One or more records in the log's format.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
           content:
@@ -451,7 +451,7 @@ paths:
       security: []
       responses:
         "200":
-          description: It can commit; the text says if there is no room for new attempts, or this node's disk is full.
+          description: The node can commit. The text reports a full disk and queued callbacks.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
           content:
@@ -502,7 +502,7 @@ components:
       name: file
       in: path
       required: true
-      description: One of those that the copy consists of.
+      description: A name from the backup's files.
       schema: { type: string }
     consistency:
       name: consistency
@@ -518,21 +518,21 @@ components:
       description: The number of the node that answers.
       schema: { type: integer }
     Verdict-Disposition:
-      description: What became of the callback; absent on the answer to a poll, which is a read.
+      description: The classification of this delivery. Absent for a poll, which is a read.
       schema: { type: string, enum: [accepted, repeated, mismatched, late, contradicted, stale] }
     Verdict-Pending:
       description: >-
-        On a 2xx that is no decision. `hold`: the document has the call wait and ask for the same again.
-        `intake`: a status callback is durable at this node and comes into the log later.
+        Marks a 2xx that is not a decision. `hold`: the call waits and repeats its request.
+        `intake`: the status callback is queued durably on this node and is committed later.
       schema: { type: string, enum: [hold, intake] }
     Allow:
-      description: The methods that the route is served under.
+      description: The route's methods.
       schema: { type: string }
     WWW-Authenticate:
       description: The scheme, and what was wrong with the token.
       schema: { type: string }
     Retry-After:
-      description: Seconds after which to ask again.
+      description: Seconds to wait before retrying.
       schema: { type: integer }
   responses:
     Invalid:
@@ -605,7 +605,8 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     Gone:
       description: >-
-        The problem details-removed or too-old: the attempt was decided, or may have been, so long ago that it is not known any more what it was.
+        The problem details-removed (the attempt is past its retention period) or too-old (the ID's
+        timestamp is older than state.forget_after_days).
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
@@ -613,14 +614,14 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     NotLeader:
       description: >-
-        The problem not-leader; leader is the one that is known.
+        The problem not-leader; leader names the known leader.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
         application/problem+json:
           schema: { $ref: "#/components/schemas/Problem" }
     UnknownBackup:
-      description: The problem unknown-backup; it is over, was never begun here, or has no such piece.
+      description: The problem unknown-backup; it was released, was not started here, or has no such chunk.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
@@ -628,8 +629,8 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     WrongNode:
       description: >-
-        The problem not-waiting (this node has refused no data directory of that node), other-node (the node
-        has to be asked itself) or state-needed (too few of the other nodes serve).
+        The problem not-waiting (this node does not refuse the target), other-node (send the request
+        to the target itself) or state-needed (too few other nodes serve).
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
@@ -660,7 +661,7 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     Mismatched:
       description: >-
-        The problem mismatched; differs names the fields. Nothing moved.
+        The problem mismatched; differs names the fields. The state is unchanged.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
@@ -677,7 +678,9 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     Unavailable:
       description: >-
-        The problem overloaded, no-quorum, not-handed-over, undecided-in-time, intake-full, stopping, disk-stalled, quarantined, not-admitted, no-backup-now, no-signing-key or flow-not-ready. Nothing is said about the outcome; the same request again is harmless.
+        The problem overloaded, no-quorum, not-handed-over, undecided-in-time, intake-full, stopping,
+        disk-stalled, quarantined, not-admitted, no-backup-now, no-signing-key or flow-not-ready. The
+        result is unknown; retrying the same request is safe.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         Retry-After: { $ref: "#/components/headers/Retry-After" }
@@ -686,7 +689,8 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     NoRoom:
       description: >-
-        The problem too-many-attempts, too-many-flows or disk-full (this node, or most of the nodes, have no room on their disks, with Retry-After). Nothing was recorded.
+        The problem too-many-attempts, too-many-flows or disk-full (this node or a majority is out of disk
+        space; with Retry-After). Nothing was recorded.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         Retry-After: { $ref: "#/components/headers/Retry-After" }
@@ -710,7 +714,7 @@ components:
         call:
           type: string
           pattern: "^[A-Za-z0-9._:-]{1,128}$"
-          description: The call that gets through if the verifying report names none.
+          description: The verified call if the verifying report names none.
         proof: { type: boolean, description: Whether redirects carry a proof; the flow's setting if absent. }
         challenge:
           type: object
@@ -742,12 +746,12 @@ components:
         tries_left: { type: integer, minimum: 1, maximum: 10 }
     Attempt:
       type: object
-      description: Once its retention time is over it has only attempt, flow, state, terminal, outcome and details.
+      description: After the retention period it has only attempt, flow, state, terminal, outcome and details.
       required: [attempt, flow, state, terminal]
       properties:
         details:
           type: boolean
-          description: Only there, and false, where no more than this is kept.
+          description: Present, and false, only after the retention period.
         attempt: { type: string }
         flow: { type: string }
         subject: { type: string }
@@ -758,7 +762,7 @@ components:
         tries_left: { type: integer }
         outcome:
           type: object
-          description: There once the attempt is terminal; without channel, call and region if a deadline decided.
+          description: Present once the attempt is terminal; without channel, call and region if a deadline decided.
           required: [state, index, decided_at]
           properties:
             state: { $ref: "#/components/schemas/State" }
@@ -817,7 +821,7 @@ components:
             proof: { type: string, description: With redirect; the JWT that url has as verdict_proof. }
             digits: { type: integer, description: With gather. }
             tries_left: { type: integer, description: With gather. }
-            step: { type: integer, description: With gather; numbers it. }
+            step: { type: integer, description: With gather; the gather's number. }
             seconds: { type: integer, description: With wait. }
         call_verified:
           type: boolean
@@ -882,24 +886,24 @@ components:
         best_leader:
           type: [integer, "null"]
           description: >-
-            The node that should lead by measured round trips: the leader, unless another one is worth a move; null until all are
-            known.
+            The node that should lead by measured round trips: the current leader, unless another
+            is clearly better. Null until all round trips are known.
         decision_ms:
           type: [number, "null"]
-          description: The mean of a decision over all regions with this leader, in round trips.
+          description: Mean commit latency over all regions with this leader, computed from round trips.
         best_decision_ms:
           type: [number, "null"]
           description: The same with the best leader.
         election_timeout_ms:
           type: [number, "null"]
-          description: The silence of a leader that starts an election.
+          description: The current election timeout.
         retention:
           type: object
-          description: For how long decided attempts are kept, in seconds.
+          description: How long decided attempts are kept, in seconds.
           required: [details_seconds, forget_after_seconds]
           properties:
             details_seconds: { type: integer, description: With their timelines. }
-            forget_after_seconds: { type: [integer, "null"], description: At all; null for ever. }
+            forget_after_seconds: { type: [integer, "null"], description: Their outcomes; null means forever. }
         nodes:
           type: array
           items:
@@ -910,7 +914,10 @@ components:
               node: { type: integer }
               region: { type: string }
               role: { type: string, enum: [leader, follower, pre_candidate, candidate, learner, repairing, unknown] }
-              disk: { type: [string, "null"], enum: [good, reserve, full, stalled, null] }
+              disk:
+                description: With reserve there is no space for new attempts; with full, none for any entry.
+                type: [string, "null"]
+                enum: [good, reserve, full, stalled, null]
               commit_index: { type: [integer, "null"] }
               applied_index: { type: [integer, "null"] }
               reachable: { type: boolean }
@@ -919,11 +926,11 @@ components:
               condition:
                 type: string
                 enum: [healthy, forming, excluded, repairing, quarantined, rebuilding, damaged, unknown]
-              directory: { type: [string, "null"], description: The data directory that stands for it. }
-              starts: { type: [integer, "null"], description: Processes that have started on it. }
-              refused: { type: [string, "null"], description: Why it is not let in. }
+              directory: { type: [string, "null"], description: The ID of its admitted data directory. }
+              starts: { type: [integer, "null"], description: The number of starts on that directory. }
+              refused: { type: [string, "null"], description: Why it is excluded. }
               intake:
-                description: Callbacks acknowledged that the log does not have yet; null for the other nodes.
+                description: Queued callbacks that are not yet in the log; null for the other nodes.
                 type: [object, "null"]
                 required: [records, bytes, oldest_seconds]
                 properties:
@@ -932,11 +939,11 @@ components:
                   oldest_seconds: { type: integer }
               clock_correction_ms:
                 description: >-
-                  How far its clock is behind what most nodes' clocks show, 0 while no majority shows another time; null for the
-                  other nodes.
+                  How far its clock is behind the majority's; 0 unless a majority disagrees with it; null
+                  for the other nodes.
                 type: [integer, "null"]
               log_missing_entries:
-                description: Entries of the log that are not on its disk, and should be; null for the other nodes.
+                description: Log entries missing from its disk; null for the other nodes.
                 type: [integer, "null"]
               version: { type: [string, "null"], description: Its release; null if unknown. }
               supported_level: { type: [integer, "null"], description: Its highest feature level; null if unknown. }
@@ -978,7 +985,7 @@ components:
       required: [node, directory]
       properties:
         node: { type: integer }
-        directory: { type: string, description: The data directory that stands for it from now on. }
+        directory: { type: string, description: The ID of the readmitted data directory. }
     Rebuild:
       type: object
       required: [node, condition]
@@ -992,21 +999,23 @@ components:
         backup: { type: string, description: Its name in paths. }
         node: { type: integer }
         cluster: { type: string }
-        directory: { type: [string, "null"], description: The name of the node's data directory. }
+        directory: { type: [string, "null"], description: The ID of the node's data directory. }
         state: { type: string, enum: [preparing, ready] }
         entry:
-          description: The entry that the state is of, and the last one of the log; once it is ready.
+          description: The last entry included in the state and the log. Present once ready.
           type: object
           required: [term, index, time]
           properties:
             term: { type: integer }
             index: { type: integer }
             time: { $ref: "#/components/schemas/Time" }
-        digest_key_mark: { type: string, description: 'Tells the digest_key of the node from others: 16 hexadecimal digits.' }
-        log_from: { type: integer, description: The first entry of the log; once it is ready. }
-        compared: { type: boolean, description: 'Once it is ready: whether a majority of the nodes has said that its states are the same as of the entry.' }
+        digest_key_mark: { type: string, description: A fingerprint of digest_key in 16 hexadecimal digits. }
+        log_from:
+          type: integer
+          description: The first log entry, or the one after entry if the log is empty. Present once ready.
+        compared: { type: boolean, description: Whether a majority confirmed the state hash. Present once ready. }
         files:
-          description: Once it is ready.
+          description: Present once ready.
           type: array
           items:
             type: object
@@ -1014,7 +1023,11 @@ components:
             properties:
               file: { type: string }
               bytes: { type: integer }
-              checksum: { type: integer, description: CRC-32C. }
+              checksum:
+                type: integer
+                description: >-
+                  The CRC-32C stored in the file. It covers CHECKPOINT without its last four bytes, or a
+                  data file's index.
     Problem:
       type: object
       required: [type, title, status, detail]
