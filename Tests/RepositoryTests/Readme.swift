@@ -1,6 +1,6 @@
 import Foundation
 
-/// The commands of README.md, each with the output that stands below it.
+/// The commands of the README or the tutorial, each with the output that stands below it.
 struct Readme {
     struct Step: Sendable {
         var line: Int

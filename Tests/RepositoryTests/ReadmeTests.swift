@@ -2,20 +2,27 @@ import Foundation
 import Glibc
 import Testing
 
-/// The README's commands against a real cluster: three processes, in a directory of their own.
+/// Runs the commands of the README and the tutorial, each against its own cluster of three processes.
 ///
 /// The directory looks like the repository's root after a build, so the commands run as they are
 /// printed. Only the ports are others, since somebody's own cluster may have the usual ones.
-@Suite("the README")
+@Suite("the README and the tutorial")
 struct ReadmeTests {
     private static let marker = "== step at line "
 
-    @Test("every command of the README does what it says, in order", .timeLimit(.minutes(3)))
-    func commands() throws {
-        let page = try #require(try Repository.files(under: "README.md").first)
+    @Test(
+        "every command of the page does what it says, in order",
+        .serialized,
+        .timeLimit(.minutes(3)),
+        arguments: [("README.md", 3), ("docs/tutorial.md", 10)]
+    )
+    func commands(path: String, minimumSteps: Int) throws {
+        let page = try #require(try Repository.files(under: path).first)
         let base = try #require(ReadmeTests.freeBasePort(), "no free ports")
-        let readme = Readme(page.lines.map { ReadmeTests.moved($0, to: base)[...] })
-        #expect(readme.steps.count >= 10)
+        // `Tests/run` would run this test again; an empty line in its place keeps the line numbers.
+        let lines: [Substring] = page.lines.map { $0.hasPrefix("Tests/run") ? "" : $0 }
+        let readme = Readme(lines.map { ReadmeTests.moved($0, to: base)[...] })
+        #expect(readme.steps.count >= minimumSteps)
 
         let directory = FileManager.default.temporaryDirectory
             .appendingPathComponent("verdict-readme-\(getpid())-\(base)")
@@ -59,12 +66,12 @@ struct ReadmeTests {
         let outputs = Readme.outputs(of: result.output, marker: ReadmeTests.marker)
         for step in readme.steps {
             let output = outputs[step.line]
-            #expect(output != nil, "README.md:\(step.line) was not reached")
+            #expect(output != nil, "\(path):\(step.line) was not reached")
             // Functions and variables print nothing; so does what has no output on the page.
             #expect(
                 Readme.matches(output ?? [], step.output),
                 """
-                README.md:\(step.line): the commands printed
+                \(path):\(step.line): the commands printed
                 \((output ?? []).joined(separator: "\n"))
                 and not
                 \(step.output.joined(separator: "\n"))
