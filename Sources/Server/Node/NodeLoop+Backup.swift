@@ -98,14 +98,6 @@ extension NodeLoop {
         }
     }
 
-    func backupIsGivenUp(_ id: UInt64) {
-        log.warning(
-            "backup",
-            "nobody asks any more for a copy that was begun: it is given up",
-            ["backup": .text(BackupBody.name(id))]
-        )
-    }
-
     private func backupID(_ name: String) throws(Problem) -> UInt64 {
         guard let id = BackupBody.id(name) else { throw .unknownBackup }
         return id

@@ -232,6 +232,22 @@ extension NodeLoop {
         )
     }
 
+    /// Builds this node's state anew, unless it is needed.
+    func rebuild(_ node: NodeID, _ connection: HTTPConnection) throws(Problem) {
+        guard configuration.peers.contains(where: { $0.node == node }) else {
+            throw .invalid(field: "node", "is not a node of this cluster")
+        }
+        guard node == configuration.node else { throw .otherNode(node.number) }
+        // Nobody would give it a state.
+        if let problem = admissionProblem { throw problem }
+        if case .refused(let refusal) = replica.rebuild(at: now) { throw Problem(refusal) }
+        needsTurn = true
+        answer(
+            connection,
+            json(RebuildBody.bytes(node: node.number, condition: replica.condition.name))
+        )
+    }
+
     /// Activates this release's feature level; answered when this node has applied that.
     func finishUpgrade(_ connection: HTTPConnection) throws(Problem) {
         let blockers = replica.finishUpgrade(context: connection.context, at: now)

@@ -359,160 +359,17 @@ final class NodeLoop {
     }
 
     private func note(_ notice: Notice) {
+        NoticeLog(log).write(notice, placement: replica.placementView)
         switch notice {
-        case .roleChanged(let change):
-            count(change)
-            log.info(
-                "raft",
-                "role changed",
-                [
-                    "role": .text(change.role.rawValue),
-                    "term": .number(Int64(change.term.number)),
-                    "leader": .number(Int64(change.leader?.number ?? 0)),
-                ]
-            )
+        case .roleChanged(let change): count(change)
         case .transferEnded(let target, let succeeded):
             transferIsUnderWay = false
-            log.info(
-                "raft",
-                "leadership transfer ended",
-                ["to": .number(Int64(target.number)), "succeeded": .flag(succeeded)]
-            )
             transferEnded(to: target, succeeded: succeeded)
-        case .journalReadFailed(let reason):
-            log.error(
-                "journal",
-                "reading the log for a peer failed",
-                ["error": .text(reason)]
-            )
-        case .retentionChanged(let settings, let before, let index):
-            log.warning(
-                "state",
-                "the time for which attempts are kept changed",
-                [
-                    "now": .text("\(settings)"), "before": .text("\(before)"),
-                    "index": .count(index.number),
-                ]
-            )
-        case .logIncomplete(let missing):
-            log.warning(
-                "journal",
-                "part of the log is not on this disk: it is fetched from the others",
-                ["entries": .count(missing)]
-            )
-        case .logComplete:
-            log.info("journal", "nothing is missing in the log any more")
-        case .clockDoubted(let correction):
-            log.warning(
-                "replica",
-                "this node's clock is far from most members': what it stamps follows theirs",
-                ["correction_ms": .number(correction)]
-            )
-        case .clockAgrees:
-            log.info("replica", "this node's clock agrees with most members' again")
-        case .checkpointDone(let index, let records, let runs):
-            log.info(
-                "state",
-                "checkpoint made",
-                [
-                    "index": .number(Int64(index.number)), "records": .number(Int64(records)),
-                    "runs": .number(Int64(runs)),
-                ]
-            )
-        case .merged(let before, let after):
-            log.info(
-                "state",
-                "runs merged",
-                ["bytes": .number(Int64(before)), "left": .number(Int64(after))]
-            )
-        case .storeFailed(let work, let error):
-            log.error(
-                "state",
-                "writing state files failed and is tried again; the newest checkpoint still holds",
-                ["work": .text(work), "error": .text(describe(error))]
-            )
-        case .checkpointSetAside(let reason):
-            log.error(
-                "state",
-                "the checkpoint could not be used and was moved aside; the state was rebuilt from the log",
-                ["error": .text(reason)]
-            )
-        case .stateDamaged(let reason, let isAlone):
-            log.error(
-                "state",
-                isAlone
-                    ? "a record of the state cannot be read: the node starts anew, without its checkpoint if the whole log is there"
-                    : "a record of the state cannot be read: this node stops serving and fetches the leader's checkpoint",
-                ["error": .text(reason)]
-            )
-        case .runDamaged(let reason, let remedy): noteRunDamage(reason, remedy)
-        case .undecodableEntry(let index, let reason):
-            log.error(
-                "replica",
-                "an entry of the log does not decode in this version; it moved nothing",
-                ["index": .number(Int64(index.number)), "error": .text(reason)]
-            )
-        case .levelActivated(let level, let index):
-            log.info(
-                "replica",
-                "feature level activated; older releases can no longer run this node",
-                ["feature_level": .count(UInt64(level.number)), "index": .count(index.number)]
-            )
-        case .levelUnsupported(let level):
-            log.error(
-                "replica",
-                "the cluster uses a feature level that this release lacks; this node cannot follow the log; upgrade it",
-                ["feature_level": .count(UInt64(level.number))]
-            )
-        case .installBegun(let entry, let peer):
-            log.info(
-                "state",
-                "another node's checkpoint is fetched",
-                ["entry": .text("\(entry)"), "from": .number(Int64(peer.number))]
-            )
-        case .installAbandoned(let reason):
-            log.warning(
-                "state",
-                "fetching the checkpoint was given up; it begins anew",
-                ["reason": .text(reason)]
-            )
-        case .installed(let entry):
-            log.info(
-                "state",
-                "a fetched checkpoint is in place: the node starts anew from it",
-                ["entry": .text("\(entry)")]
-            )
-            end(.startsAnew)
-        case .diskStalled, .diskGetsOn, .diskFull, .diskHasRoomAgain:
-            noteDisk(notice)
-        case .intakeRecovered, .intakeUnread, .intakeDamaged, .intakeUndecodable,
-            .intakeNotRecorded:
-            noteIntake(notice)
-        case .backupGivenUp(let id): backupIsGivenUp(id)
-        case .identity(let notice): note(notice)
-        case .digest(let notice): note(notice)
-        case .placement(let notice): note(notice)
-        case .tornTailCut(let tail):
-            log.info(
-                "journal",
-                "an unfinished write at the end of the log was cut off",
-                [
-                    "file": .text(tail.file), "offset": .number(Int64(tail.offset)),
-                    "found": .text(tail.what),
-                ]
-            )
-        case .logDamaged(let damage):
-            metrics.logDamages += 1
-            log.error(
-                "journal",
-                damage.endsLog
-                    ? "the log is damaged: this node neither votes nor acknowledges until it is repaired from the others"
-                    : "a sealed part of the log is damaged: it is repaired from the others",
-                [
-                    "error": .text("\(damage.error)"),
-                    "evidence": .text(damage.evidence.joined(separator: " ")),
-                ]
-            )
+        case .installed, .digest(.startsAnew): end(.startsAnew)
+        case .logDamaged: metrics.logDamages += 1
+        case .intakeDamaged: metrics.intakeDamages += 1
+        case .digest(.noMajority): metrics.digestDisputes += 1
+        default: break
         }
     }
 
