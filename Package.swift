@@ -54,7 +54,7 @@ let package = Package(
         room("Journal", ["Raft", "Digest"]),
         room("Store", ["Raft", "Verification", "Journal", "Digest"]),
         room("Replica", ["Raft", "Verification", "Journal", "Store", "Digest"]),
-
+        room("Requests", ["Raft", "Verification", "Replica"]),
         room("Backup", ["Raft", "Verification", "Journal", "Store", "Digest"]),
 
         .target(
@@ -75,7 +75,7 @@ let package = Package(
             "Server",
             [
                 "Raft", "Verification", "Journal", "Store", "Replica", "Digest", "HTTP",
-                "Providers", "Reactor",
+                "Providers", "Reactor", "Requests",
             ]
         ),
         .executableTarget(

@@ -5,7 +5,7 @@ import Glibc
 ///
 /// A descriptor is named by a token of its owner's. It is watched for reading, writing, or
 /// neither; errors and hang-ups are always told.
-package struct Poller: ~Copyable {
+package final class Poller {
     package struct Interest: OptionSet, Sendable {
         package let rawValue: UInt8
         package init(rawValue: UInt8) { self.rawValue = rawValue }
@@ -75,7 +75,7 @@ package struct Poller: ~Copyable {
     /// Waits up to `nanoseconds`; for ever if that is `nil`.
     ///
     /// - Throws: `SystemError`; a signal is no error but ends the wait.
-    package mutating func wait(
+    package func wait(
         nanoseconds: UInt64?,
         into events: inout [Event]
     ) throws(SystemError) {

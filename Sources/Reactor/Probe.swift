@@ -35,7 +35,7 @@ package enum Probe {
         _ nanoseconds: UInt64
     ) -> [UInt8]? {
         do throws(SystemError) {
-            var poller = try Poller()
+            let poller = try Poller()
             var events: [Poller.Event] = []
             let socket = try Socket.connect(to: address)
             try poller.add(socket, token: 0, interest: .write)

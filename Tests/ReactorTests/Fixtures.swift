@@ -29,7 +29,7 @@ final class Waiter<Message: Sendable>: Sendable {
 
     /// Waits for as many messages as are asked for; may return more.
     func wait(for count: Int) throws -> [Message] {
-        var poller = try Poller()
+        let poller = try Poller()
         try poller.add(mailbox.event.descriptor, token: 1, interest: .read)
         var found: [Message] = []
         var events: [Poller.Event] = []

@@ -6,7 +6,7 @@ import Testing
 struct LoopTests {
     @Test("a wait ends when its time is over, to less than a millisecond if asked")
     func timeout() throws {
-        var poller = try Poller()
+        let poller = try Poller()
         var events: [Poller.Event] = []
         let before = Clock.monotonic()
         try poller.wait(nanoseconds: 300_000, into: &events)
@@ -20,7 +20,7 @@ struct LoopTests {
     @Test("interest can be changed and withdrawn")
     func interest() throws {
         let mailbox = try Mailbox<Int>()
-        var poller = try Poller()
+        let poller = try Poller()
         var events: [Poller.Event] = []
         let event = mailbox.event
         mailbox.post(1)
@@ -58,7 +58,7 @@ struct LoopTests {
     func wakeUps() throws {
         let mailbox = try Mailbox<Int>()
         let event = mailbox.event
-        var poller = try Poller()
+        let poller = try Poller()
         try poller.add(event.descriptor, token: 1, interest: .read)
         var events: [Poller.Event] = []
         var messages = [0]

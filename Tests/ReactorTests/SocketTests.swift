@@ -3,7 +3,7 @@ import Reactor
 import Testing
 
 /// Waits until an event for a token comes.
-private func wait(_ poller: inout Poller, for token: UInt64) throws -> Poller.Event {
+private func wait(_ poller: Poller, for token: UInt64) throws -> Poller.Event {
     var events: [Poller.Event] = []
     while true {
         try poller.wait(nanoseconds: 10_000_000_000, into: &events)
@@ -27,14 +27,14 @@ private struct Ends: ~Copyable {
         let client = try Socket.connect(
             to: #require(ResolvedAddress.numeric(HostPort(host: "127.0.0.1", port: listener.port)))
         )
-        var poller = try Poller()
+        let poller = try Poller()
         try poller.add(listener.descriptor, token: 1, interest: .read)
-        _ = try wait(&poller, for: 1)
+        _ = try wait(poller, for: 1)
         guard case .connection(let server) = listener.accept() else {
             throw SystemError("accept", code: 0)
         }
         try poller.add(client, token: 2, interest: .write)
-        _ = try wait(&poller, for: 2)
+        _ = try wait(poller, for: 2)
         let code = Socket.connectionError(client)
         #expect(code == 0)
         return Ends(client: client, server: server)
@@ -55,9 +55,9 @@ struct SocketTests {
         let client = try Socket.connect(
             to: #require(ResolvedAddress.numeric(HostPort(host: host, port: port)))
         )
-        var poller = try Poller()
+        let poller = try Poller()
         try poller.add(listener.descriptor, token: 1, interest: .read)
-        _ = try wait(&poller, for: 1)
+        _ = try wait(poller, for: 1)
         guard case .connection(let server) = listener.accept() else {
             Issue.record("nobody waits")
             return
@@ -68,7 +68,7 @@ struct SocketTests {
         let wrote = Socket.write(client, [1, 2, 3, 4], from: 1)
         #expect(wrote == .bytes(3))
         try poller.add(server, token: 7, interest: .read)
-        let event = try wait(&poller, for: 7)
+        let event = try wait(poller, for: 7)
         #expect(event.isReadable && !event.isWritable && !event.isBroken)
         let got = Socket.read(server, into: &buffer)
         #expect(got == .bytes(3) && buffer.prefix(3) == [2, 3, 4])
@@ -80,9 +80,9 @@ struct SocketTests {
         do {
             let ends = try Ends.make()
             _ = shutdown(ends.client.number, Int32(SHUT_WR))
-            var poller = try Poller()
+            let poller = try Poller()
             try poller.add(ends.server, token: 1, interest: .read)
-            _ = try wait(&poller, for: 1)
+            _ = try wait(poller, for: 1)
             let got = Socket.read(ends.server, into: &buffer)
             #expect(got == .closed)
         }
@@ -93,9 +93,9 @@ struct SocketTests {
             let size = socklen_t(MemoryLayout.size(ofValue: linger))
             unsafe _ = setsockopt(ends.client.number, SOL_SOCKET, SO_LINGER, &linger, size)
             _ = shutdownHard(ends.client.number)
-            var poller = try Poller()
+            let poller = try Poller()
             try poller.add(ends.server, token: 1, interest: [])
-            let event = try wait(&poller, for: 1)
+            let event = try wait(poller, for: 1)
             #expect(event.isBroken, "told without being asked")
             let got = Socket.read(ends.server, into: &buffer)
             #expect(got == .failed(ECONNRESET))
@@ -124,9 +124,9 @@ struct SocketTests {
         let client = try Socket.connect(
             to: #require(ResolvedAddress.numeric(HostPort(host: "127.0.0.1", port: port)))
         )
-        var poller = try Poller()
+        let poller = try Poller()
         try poller.add(client, token: 3, interest: .write)
-        _ = try wait(&poller, for: 3)
+        _ = try wait(poller, for: 3)
         let code = Socket.connectionError(client)
         #expect(code == ECONNREFUSED)
     }
@@ -148,14 +148,14 @@ struct SocketTests {
     )
     func names() throws {
         let mailbox = try Mailbox<Result<[ResolvedAddress], SystemError>>()
-        var poller = try Poller()
+        let poller = try Poller()
         try poller.add(mailbox.event.descriptor, token: 9, interest: .read)
         // A label of a name has at most 63 bytes, so nobody is asked for the second one.
         let long = String(repeating: "x", count: 300)
         var results: [Result<[ResolvedAddress], SystemError>] = []
         for host in ["localhost", long] {
             try Resolver.lookUp(HostPort(host: host, port: 7)) { mailbox.post($0) }
-            _ = try wait(&poller, for: 9)
+            _ = try wait(poller, for: 9)
             mailbox.drain(into: &results)
         }
         #expect(results.count == 2)
@@ -177,11 +177,11 @@ struct SocketTests {
         #expect(output.count > 0 && output.count < total)
         var received: [UInt8] = []
         var buffer = [UInt8](repeating: 0, count: 1 << 16)
-        var poller = try Poller()
+        let poller = try Poller()
         try poller.add(ends.server, token: 1, interest: .read)
         var appended = false
         while received.count < total + 3 {
-            _ = try wait(&poller, for: 1)
+            _ = try wait(poller, for: 1)
             while case .bytes(let count) = Socket.read(ends.server, into: &buffer) {
                 received += buffer.prefix(count)
             }

@@ -126,17 +126,6 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         }
     }
 
-    /// A replica whose state is wrong must not answer it.
-    package var isAnsweredFromState: Bool {
-        switch self {
-        case .openAttempt, .showAttempt, .callback, .platformCallback, .timeline: true
-        // What is copied is looked at by itself: a node that does not serve has no backups.
-        case .cluster, .handOver, .readmit, .rebuild, .beginBackup, .showBackup, .endBackup,
-            .backupFile, .backupLog, .livez, .readyz, .metrics, .finishUpgrade, .proofKeys:
-            false
-        }
-    }
-
     /// The token scope that may use it; `nil`: no token is asked for.
     package var scope: Scope? {
         switch self {

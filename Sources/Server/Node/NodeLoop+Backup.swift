@@ -7,7 +7,7 @@ import Replica
 
 /// Copies that are taken of this node while it runs: what is copied stays until they are done.
 extension NodeLoop {
-    func beginBackup(_ request: Request, _ connection: HTTPConnection) throws(Problem) {
+    func beginBackup(_ request: Request, _ exchange: Exchange) throws(Problem) {
         let allowsGap = try BackupQuery.allowsGap(request.query)
         let id = SecureRandom.bytes(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
         switch replica.beginBackup(id, allowsGap: allowsGap, at: now) {
@@ -21,40 +21,40 @@ extension NodeLoop {
         needsTurn = true
         var response = json(try backupBody(id))
         response.status = 201
-        answer(connection, response)
+        answer(exchange, response)
     }
 
-    func showBackup(_ name: String, _ connection: HTTPConnection) throws(Problem) {
-        answer(connection, json(try backupBody(try backupID(name))))
+    func showBackup(_ name: String, _ exchange: Exchange) throws(Problem) {
+        answer(exchange, json(try backupBody(try backupID(name))))
     }
 
-    func endBackup(_ name: String, _ connection: HTTPConnection) throws(Problem) {
+    func endBackup(_ name: String, _ exchange: Exchange) throws(Problem) {
         guard replica.endBackup(try backupID(name)) else { throw .unknownBackup }
         log.info("backup", "a copy of this node is done", ["backup": .text(name)])
-        answer(connection, Response(status: 204))
+        answer(exchange, Response(status: 204))
     }
 
     func readBackup(
         _ name: String,
         file: String,
         _ request: Request,
-        _ connection: HTTPConnection
+        _ exchange: Exchange
     ) throws(Problem) {
         let offset = try BackupQuery.number("offset", request.query) ?? 0
         let reading = replica.readBackup(
             try backupID(name),
             file: file,
             offset: offset,
-            context: connection.context,
+            context: exchange.context,
             at: now
         )
-        try wait(for: reading, connection)
+        try wait(for: reading, exchange)
     }
 
     func readBackupLog(
         _ name: String,
         _ request: Request,
-        _ connection: HTTPConnection
+        _ exchange: Exchange
     ) throws(Problem) {
         guard let from = try BackupQuery.number("from", request.query) else {
             throw .invalid(field: "from", "must be the index of an entry")
@@ -62,39 +62,38 @@ extension NodeLoop {
         let reading = replica.readBackupLog(
             try backupID(name),
             from: from,
-            context: connection.context,
+            context: exchange.context,
             at: now
         )
-        try wait(for: reading, connection)
+        try wait(for: reading, exchange)
     }
 
     private func wait(
         for reading: BackupReading,
-        _ connection: HTTPConnection
+        _ exchange: Exchange
     ) throws(Problem) {
         switch reading {
         case .begun:
-            connection.exchange?.step = .readingBackup
+            exchange.step = .readingBackup
             needsTurn = true
-        case .known(let bytes): answer(connection, octets(bytes))
+        case .known(let bytes): answer(exchange, octets(bytes))
         case .unknownBackup: throw .unknownBackup
         case .notInIt: throw .notInBackup
         }
     }
 
     func backupPieceIsRead(_ piece: BackupPiece) {
-        guard let connection = connections.find(context: piece.context),
-            case .readingBackup = connection.exchange?.step
+        guard let exchange = exchanges[piece.context], case .readingBackup = exchange.step
         else { return }
         do {
-            answer(connection, octets(try piece.result.get()))
+            answer(exchange, octets(try piece.result.get()))
         } catch {
             log.error(
                 "backup",
                 "a piece of a copy cannot be read",
                 ["error": .text(describe(error))]
             )
-            answer(connection, Problem.noBackupNow("a file cannot be read here").response)
+            answer(exchange, Problem.noBackupNow("a file cannot be read here").response)
         }
     }
 

@@ -3,6 +3,7 @@ import Providers
 import Raft
 import Reactor
 import Replica
+import Requests
 import Verification
 
 /// Live calls: polls that wait for the outcome, and calls that this node cannot serve.
@@ -13,23 +14,20 @@ extension NodeLoop {
     // MARK: Polls
 
     /// Answers a poll with the attempt's current step, or holds it if the call could only wait.
-    func answerPoll(
-        _ step: Answer,
-        _ callback: Callback,
-        _ form: Exchange.ReplyForm,
-        _ connection: HTTPConnection
-    ) {
-        guard case .wait = step.next, callback.event == .poll, let maxHold = form.maxHold,
-            replica.machine.flow(step.flow)?.level != .one,
-            let start = connection.exchange?.startedAt
+    func answerPoll(_ step: Answer, _ exchange: Exchange) {
+        guard case .wait = step.next, let (provider, received) = exchange.platform,
+            received.event == .poll,
+            replica.machine.flow(step.flow)?.level != .one
         else {
             metrics.polls += 1
-            return answer(connection, response(step, form))
+            return answer(exchange, response(step, exchange))
         }
-        let deadline = start.advanced(by: min(maxHold, configuration.timers.requestHold))
-        heldPolls.hold(connection.context, for: callback.attempt, until: deadline)
+        let deadline = exchange.startedAt.advanced(
+            by: min(provider.maxHold, configuration.timers.requestHold)
+        )
+        heldPolls.hold(exchange.context, for: step.attempt, until: deadline)
         if replica.machine.newlyDecided == nil { replica.machine.newlyDecided = [] }
-        connection.exchange?.step = .awaitingOutcome(step, callback, form)
+        exchange.step = .awaitingOutcome(step)
     }
 
     /// Answers the held polls of attempts that were decided in this iteration.
@@ -38,27 +36,24 @@ extension NodeLoop {
         let released = replica.isServing ? heldPolls.take(decided: decided) : []
         replica.machine.newlyDecided = heldPolls.isEmpty ? nil : []
         for context in released {
-            guard let connection = connections.find(context: context),
-                case .awaitingOutcome(_, let callback, let form) = connection.exchange?.step
+            guard let exchange = exchanges[context], case .awaitingOutcome = exchange.step.take()
             else { continue }
-            finish(.poll(callback, form), connection)
+            perform(exchange.handler?.pollAgain(&replica, at: now), exchange)
         }
     }
 
     /// Tells the calls whose polls are due by `time` to go on waiting.
     func releasePolls(dueBy time: Instant) {
         for context in heldPolls.take(dueBy: time) {
-            guard let connection = connections.find(context: context),
-                case .awaitingOutcome(let step, let callback, let form) = connection.exchange?.step,
-                let start = connection.exchange?.startedAt
+            guard let exchange = exchanges[context], case .awaitingOutcome(let step) = exchange.step
             else { continue }
             if case .node = failover.destination {
-                holdOn(callback, form, connection)
+                holdOn(exchange)
                 continue
             }
             metrics.polls += 1
-            let wasHeld = start.advanced(by: .seconds(1)) <= now
-            answer(connection, response(step, form, wasHeld: wasHeld))
+            let wasHeld = exchange.startedAt.advanced(by: .seconds(1)) <= now
+            answer(exchange, response(step, exchange, wasHeld: wasHeld))
         }
     }
 
@@ -66,38 +61,40 @@ extension NodeLoop {
 
     /// The call is told to hold on and ask again, here or at a node that is ready; nothing is guessed.
     ///
-    /// `problem` is for those whose platform has no words for waiting.
-    func holdOn(
-        _ callback: Callback,
-        _ form: Exchange.ReplyForm,
-        _ connection: HTTPConnection,
-        else problem: Problem? = nil
-    ) {
-        guard case .platform(let provider, let received) = form else {
-            return answer(connection, (problem ?? timedOut()).response)
+    /// A client that cannot be held gets the problem for `reason`.
+    func holdOn(_ exchange: Exchange, else reason: Unavailability = .undecided) {
+        guard let (provider, received) = exchange.platform,
+            case .platformCallback(_, let attempt) = exchange.route
+        else {
+            return answer(exchange, problem(reason).response)
         }
         var destination: PublicOrigin?
         switch failover.destination {
         case .node(let origin): destination = origin
         case .fallbackURL where isDueForFallback(received):
             metrics.movedCalls += 1
-            return answer(connection, (problem ?? timedOut()).response)
+            return answer(exchange, problem(reason).response)
         case .here, .fallbackURL: break
         }
-        let flow = spokenFlow(of: callback.attempt)
+        let callback = exchange.handler?.callback ?? callback(received, from: provider, of: attempt)
         guard
-            var document = provider.hold(received, as: callback, flow: flow, movingTo: destination)
-        else { return answer(connection, (problem ?? timedOut()).response) }
+            var document = provider.hold(
+                received,
+                as: callback,
+                flow: spokenFlow(of: attempt),
+                movingTo: destination
+            )
+        else { return answer(exchange, problem(reason).response) }
         metrics.holds += 1
         if destination != nil { metrics.movedCalls += 1 }
         document.headers.append(NodeLoop.pendingHeader, "hold")
-        answer(connection, document)
+        answer(exchange, document)
     }
 
     /// Whether a live call should leave at once, instead of waiting here for a quorum.
-    func shouldMove(_ form: Exchange.ReplyForm) -> Bool {
-        guard case .platform(_, let received) = form, received.wantsDocument,
-            replica.isWithoutQuorum(at: now)
+    func shouldMove(_ exchange: Exchange) -> Bool {
+        guard replica.isWithoutQuorum(at: now), let received = exchange.platform?.received,
+            received.wantsDocument
         else { return false }
         return switch failover.destination {
         case .here: false

@@ -1,16 +1,58 @@
-import HTTP
-import Raft
+import Journal
+import Reactor
 import Replica
 
-/// What the node says of its disk.
+/// Completions of the disk threads.
 extension NodeLoop {
-    /// What a request for which there is no room is answered.
-    func noRoom() -> Problem {
-        .diskFull(
-            retryAfter: 5,
-            leader: replica.raft.leader?.number,
-            isOwn: replica.diskRoom == .none
-        )
+    func diskIsDone(_ completion: DiskCompletion) {
+        switch completion {
+        case .batch(let number, .success, let sync, _):
+            metrics.syncTime.observe(nanoseconds: sync)
+            metrics.journalSyncs += 1
+            replica.batchCompleted(number, at: now)
+        case .batch(_, .failure(let error), _, _):
+            // What was written since the last good sync may or may not be on the disk, and the
+            // system may call it clean: this process's memory is no evidence any more.
+            log.error(
+                "journal",
+                "writing the log failed; the node stops, and a restart goes by what the disk has",
+                ["error": .text(describe(error))]
+            )
+            end(.failed)
+        case .read(let number, let result):
+            replica.readCompleted(number, result, at: now)
+        case .noRoom(let number, let error):
+            replica.batchFoundNoRoom(number, error, at: now)
+        }
+    }
+
+    /// A batch beside the log's is done, or has failed, which stops nothing.
+    func stateIsWritten(_ completion: DiskCompletion) {
+        guard case .batch(let number, let result, _, _) = completion else { return }
+        replica.backgroundCompleted(number, result, at: now)
+    }
+
+    func intakeIsDone(_ completion: DiskCompletion) {
+        switch completion {
+        case .batch(let number, .success, let sync, _):
+            metrics.intakeSyncTime.observe(nanoseconds: sync)
+            replica.intakeWritten(number, at: now)
+        case .batch(_, .failure(let error), _, _):
+            log.error(
+                "intake",
+                "writing the intake failed; the node stops, and a restart goes by what the disk has",
+                ["error": .text(describe(error))]
+            )
+            end(.failed)
+        case .noRoom(let number, let error):
+            log.error(
+                "intake",
+                "the disk is full: callbacks are not taken in",
+                ["error": .text(describe(error))]
+            )
+            replica.intakeFoundNoRoom(number, error, at: now)
+        case .read: fatalError("invariant broken: nothing is read of the intake")
+        }
     }
 }
 

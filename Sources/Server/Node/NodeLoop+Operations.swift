@@ -3,6 +3,7 @@ import Journal
 import Raft
 import Reactor
 import Replica
+import Requests
 import Verification
 
 /// What operators ask: the cluster, readiness, metrics, handing over.
@@ -124,7 +125,7 @@ extension NodeLoop {
             return Problem.behind(retryAfter: 2, leader: replica.raft.leader?.number).response
         }
         switch room {
-        case .none: return noRoom().response
+        case .none: return problem(.diskFull).response
         case .reserve:
             return plain(200, "ready, but there is no room for new attempts\n" + intakeLine)
         case .enough: break
@@ -137,16 +138,13 @@ extension NodeLoop {
     }
 
     /// Hands leadership over; answered when another leader is seen, or the transfer failed.
-    func handOver(to target: NodeID, _ connection: HTTPConnection) throws(Problem) {
-        guard configuration.peers.contains(where: { $0.node == target }) else {
-            throw .invalid(field: "node", "is not a node of this cluster")
-        }
+    func handOver(to target: NodeID, _ exchange: Exchange) throws(Problem) {
         switch replica.transferLeadership(to: target, at: now) {
         case nil:
-            connection.exchange?.step = .transferring(target)
+            exchange.step = .transferring(target)
             needsTurn = true
         case .alreadyLeader:
-            answer(connection, handedOver())
+            answer(exchange, handedOver())
         case .notLeader(let known):
             throw .notLeader(leader: known?.number)
         case .notVoter:
@@ -157,13 +155,13 @@ extension NodeLoop {
     }
 
     func transferEnded(to target: NodeID, succeeded: Bool) {
-        connections.forEach { connection in
-            guard case .transferring(target) = connection.exchange?.step else { return }
+        for exchange in exchanges.all {
+            guard case .transferring(target) = exchange.step else { continue }
             if succeeded {
-                answer(connection, handedOver())
+                answer(exchange, handedOver())
             } else {
                 answer(
-                    connection,
+                    exchange,
                     Problem.notHandedOver(
                         to: target.number,
                         leader: replica.raft.leader?.number
@@ -183,10 +181,7 @@ extension NodeLoop {
     }
 
     /// Lets the directory in that this node refused for a node; answered when the log says so.
-    func readmit(_ node: NodeID, _ connection: HTTPConnection) throws(Problem) {
-        guard configuration.peers.contains(where: { $0.node == node }) else {
-            throw .invalid(field: "node", "is not a node of this cluster")
-        }
+    func readmit(_ node: NodeID, _ exchange: Exchange) throws(Problem) {
         guard let directory = replica.knock(of: node) else { throw .notWaiting(node.number) }
         let there = replica.votersThere(without: node, at: now)
         let needed = replica.configuration.raft.membership.quorum
@@ -200,13 +195,13 @@ extension NodeLoop {
         )
         switch replica.submit(
             .readmit(readmission),
-            context: connection.context,
-            heldSince: connection.exchange?.startedAt,
+            context: exchange.context,
+            heldSince: exchange.startedAt,
             at: now
         )
         {
         case .taken:
-            connection.exchange?.step = .readmitting(node, directory)
+            exchange.step = .readmitting(node, directory)
             needsTurn = true
         case .refused: throw .overloaded(retryAfter: 1)
         }
@@ -216,55 +211,57 @@ extension NodeLoop {
         _ node: NodeID,
         _ directory: DirectoryID,
         _ result: Completion.Result,
-        _ connection: HTTPConnection
+        _ exchange: Exchange
     ) {
         guard case .applied = result else {
-            answer(connection, timedOut().response)
+            answer(exchange, problem(.undecided).response)
             return
         }
         // Another one may have been let in meanwhile.
         guard replica.directory(of: node) == directory else {
-            return answer(connection, Problem.notWaiting(node.number).response)
+            return answer(exchange, Problem.notWaiting(node.number).response)
         }
         answer(
-            connection,
+            exchange,
             json(ReadmissionBody.bytes(node: node.number, directory: "\(directory)"))
         )
     }
 
     /// Builds this node's state anew, unless it is needed.
-    func rebuild(_ node: NodeID, _ connection: HTTPConnection) throws(Problem) {
-        guard configuration.peers.contains(where: { $0.node == node }) else {
-            throw .invalid(field: "node", "is not a node of this cluster")
-        }
+    func rebuild(_ node: NodeID, _ exchange: Exchange) throws(Problem) {
         guard node == configuration.node else { throw .otherNode(node.number) }
         // Nobody would give it a state.
         if let problem = admissionProblem { throw problem }
         if case .refused(let refusal) = replica.rebuild(at: now) { throw Problem(refusal) }
         needsTurn = true
         answer(
-            connection,
+            exchange,
             json(RebuildBody.bytes(node: node.number, condition: replica.condition.name))
         )
     }
 
     /// Activates this release's feature level; answered when this node has applied that.
-    func finishUpgrade(_ connection: HTTPConnection) throws(Problem) {
-        let blockers = replica.finishUpgrade(context: connection.context, at: now)
+    func finishUpgrade(_ exchange: Exchange) throws(Problem) {
+        let blockers = replica.finishUpgrade(context: exchange.context, at: now)
         guard blockers.isEmpty else {
             throw .upgradeRefused(by: blockers, level: replica.configuration.release.level)
         }
-        connection.exchange?.step = .upgrading
+        exchange.step = .upgrading
         needsTurn = true
     }
 
-    func upgraded(_ result: Completion.Result, _ connection: HTTPConnection) {
-        guard case .applied = result else { return answer(connection, timedOut().response) }
-        answer(connection, json(UpgradeBody.bytes(level: replica.machine.level.number)))
+    func upgraded(_ result: Completion.Result, _ exchange: Exchange) {
+        guard case .applied = result else { return answer(exchange, problem(.undecided).response) }
+        answer(exchange, json(UpgradeBody.bytes(level: replica.machine.level.number)))
     }
 
     func metricsPage() -> Response {
         let counters = replica.counters
+        metrics.connectionsAccepted = http.counters.accepted
+        metrics.connectionsRefused = http.counters.refused
+        metrics.httpBytesReceived = http.counters.bytesReceived
+        metrics.httpBytesSent = http.counters.bytesSent
+        metrics.refusedPeers = peers.refusedPeers
         metrics.proposals = counters.proposed
         metrics.forwards = counters.forwardedOut
         metrics.proposedAgain = counters.sentAgain
@@ -323,7 +320,7 @@ extension NodeLoop {
         gauges.liveRunBytes = UInt64(max(0, files.liveBytes))
         gauges.logScrub = Gauges.Scrub(replica.logScrubCounts)
         gauges.stateScrub = Gauges.Scrub(replica.stateScrubCounts)
-        gauges.connections = UInt64(connections.count)
+        gauges.connections = UInt64(http.connectionCount)
         gauges.waitingProposals = UInt64(replica.forwardedCount)
         gauges.waitingReads = UInt64(replica.pendingReads)
         gauges.heldRequests = UInt64(replica.pendingRequests)
@@ -342,17 +339,12 @@ extension NodeLoop {
         gauges.digestsChecked = replica.machine.counters.checkedDigests
         gauges.digestsUnchecked = replica.machine.counters.uncheckedDigests
         gauges.uptimeSeconds = now.nanoseconds(since: startedAt) / 1_000_000_000
-        gauges.peers = links.map { link in
-            let state = replica.peerStates.first { $0.node == link.peer }
-            return Gauges.Peer(
-                node: link.peer.number,
-                isConnected: link.isUp,
-                roundTripNanoseconds: state?.roundTrip,
-                clockOffsetMilliseconds: state?.clockOffset,
-                bytesSent: link.bytesSent,
-                bytesReceived: bytesReceived(from: link.peer),
-                queuedBytes: UInt64(link.output.count)
-            )
+        gauges.peers = peers.gauges.map { link in
+            var link = link
+            let state = replica.peerStates.first { $0.node.number == link.node }
+            link.roundTripNanoseconds = state?.roundTrip
+            link.clockOffsetMilliseconds = state?.clockOffset
+            return link
         }
         return gauges
     }

@@ -17,18 +17,8 @@ extension NodeLoop {
         // Whoever waits is told before the end, whatever has come of it.
         replica.endHolds(by: now.advanced(by: shutdown * 4 / 5))
         replica.reportRepeats(at: now)
-        // Who has been let in by the system, or has sent a request, gets an answer.
-        acceptConnections(atMost: Listener.backlog)
-        httpListener = nil
-        connections.forEach { connection in
-            if connection.exchange == nil, !connection.isClosing { read(connection) }
-            if connection.exchange == nil, !connection.isClosing,
-                connection.parser.phase == .idle
-            {
-                closeWhenWritten(connection)
-            }
-        }
-        if replica.raft.role == .leader, !links.isEmpty {
+        http.drain(serve)
+        if replica.raft.role == .leader, configuration.peers.count > 1 {
             if let refusal = replica.transferLeadership(to: nil, at: now) {
                 log.warning(
                     "raft",
@@ -45,7 +35,7 @@ extension NodeLoop {
     func continueStopping() {
         guard let stopsBy else { return }
         let isDrained =
-            !transferIsUnderWay && replica.pendingRequests == 0 && connections.count == 0
+            !transferIsUnderWay && replica.pendingRequests == 0 && http.connectionCount == 0
             && (!replica.hasUnreportedRepeats || !replica.canCommit)
         guard isDrained || stopsBy <= now else { return }
         log.info(

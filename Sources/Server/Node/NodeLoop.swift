@@ -5,6 +5,7 @@ import Providers
 import Raft
 import Reactor
 import Replica
+import Requests
 import Verification
 
 /// A node: the one thread that owns its state and carries out what `ReplicaNode` asks for.
@@ -12,6 +13,9 @@ import Verification
 /// A turn takes in all that is ready (requests, messages, finished disk work), lets the replica make
 /// one batch of it, and only then writes, once a socket. Deliberately not `Sendable`.
 final class NodeLoop {
+    /// Nanoseconds of an iteration for new requests; however many come, peers and timers are served too.
+    private static let requestTime: UInt64 = 20_000_000
+
     let configuration: NodeConfiguration
     var secrets: Secrets
     var authorizer: Authorizer
@@ -24,55 +28,26 @@ final class NodeLoop {
     let log: Log
     var metrics = Metrics()
 
-    var poller: Poller
+    private let poller: Poller
     let signals: SignalSource
     let mailbox: Mailbox<LoopMessage>
-    let disk: DiskThreads
+    private let disk: DiskThreads
     var replica: ReplicaNode
+    let http: HTTPServer
+    let peers: PeerTransport
+    var exchanges = ExchangeTable()
 
-    var httpListener: Listener?
-    /// HTTP connections, at most: as configured, or fewer where descriptors are few.
-    let maxConnections: Int
-    let peerListener: Listener
-    var connections = ConnectionTable()
-    var links: [PeerLink]
-    var inbound: [InboundPeer?] = []
-    var nextGeneration: UInt64 = 1
-
-    var now: Instant
-    var wall: WallTime
+    private(set) var now: Instant
+    private(set) var wall: WallTime
     let startedAt: Instant
-    /// What HTTP answers carry as `Date`; made anew each second.
-    var date = ""
-    var dateSecond: UInt64 = 0
-    /// `Verdict-Node` of every answer.
-    let nodeHeader: String
 
-    var events: [Poller.Event] = []
-    var mail: [LoopMessage] = []
-    var readBuffer = [UInt8](repeating: 0, count: 256 * 1024)
-    /// Connections and links with something to write at the end of the turn.
-    var dirtyConnections: [HTTPConnection] = []
-    /// Connections whose answer is out and that may hold a further request.
-    var readyConnections: [HTTPConnection] = []
+    private var events: [Poller.Event] = []
+    private var mail: [LoopMessage] = []
     /// Another turn is due at once.
     var needsTurn = false
     /// Nanoseconds of this turn that went into what the disks have done: a merge copies its records there.
     private var mailTime: UInt64 = 0
-    var nextSweepAt: Instant
-    /// The HTTP listener is not watched until then: descriptors had run out.
-    var acceptsAgainAt: Instant?
-    /// The same for the peer listener.
-    var acceptsPeersAgainAt: Instant?
-    /// Connections that are not used are looked for again then, if there are too many.
-    var makesRoomAgainAt: Instant
-
-    /// Bounds the log lines about strangers at the peer port.
-    var strangerLines = LineLimit(perSecond: 5)
-    /// Peers that were not let in for their data directory, and when that was last logged.
-    var loggedRefusals: [NodeID: (reason: String, at: Instant)] = [:]
-    /// When a flood of strangers at the peer port was last logged.
-    var strangerFloodLoggedAt: Instant?
+    private var nextSweepAt: Instant
     /// Set when the node is to stop: it hands over and drains until then.
     var stopsBy: Instant?
     var transferIsUnderWay = false
@@ -97,65 +72,30 @@ final class NodeLoop {
         self.signals = signals
         self.mailbox = mailbox
         self.disk = disk
+        let incarnation = replica.configuration.incarnation
         self.replica = replica
         self.now = now
         self.startedAt = now
         self.wall = WallTime(milliseconds: Clock.wallMilliseconds())
         self.nextSweepAt = now
-        self.makesRoomAgainAt = now
-        self.nodeHeader = String(configuration.node.number)
         self.authorizer = Authorizer(secrets)
         self.signer = ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys)
         self.failover = CallFailover(configuration)
         self.flows = NodeLoop.prepare(configuration.flows)
         self.bodies = NodeLoop.makeBodyReader(configuration, flows, secrets)
-        let descriptors = try DescriptorLimit.raise()
-        maxConnections = NodeLoop.connectionLimit(
-            configured: configuration.limits.connections,
-            descriptors: descriptors
-        )
-        if maxConnections < configuration.limits.connections {
-            log.warning(
-                "http",
-                "the process may have too few descriptors open for all connections it is to take",
-                [
-                    "descriptors": .number(Int64(descriptors)),
-                    "configured": .number(Int64(configuration.limits.connections)),
-                    "connections": .number(Int64(maxConnections)),
-                ]
-            )
-        }
         poller = try Poller()
-        httpListener = try Listener(on: HostPort(configuration.http))
-        peerListener = try Listener(on: HostPort(configuration.peerListen))
-        links = []
-        for peer in configuration.peers where peer.node != configuration.node {
-            links.append(
-                PeerLink(
-                    peer: peer.node,
-                    region: peer.region,
-                    address: HostPort(peer.address),
-                    slot: links.count,
-                    at: now
-                )
-            )
-        }
-        try poller.add(
-            self.signals.descriptor,
-            token: PollToken.make(.signals),
-            interest: .read
+        let refusal = Problem.overloaded(retryAfter: 1).response
+        http = try HTTPServer(configuration, refusal: refusal, poller: poller, log: log, at: now)
+        peers = try PeerTransport(
+            configuration,
+            incarnation: incarnation,
+            poller: poller,
+            mailbox: mailbox,
+            log: log,
+            at: now
         )
-        try poller.add(
-            mailbox.event.descriptor,
-            token: PollToken.make(.mailbox),
-            interest: .read
-        )
-        try poller.add(
-            peerListener.descriptor,
-            token: PollToken.make(.peerListener),
-            interest: .read
-        )
-        try watchHTTPListener()
+        try poller.add(self.signals.descriptor, token: PollToken.make(.signals), interest: .read)
+        try poller.add(mailbox.event.descriptor, token: PollToken.make(.mailbox), interest: .read)
     }
 
     /// Runs until the node is told to stop, or has to.
@@ -166,8 +106,8 @@ final class NodeLoop {
             [
                 "node": .number(Int64(configuration.node.number)),
                 "region": .text(configuration.region),
-                "http": .text("\(configuration.http.host):\(httpListener?.port ?? 0)"),
-                "peer": .text("\(configuration.peerListen.host):\(peerListener.port)"),
+                "http": .text("\(configuration.http.host):\(http.port)"),
+                "peer": .text("\(configuration.peerListen.host):\(peers.port)"),
                 "applied": .number(Int64(replica.appliedIndex.number)),
                 "last_index": .number(Int64(replica.raft.lastIndex.number)),
             ]
@@ -175,10 +115,13 @@ final class NodeLoop {
         while true {
             try poller.wait(nanoseconds: timeout(), into: &events)
             readClocks()
-            forgivePause()
             for event in events {
                 // What is left of the requests is told again with the next wait.
-                if PollToken.kind(event.token) == .http, !hasTimeForRequests { continue }
+                if PollToken.kind(event.token) == .http,
+                    Clock.monotonic() >= now.nanoseconds + NodeLoop.requestTime
+                {
+                    continue
+                }
                 dispatch(event)
             }
             if events.count == Poller.maxEvents { attendToConsensus() }
@@ -197,36 +140,25 @@ final class NodeLoop {
 
     private func readClocks() {
         now = Instant(nanoseconds: Clock.monotonic())
-        let milliseconds = Clock.wallMilliseconds()
-        wall = WallTime(milliseconds: milliseconds)
-        if milliseconds / 1000 != dateSecond {
-            dateSecond = milliseconds / 1000
-            date = IMFFixdate.string(secondsSinceEpoch: dateSecond)
-        }
-    }
-
-    /// Clients are not to blame for the time in which the process was stopped, or its machine suspended: what they sent
-    /// meanwhile has not been read yet.
-    private func forgivePause() {
-        // No wait is longer than until the next sweep.
-        guard nextSweepAt.advanced(by: .seconds(1)) <= now else { return }
-        let pause = now.nanoseconds(since: nextSweepAt)
-        connections.forEach { connection in
-            connection.phaseSince = connection.phaseSince.advanced(nanoseconds: pause)
-            connection.blockedSince = connection.blockedSince?.advanced(nanoseconds: pause)
+        wall = WallTime(milliseconds: Clock.wallMilliseconds())
+        http.setTime(now, wallMilliseconds: wall.milliseconds)
+        peers.setTime(now)
+        // No wait is longer than until the next sweep, so the process was stopped or its machine suspended.
+        if nextSweepAt.advanced(by: .seconds(1)) <= now {
+            http.forgivePause(nanoseconds: now.nanoseconds(since: nextSweepAt))
         }
     }
 
     private func timeout() -> UInt64 {
         if needsTurn { return 0 }
-        var deadline = min(replica.nextDeadline(at: now, wall: wall), nextSweepAt)
-        for link in links { deadline = min(deadline, link.deadline) }
+        let deadline = min(replica.nextDeadline(at: now, wall: wall), nextSweepAt, peers.deadline)
         return deadline.nanoseconds(since: now)
     }
 
     private func turn() {
         needsTurn = false
-        driveLinks()
+        peers.connectDueLinks()
+        takePeerEvents()
         applyCommitted()
         let start = Clock.monotonic()
         if replica.turn(at: now, wall: wall) { needsTurn = true }
@@ -236,9 +168,14 @@ final class NodeLoop {
         releaseDecidedPolls()
         if nextSweepAt <= now { sweepCalls() }
         if ending != nil { releasePolls(dueBy: .distantFuture) }
-        serveFurtherRequests()
-        flush()
+        let hadPipelined = http.hasPipelined
+        http.servePipelined(serve)
+        http.flush()
+        peers.flush()
         if nextSweepAt <= now { sweep() }
+        takePeerEvents()
+        takeAbandoned()
+        if http.hasPipelined || hadPipelined && replica.hasQueuedRequests { needsTurn = true }
         if stopsBy != nil { continueStopping() }
     }
 
@@ -255,29 +192,25 @@ final class NodeLoop {
     private func attendToConsensus() {
         takeSignals()
         takeMail()
-        for slot in inbound.indices {
-            guard let peer = inbound[slot], peer.peer != nil else { continue }
-            inboundIsReady(slot: slot, generation: peer.generation)
+        for token in peers.inboundTokens {
+            peers.readInbound(token: token)
+            takePeerEvents()
         }
     }
 
     private func dispatch(_ event: Poller.Event) {
-        let slot = PollToken.slot(event.token)
-        let generation = PollToken.generation(event.token)
         switch PollToken.kind(event.token) {
         case .signals: takeSignals()
         case .mailbox: takeMail()
-        case .httpListener: acceptConnections()
-        case .peerListener: acceptPeers()
-        case .http:
-            guard let connection = connections.find(slot: slot, generation: generation) else {
-                return
-            }
-            connectionIsReady(connection, event)
-        case .peerInbound: inboundIsReady(slot: slot, generation: generation)
-        case .peerOutbound: linkIsReady(slot: slot, generation: generation, event)
+        case .httpListener: http.accept()
+        case .http: http.handle(event, serve)
+        case .peerListener: peers.accept()
+        case .peerInbound: peers.readInbound(token: event.token)
+        case .peerOutbound: peers.linkIsReady(event)
         case nil: log.error("node", "event of an unknown kind")
         }
+        takePeerEvents()
+        takeAbandoned()
     }
 
     /// Carries out what the replica asked for, in any order.
@@ -297,7 +230,7 @@ final class NodeLoop {
         }
         for read in replica.output.loads { disk.reading.submit(read) }
         if let batch = replica.output.intake { disk.intake.submit(batch) }
-        for envelope in replica.output.messages { send(envelope) }
+        for envelope in replica.output.messages { peers.send(envelope) }
         // Answers may submit or read anew, which fills the output again: it is emptied first.
         let completions = replica.output.completions
         let reads = replica.output.reads
@@ -306,11 +239,12 @@ final class NodeLoop {
         let notices = replica.output.notices
         let disconnects = replica.output.disconnects
         replica.output.removeAll()
-        for node in disconnects { disconnect(node) }
+        for node in disconnects { peers.disconnect(node) }
+        takePeerEvents()
         for notice in notices { note(notice) }
         for completion in completions { complete(completion) }
-        for read in reads { readIsDone(read) }
-        for load in loaded { loadIsDone(load) }
+        for read in reads { resume(read.context, .read(isReady: read.isReady)) }
+        for load in loaded { resume(load.context, .loaded(isReady: load.isReady)) }
         for piece in pieces { backupPieceIsRead(piece) }
     }
 
@@ -323,39 +257,13 @@ final class NodeLoop {
             case .disk(let completion): diskIsDone(completion)
             case .state(let completion): stateIsWritten(completion)
             case .intake(let completion): intakeIsDone(completion)
-            case .resolved(let slot, let result): addressIsKnown(slot: slot, result)
+            case .resolved(let slot, let result):
+                peers.resolved(slot: slot, result)
+                takePeerEvents()
             case .probed(let node, let result): failover.probed(node, result, at: now)
             }
         }
         mail.removeAll(keepingCapacity: true)
-    }
-
-    private func diskIsDone(_ completion: DiskCompletion) {
-        switch completion {
-        case .batch(let number, .success, let sync, _):
-            metrics.syncTime.observe(nanoseconds: sync)
-            metrics.journalSyncs += 1
-            replica.batchCompleted(number, at: now)
-        case .batch(_, .failure(let error), _, _):
-            // What was written since the last good sync may or may not be on the disk, and the
-            // system may call it clean: this process's memory is no evidence any more.
-            log.error(
-                "journal",
-                "writing the log failed; the node stops, and a restart goes by what the disk has",
-                ["error": .text(describe(error))]
-            )
-            end(.failed)
-        case .read(let number, let result):
-            replica.readCompleted(number, result, at: now)
-        case .noRoom(let number, let error):
-            replica.batchFoundNoRoom(number, error, at: now)
-        }
-    }
-
-    /// A batch beside the log's is done, or has failed, which stops nothing.
-    private func stateIsWritten(_ completion: DiskCompletion) {
-        guard case .batch(let number, let result, _, _) = completion else { return }
-        replica.backgroundCompleted(number, result, at: now)
     }
 
     private func note(_ notice: Notice) {
@@ -373,16 +281,6 @@ final class NodeLoop {
         }
     }
 
-    /// A node that takes no connections is of no use: it stops and says so.
-    private func watchAgain(_ what: StaticString, _ watch: () throws(SystemError) -> Void) {
-        do throws(SystemError) {
-            try watch()
-        } catch {
-            log.error(what, "the listener cannot be watched", ["error": .text("\(error)")])
-            end(.failed)
-        }
-    }
-
     private func count(_ change: RoleChange) {
         if change.role == .candidate { metrics.electionsStarted += 1 }
         if change.role == .leader { metrics.electionsWon += 1 }
@@ -395,26 +293,8 @@ final class NodeLoop {
     /// Closes what took too long; every 250 ms.
     private func sweep() {
         nextSweepAt = now.advanced(by: .milliseconds(250))
-        if let again = acceptsAgainAt, again <= now {
-            acceptsAgainAt = nil
-            watchAgain("http") { () throws(SystemError) in try watchHTTPListener() }
-        }
-        if let again = acceptsPeersAgainAt, again <= now {
-            acceptsPeersAgainAt = nil
-            watchAgain("peer") { () throws(SystemError) in
-                try poller.add(
-                    peerListener.descriptor,
-                    token: PollToken.make(.peerListener),
-                    interest: .read
-                )
-            }
-        }
-        connections.forEach { checkTimeout($0) }
-        for case let peer? in inbound where peer.peer == nil {
-            if peer.since.advanced(by: PeerLink.greetingTimeout) <= now {
-                closeInbound(peer, "it did not say who it is in time")
-            }
-        }
+        // A node that accepts no connections is of no use.
+        if !http.tick(serve) || !peers.tick() { end(.failed) }
     }
 }
 

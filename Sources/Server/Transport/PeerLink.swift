@@ -2,8 +2,7 @@ import Raft
 import Reactor
 import Replica
 
-/// The connection this node makes to a peer; what it has to say to that peer goes over it, and
-/// what the peer has to say comes over the peer's own.
+/// The connection from this node to a peer; the peer's messages come over a connection of its own.
 final class PeerLink {
     enum State {
         /// Not connected; the next try is due then.
@@ -17,24 +16,19 @@ final class PeerLink {
     }
 
     let peer: NodeID
-    let region: String
     let address: HostPort
     let slot: Int
     var generation: UInt64 = 0
-    var descriptor: FileDescriptorBox?
+    var stream: ByteStream?
     /// Where a host's name led, tried in turn.
     var addresses: [ResolvedAddress] = []
-    var state: State
+    var state = State.down(until: Instant(nanoseconds: 0))
     var decoder = FrameDecoder()
-    var output = OutputBuffer()
-    var interest: Poller.Interest = []
-    var isDirty = false
     /// Grows with each failed try.
     var backoff = PeerLink.firstBackoff
-    /// The last refusal that was logged, so that each is logged once.
-    var loggedRefusal: String?
+    /// The last failure that was logged, so that each is logged once.
+    var loggedFailure: String?
     var bytesSent: UInt64 = 0
-    var droppedMessages: UInt64 = 0
 
     static let firstBackoff = Duration.milliseconds(20)
     static let longestBackoff = Duration.milliseconds(1000)
@@ -43,12 +37,10 @@ final class PeerLink {
     /// Bytes that may wait for a peer; what is sent beyond is dropped, and Raft sends it again.
     static let maxQueuedBytes = 64 * 1024 * 1024
 
-    init(peer: NodeID, region: String, address: HostPort, slot: Int, at now: Instant) {
+    init(peer: NodeID, address: HostPort, slot: Int) {
         self.peer = peer
-        self.region = region
         self.address = address
         self.slot = slot
-        self.state = .down(until: now)
     }
 
     var isUp: Bool { if case .up = state { true } else { false } }
@@ -66,22 +58,19 @@ final class PeerLink {
 
 /// A connection that a peer, or somebody else, made to this node's peer port.
 final class InboundPeer {
-    let descriptor: FileDescriptor
+    let stream: ByteStream
     let slot: Int
     let generation: UInt64
     let since: Instant
-    /// Who it is, once its hello was good.
+    /// Its hello, whether or not that was accepted.
+    var hello: Hello?
+    /// Set once its hello is accepted.
     var peer: NodeID?
-    /// Who it says it is, whether or not it is let in.
-    var claimed: NodeID?
-    /// Its process's incarnation.
-    var run: UInt64 = 0
     var decoder = FrameDecoder()
-    var output = OutputBuffer()
     var bytesReceived: UInt64 = 0
 
-    init(_ descriptor: consuming FileDescriptor, slot: Int, generation: UInt64, at now: Instant) {
-        self.descriptor = descriptor
+    init(_ stream: ByteStream, slot: Int, generation: UInt64, at now: Instant) {
+        self.stream = stream
         self.slot = slot
         self.generation = generation
         self.since = now

@@ -1,0 +1,404 @@
+package import Raft
+package import Replica
+package import Verification
+
+/// The state machine of one request about an attempt, run by both the server and the simulator.
+///
+/// It chooses between the local state, ReadIndex, the log and the intake. The caller authenticates, calls `admit`, parses,
+/// calls `start`, and renders the reply. It stores the handler while the request waits.
+package struct RequestHandler {
+    package enum Operation {
+        case open(OpenAttempt, FlowDefinition)
+        /// An open that cannot be parsed at this node's feature level, which may be behind the cluster's.
+        case checkLevel
+        /// Includes polls.
+        case callback(Callback, Client)
+        case attempt(isLocal: Bool)
+        case timeline(isLocal: Bool)
+    }
+
+    /// What the sender of a callback can be told.
+    package struct Client {
+        package enum Kind {
+            /// Needs a decision or an error.
+            case service
+            /// A caller is on the line, and may hang up before anybody retries.
+            case liveCall
+            /// A bare acknowledgement is enough.
+            case notification
+        }
+        fileprivate var kind: Kind
+        fileprivate var maxHold: Duration?
+
+        package init(_ kind: Kind = .service, maxHold: Duration? = nil) {
+            self.kind = kind
+            self.maxHold = maxHold
+        }
+    }
+
+    /// What the replica reported on the request's context.
+    package enum Event {
+        case loaded(isReady: Bool)
+        case read(isReady: Bool)
+        case completed(Completion.Result)
+    }
+
+    private enum Read { case attempt, timeline, existence, poll, level }
+
+    private enum State {
+        case idle
+        /// The read, if any, is finished after the load.
+        case loading(Read?)
+        case reading(Read)
+        case committing
+        /// If the intake fails, and `maySubmit`, the callback goes to the log under `id`.
+        case queueing(Decision?, id: RequestID?, maySubmit: Bool)
+    }
+
+    /// The callback as it was submitted or queued.
+    package private(set) var callback: Callback?
+    /// Whether the cluster's feature level is known for this request.
+    package private(set) var hasCheckedLevel = false
+    private let attempt: AttemptID
+    private let context: UInt64
+    private let arrivedAt: Instant
+    private var client = Client()
+    private var state = State.idle
+
+    package init(_ attempt: AttemptID, context: UInt64, arrivedAt: Instant) {
+        self.attempt = attempt
+        self.context = context
+        self.arrivedAt = arrivedAt
+    }
+
+    /// Loads the attempt's record; call it only for an authenticated request, since it may read the disk.
+    package mutating func admit(_ replica: inout ReplicaNode, at now: Instant) -> RequestStep {
+        guard replica.isServing else {
+            // Only an operator ends a quarantine, so the platform's next URL serves the call sooner.
+            return .reply(
+                .unavailable(
+                    .notServing,
+                    mayHold: replica.quarantine == nil || replica.isRebuilding
+                )
+            )
+        }
+        return load(for: nil, &replica, now) ?? .admitted
+    }
+
+    /// Starts an admitted request; with `shouldMove`, a live call leaves for another node instead of waiting for a quorum.
+    package mutating func start(
+        _ operation: Operation,
+        shouldMove: Bool = false,
+        _ replica: inout ReplicaNode,
+        at now: Instant
+    ) -> RequestStep {
+        switch operation {
+        case .open(let open, let flow):
+            if let view = replica.machine.knownAnswer(to: open) {
+                return .reply(.opened(view, isNew: false))
+            }
+            guard replica.clusterRoom(at: now) == .enough else {
+                return .reply(.unavailable(.diskFull))
+            }
+            // An attempt keeps the level of its open, and this node may not have applied the activation yet.
+            guard replica.isFullyUpgraded || hasCheckedLevel else {
+                return read(.level, &replica, now)
+            }
+            return submit(.open(open), definition: flow, &replica, now)
+        case .checkLevel: return read(.level, &replica, now)
+        case .callback(let callback, let client):
+            self.client = client
+            self.callback = callback
+            guard callback.event == .poll else { return take(callback, shouldMove, &replica, now) }
+            if isTerminal(&replica) { return finish(.poll, &replica, now) }
+            return shouldMove ? .reply(.unavailable(.undecided)) : read(.poll, &replica, now)
+        case .attempt(let isLocal):
+            return isLocal || isTerminal(&replica)
+                ? finish(.attempt, &replica, now) : read(.attempt, &replica, now)
+        case .timeline(let isLocal):
+            return isLocal ? finish(.timeline, &replica, now) : read(.timeline, &replica, now)
+        }
+    }
+
+    /// Continues after a wait.
+    ///
+    /// - Returns: nil if the request is not waiting for this event.
+    package mutating func resume(
+        _ event: Event,
+        shouldMove: Bool = false,
+        _ replica: inout ReplicaNode,
+        at now: Instant
+    ) -> RequestStep? {
+        switch (event, state) {
+        case (.loaded(isReady: true), .loading(nil)): .restart
+        case (.loaded(isReady: true), .loading(let read?)),
+            (.read(isReady: true), .reading(let read)):
+            finish(read, shouldMove: shouldMove, &replica, now)
+        case (.loaded, .loading(let read)): giveUp(read, .recordUnread, &replica, now)
+        case (.read, .reading(let read)): giveUp(read, .undecided, &replica, now)
+        case (.completed(let result), .committing): committed(result, &replica, now)
+        case (.completed(let result), .queueing(let decision, let id, let maySubmit)):
+            queued(result, decision, as: id, maySubmit: maySubmit, &replica, now)
+        default: nil
+        }
+    }
+
+    /// Answers a poll again, after the caller has held it until its attempt became terminal.
+    package mutating func pollAgain(_ replica: inout ReplicaNode, at now: Instant) -> RequestStep {
+        finish(.poll, &replica, now)
+    }
+
+    /// Queues what a caller reported, when the connection closes before the reply.
+    package func abandon(_ replica: inout ReplicaNode, at now: Instant) {
+        guard let callback, client.kind == .liveCall || callback.event == .digits else { return }
+        switch state {
+        case .committing:
+            _ = replica.takeIn(callback, as: callback.origin.request, context: context, at: now)
+        case .reading(.existence): _ = replica.takeIn(callback, context: context, at: now)
+        default: break
+        }
+    }
+
+    // MARK: Reads
+
+    /// A terminal state is final, so it needs no ReadIndex.
+    private func isTerminal(_ replica: inout ReplicaNode) -> Bool {
+        replica.machine.state(of: attempt)?.isTerminal == true
+    }
+
+    /// - Returns: nil if the record is in memory, or there is none.
+    private mutating func load(for read: Read?, _ replica: inout ReplicaNode, _ now: Instant)
+        -> RequestStep?
+    {
+        switch replica.makeAvailable(attempt, context: context, at: now) {
+        case .ready: return nil
+        case .refused: return giveUp(read, .overloaded, &replica, now)
+        case .loading:
+            state = .loading(read)
+            return .waiting(.load)
+        }
+    }
+
+    private mutating func read(_ read: Read, _ replica: inout ReplicaNode, _ now: Instant)
+        -> RequestStep
+    {
+        guard !replica.isCutOffByDisk else { return giveUp(read, .diskStalled, &replica, now) }
+        state = .reading(read)
+        replica.beginRead(context: context, maxHold: client.maxHold, at: now)
+        return .waiting(.read)
+    }
+
+    private mutating func giveUp(
+        _ read: Read?,
+        _ reason: Unavailability,
+        _ replica: inout ReplicaNode,
+        _ now: Instant
+    ) -> RequestStep {
+        read == .existence ? undecided(reason, &replica, now) : .reply(.unavailable(reason))
+    }
+
+    private mutating func finish(
+        _ read: Read,
+        shouldMove: Bool = false,
+        _ replica: inout ReplicaNode,
+        _ now: Instant
+    ) -> RequestStep {
+        if let step = load(for: read, &replica, now) { return step }
+        state = .idle
+        switch read {
+        case .attempt: return .reply(.attempt(replica.machine.attempt(attempt)))
+        case .timeline: return .reply(.timeline(attempt, replica.machine.timeline(attempt)))
+        case .level:
+            hasCheckedLevel = true
+            return .restart
+        case .existence:
+            guard let callback, replica.machine.state(of: attempt) != nil else {
+                return .reply(
+                    .notFound(
+                        replica.machine.retention.refuses(attempt) ? .tooOld : .unknownAttempt
+                    )
+                )
+            }
+            return take(callback, shouldMove, &replica, now)
+        case .poll:
+            let answer = replica.machine.pollAnswer(
+                for: attempt,
+                call: callback?.call,
+                isFallback: callback?.isFallback == true
+            )
+            return .reply(answer.map { .polled($0) } ?? .notFound(.unknownAttempt))
+        }
+    }
+
+    // MARK: The log
+
+    /// Answers a callback from the local state, or queues it, or submits it.
+    private mutating func take(
+        _ callback: consuming Callback,
+        _ shouldMove: Bool,
+        _ replica: inout ReplicaNode,
+        _ now: Instant
+    ) -> RequestStep {
+        callback.level = replica.machine.level
+        let callback = callback
+        self.callback = callback
+        if let decision = replica.answerLocally(callback) { return .reply(.decided(decision)) }
+        if let late = replica.lateDecision(on: callback),
+            let step = queue(callback, late, maySubmit: true, &replica, now)
+        {
+            return step
+        }
+        if client.kind == .notification, replica.isWithoutQuorum(at: now),
+            let step = queue(callback, nil, &replica, now)
+        {
+            return step
+        }
+        if shouldMove { return undecided(.undecided, &replica, now) }
+        // This node may be behind, but a callback for an attempt that does not exist must write no entry.
+        if replica.machine.state(of: attempt) == nil, replica.diskRoom != .none {
+            return read(.existence, &replica, now)
+        }
+        if replica.clusterRoom(at: now) != .none {
+            return submit(.callback(callback), &replica, now)
+        }
+        // If only this node's disk is full it learns of no decision: the platform's next URL serves the call sooner.
+        if client.kind != .notification, replica.majorityRoom(at: now) != .none {
+            return .reply(.unavailable(.diskFull, mayHold: false))
+        }
+        return undecided(.diskFull, &replica, now)
+    }
+
+    private mutating func submit(
+        _ command: Command,
+        definition: FlowDefinition? = nil,
+        as known: RequestID? = nil,
+        _ replica: inout ReplicaNode,
+        _ now: Instant
+    ) -> RequestStep {
+        guard !replica.isCutOffByDisk else {
+            return undecided(.diskStalled, as: known, &replica, now)
+        }
+        switch replica.submit(
+            command,
+            definition: definition,
+            as: known,
+            context: context,
+            heldSince: arrivedAt,
+            maxHold: client.maxHold,
+            at: now
+        ) {
+        case .taken(let id):
+            if var submitted = callback.take() {
+                submitted.origin.request = id
+                // The record may be evicted before the intake needs this.
+                submitted.notDecidedBefore = replica.decisionBound(of: submitted)
+                callback = submitted
+            }
+            state = .committing
+            return .waiting(.commit(id))
+        case .refused(.tooManyPending): return undecided(.overloaded, as: known, &replica, now)
+        case .refused(.tooLarge(let limit)): return .reply(.tooLarge(limit: limit))
+        }
+    }
+
+    private mutating func committed(
+        _ result: Completion.Result,
+        _ replica: inout ReplicaNode,
+        _ now: Instant
+    ) -> RequestStep {
+        switch result {
+        case .timedOut: return undecided(.undecided, as: callback?.origin.request, &replica, now)
+        case .applied(.opened(let isNew, let view)): return .reply(.opened(view, isNew: isNew))
+        case .applied(.decided(let decision)): return .reply(.decided(decision))
+        case .applied(.refused(let refusal)):
+            // The attempt can record no more, but its calls still need their next step.
+            let isFull = [.tooManyCalls, .tooManyCallbacks, .tooManyBytes].contains(refusal.kind)
+            return isFull && client.kind == .liveCall
+                ? finish(.poll, &replica, now) : .reply(.refused(refusal))
+        case .applied(.flowDefined), .applied(.noted), .takenIn, .notTakenIn:
+            fatalError("invariant broken: a request completed with \(result)")
+        }
+    }
+
+    // MARK: The intake
+
+    /// Handles a request that the log has not decided; `id` is set if a callback was submitted and may still commit.
+    private mutating func undecided(
+        _ reason: Unavailability,
+        as id: RequestID? = nil,
+        _ replica: inout ReplicaNode,
+        _ now: Instant
+    ) -> RequestStep {
+        let unavailable = RequestStep.reply(.unavailable(reason))
+        guard let callback else { return unavailable }
+        if replica.isServing, replica.isAtHand(attempt),
+            let known = replica.machine.knownAnswer(to: callback)
+        {
+            return .reply(.decided(known))
+        }
+        if let late = replica.lateDecision(on: callback) {
+            return queue(callback, late, as: id, &replica, now) ?? unavailable
+        }
+        if client.kind == .notification {
+            return queue(callback, nil, as: id, &replica, now)
+                ?? .reply(.unavailable(reason == .undecided ? .intakeFull : reason, mayHold: false))
+        }
+        // The caller may hang up before anybody sends this again.
+        guard client.kind == .liveCall || callback.event == .digits && reason == .undecided else {
+            return unavailable
+        }
+        return queue(callback, nil, as: id, &replica, now) ?? unavailable
+    }
+
+    /// - Returns: nil if the intake refuses the callback.
+    private mutating func queue(
+        _ callback: Callback,
+        _ decision: Decision?,
+        as id: RequestID? = nil,
+        maySubmit: Bool = false,
+        _ replica: inout ReplicaNode,
+        _ now: Instant
+    ) -> RequestStep? {
+        switch replica.takeIn(callback, as: id, context: context, at: now) {
+        case .refused: return nil
+        case .known(let isRepeat): return .reply(.queued(decision?.repeated(if: isRepeat)))
+        case .taken(let taken, let isHeld):
+            state = .queueing(
+                decision?.repeated(if: isHeld),
+                id: isHeld ? nil : taken,
+                maySubmit: maySubmit
+            )
+            return .waiting(.intake(taken))
+        }
+    }
+
+    private mutating func queued(
+        _ result: Completion.Result,
+        _ decision: Decision?,
+        as id: RequestID?,
+        maySubmit: Bool,
+        _ replica: inout ReplicaNode,
+        _ now: Instant
+    ) -> RequestStep {
+        switch result {
+        case .takenIn where decision != nil && !replica.isServing:
+            return .reply(.unavailable(.decisionWithdrawn, mayHold: false))
+        case .takenIn(let isRepeat): return .reply(.queued(decision?.repeated(if: isRepeat)))
+        case .applied: fatalError("invariant broken: the intake completed with \(result)")
+        case .notTakenIn, .timedOut:
+            // If only this node's disk is in the way, the others can still commit the callback.
+            guard let callback, maySubmit, !replica.isCutOffByDisk, !replica.isRetired,
+                replica.clusterRoom(at: now) != .none
+            else { return .reply(.unavailable(result == .timedOut ? .diskStalled : .intakeFull)) }
+            return submit(.callback(callback), as: id, &replica, now)
+        }
+    }
+}
+
+extension Decision {
+    fileprivate func repeated(if isRepeat: Bool) -> Decision {
+        var decision = self
+        if isRepeat { decision.disposition = .repeated }
+        return decision
+    }
+}

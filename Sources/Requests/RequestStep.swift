@@ -1,0 +1,55 @@
+package import Verification
+
+/// What a `RequestHandler` asks of its caller next.
+package enum RequestStep {
+    /// The attempt can be read from the state: parse the request and call `start`.
+    case admitted
+    /// A wait that came before parsing is over: serve the request again from `admit`.
+    case restart
+    /// Call `resume` when the replica reports on the request's context.
+    case waiting(RequestWait)
+    case reply(RequestReply)
+}
+
+package enum RequestWait: Hashable, Sendable {
+    /// For the attempt's record to be read from disk.
+    case load
+    /// For ReadIndex, after which the local state is current.
+    case read
+    case commit(RequestID)
+    /// For the callback to be durable in the intake.
+    case intake(RequestID)
+}
+
+package enum RequestReply {
+    case opened(AttemptView, isNew: Bool)
+    /// The log has the callback.
+    case decided(Decision)
+    /// The callback is durable in the intake; it has a decision if its attempt is terminal already.
+    case queued(Decision?)
+    /// The call's current step; nothing was recorded.
+    case polled(Answer)
+    case attempt(AttemptView?)
+    case timeline(AttemptID, [TimelineEntry]?)
+    /// The state machine refused the committed command.
+    case refused(Refusal)
+    /// A read found no such attempt; nothing was written.
+    case notFound(Refusal)
+    case tooLarge(limit: Int)
+    /// Nothing is claimed; with `mayHold`, a live call should wait and ask again rather than fail over.
+    case unavailable(Unavailability, mayHold: Bool = true)
+}
+
+/// Why this node cannot answer now.
+package enum Unavailability: Hashable, Sendable {
+    /// No commit or ReadIndex came in time; a submitted command may still commit.
+    case undecided
+    case notServing
+    /// The state that gave the decision was found to have diverged; the callback stays queued.
+    case decisionWithdrawn
+    case overloaded
+    case recordUnread
+    case diskStalled
+    case diskFull
+    case intakeFull
+}

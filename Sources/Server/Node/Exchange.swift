@@ -1,0 +1,59 @@
+import HTTP
+import Journal
+import Providers
+import Raft
+import Requests
+import Verification
+
+/// An HTTP request that has no response yet.
+final class Exchange {
+    /// What it waits for, other than its handler.
+    enum Step {
+        /// A poll is held; it gets this answer unless the attempt is decided first.
+        case awaitingOutcome(Answer)
+        case upgrading
+        case transferring(NodeID)
+        case readmitting(NodeID, DirectoryID)
+        case readingBackup
+    }
+
+    /// Names the request to `HTTPServer` and to the replica.
+    let context: UInt64
+    let startedAt: Instant
+    var route: Route?
+    /// Kept while the handler may ask for a restart.
+    var request: Request?
+    var handler: RequestHandler?
+    var step: Step?
+    /// Set for a platform's callback; other requests get JSON.
+    var platform: (provider: any Provider, received: NormalizedCallback)?
+    /// Takes the place of any error: the request came to the fallback URL, so the platform has nowhere else to go.
+    var apology: Response?
+
+    init(context: UInt64, at now: Instant) {
+        self.context = context
+        startedAt = now
+    }
+
+    /// The response that acknowledges a callback without a decision, if that is enough.
+    var acknowledgement: Response? { platform.flatMap { $0.acknowledgement(of: $1) } }
+}
+
+/// Exchanges by the slot of their connection, which has one at a time.
+struct ExchangeTable {
+    private var slots: [Exchange?] = []
+
+    var all: [Exchange] { slots.compactMap { $0 } }
+
+    subscript(context: UInt64) -> Exchange? {
+        get {
+            let slot = PollToken.slot(context)
+            return slot < slots.count && slots[slot]?.context == context ? slots[slot] : nil
+        }
+        set {
+            let slot = PollToken.slot(context)
+            while slots.count <= slot { slots.append(nil) }
+            slots[slot] = newValue
+        }
+    }
+}

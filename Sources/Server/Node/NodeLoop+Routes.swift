@@ -1,0 +1,127 @@
+import HTTP
+import Raft
+import Replica
+import Requests
+import Verification
+
+/// Authorizes requests, dispatches them by route, and sends their responses.
+extension NodeLoop {
+    func serve(_ context: UInt64, _ input: HTTPServer.Input) {
+        // A closed connection's exchange goes before its slot is reused.
+        takeAbandoned()
+        let exchange = Exchange(context: context, at: now)
+        exchanges[context] = exchange
+        switch input {
+        case .timedOut: answer(exchange, Problem.requestTimedOut.response)
+        case .malformed(let error):
+            metrics.malformed += 1
+            answer(exchange, Problem(error).response)
+        case .request(let request):
+            let match = Route.match(request.method, request.path)
+            guard case .route(let route) = match else {
+                return answer(exchange, (match.problem ?? .unknownRoute).response)
+            }
+            exchange.route = route
+            if let scope = route.kind.scope,
+                let refusal = authorizer.refusal(request.headers, for: scope)
+            {
+                metrics.unauthenticated += 1
+                return answer(exchange, refusal.response)
+            }
+            serve(route, request, exchange)
+        }
+    }
+
+    func serve(_ route: Route, _ request: Request, _ exchange: Exchange) {
+        do throws(Problem) {
+            switch route {
+            case .openAttempt(let attempt):
+                try handle(attempt, request, exchange) { () throws(Problem) in
+                    try opening(attempt, request, exchange)
+                }
+            case .showAttempt(let attempt):
+                try handle(attempt, request, exchange) { () throws(Problem) in
+                    .attempt(isLocal: try ReadConsistency(query: request.query) == .local)
+                }
+            case .timeline(let attempt):
+                try handle(attempt, request, exchange) { () throws(Problem) in
+                    .timeline(isLocal: try ReadConsistency(query: request.query) == .local)
+                }
+            case .callback(let attempt):
+                try handle(attempt, request, exchange) { () throws(Problem) in
+                    .callback(try bodies.callback(attempt, request, origin: makeOrigin()), .init())
+                }
+            case .platformCallback(let name, let attempt):
+                try servePlatform(name, attempt, request, exchange)
+            case .cluster: answer(exchange, json(clusterBody().bytes))
+            case .handOver: try handOver(to: member(in: request), exchange)
+            case .readmit: try readmit(member(in: request), exchange)
+            case .rebuild: try rebuild(member(in: request), exchange)
+            case .finishUpgrade: try finishUpgrade(exchange)
+            case .proofKeys: answer(exchange, json(signer.keySet))
+            case .beginBackup: try beginBackup(request, exchange)
+            case .showBackup(let name): try showBackup(name, exchange)
+            case .endBackup(let name): try endBackup(name, exchange)
+            case .backupFile(let name, let file):
+                try readBackup(name, file: file, request, exchange)
+            case .backupLog(let name): try readBackupLog(name, request, exchange)
+            case .livez: answer(exchange, plain(200, "alive\n"))
+            case .readyz: answer(exchange, readiness())
+            case .metrics: answer(exchange, metricsPage())
+            }
+        } catch {
+            if error.status == 400 { metrics.malformed += 1 }
+            answer(exchange, error.response)
+        }
+    }
+
+    private func member(in request: Request) throws(Problem) -> NodeID {
+        let node = NodeID(try bodies.handOver(request))
+        guard configuration.peers.contains(where: { $0.node == node }) else {
+            throw .invalid(field: "node", "is not a node of this cluster")
+        }
+        return node
+    }
+
+    /// The result of a command has come, or did not come in time.
+    func complete(_ completion: Completion) {
+        metrics.commitTime.observe(nanoseconds: now.nanoseconds(since: completion.submittedAt))
+        guard let exchange = exchanges[completion.context] else { return }
+        switch exchange.step {
+        case .readmitting(let node, let directory):
+            readmitted(node, directory, completion.result, exchange)
+        case .upgrading: upgraded(completion.result, exchange)
+        default:
+            if case .applied(.refused(let refusal)) = completion.result { metrics.refused(refusal) }
+            resume(completion.context, .completed(completion.result))
+        }
+    }
+
+    func takeAbandoned() {
+        while let context = http.nextAbandoned() {
+            exchanges[context]?.handler?.abandon(&replica, at: now)
+            exchanges[context] = nil
+            needsTurn = true
+        }
+    }
+
+    func answer(_ exchange: Exchange, _ response: consuming Response) {
+        if response.status >= 400, let apology = exchange.apology { response = apology }
+        if let route = exchange.route {
+            let time = now.nanoseconds(since: exchange.startedAt)
+            metrics.answered(route.kind, status: response.status, nanoseconds: time)
+        } else {
+            metrics.answeredNoRoute(status: response.status)
+        }
+        exchanges[exchange.context] = nil
+        http.respond(to: exchange.context, response)
+    }
+
+    func json(_ body: [UInt8]) -> Response {
+        Response(status: 200, contentType: "application/json", body: body)
+    }
+
+    func plain(_ status: Int, _ text: String) -> Response {
+        Response(status: status, contentType: "text/plain; charset=utf-8", body: Array(text.utf8))
+    }
+}

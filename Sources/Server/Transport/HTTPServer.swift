@@ -1,0 +1,416 @@
+import HTTP
+import Raft
+import Reactor
+
+/// HTTP/1.1 connections: limits, timeouts, pipelining and backpressure; it knows nothing about routes.
+///
+/// A call that can produce requests takes a sink. Each input needs one `respond`, from inside the sink or later.
+final class HTTPServer {
+    enum Input {
+        case request(Request)
+        case malformed(MessageError)
+        case timedOut
+    }
+    typealias Sink = (_ context: UInt64, Input) -> Void
+
+    struct Counters {
+        var accepted: UInt64 = 0
+        var refused: UInt64 = 0
+        var bytesReceived: UInt64 = 0
+        var bytesSent: UInt64 = 0
+    }
+
+    /// Descriptors that clients never get: 64 each for the log and the state, 256 for the peer port and the rest.
+    private static let reservedDescriptors = 384
+    /// Bytes of requests that may wait behind the one in flight.
+    private static let maxWaitingBytes = 256 * 1024
+    /// Unsent bytes at which a connection's next request has to wait.
+    private static let maxUnsentBytes = 64 * 1024
+    /// Nanoseconds of an iteration for pipelined requests.
+    private static let pipelineTime: UInt64 = 10_000_000
+    /// At the connection limit, a connection that was idle for this long is closed.
+    private static let crowdedIdle = Duration.seconds(1)
+    private static let crowdedPause = Duration.milliseconds(100)
+    /// How long the rest of a refused request is read and dropped.
+    private static let lingerTime = Duration.seconds(2)
+
+    private(set) var counters = Counters()
+    private let poller: Poller
+    private let log: Log
+    private let timers: NodeConfiguration.Timers
+    private var limits = MessageLimits()
+    private let maxConnections: Int
+    private let nodeHeader: String
+    /// Sent to a client beyond the connection limit.
+    private let refusal: Response
+    /// Nil once the server drains.
+    private var acceptor: Acceptor?
+    private var connections = ConnectionTable()
+    /// Connections with output to flush.
+    private var dirty: [HTTPConnection] = []
+    /// Connections that were answered and may hold a further request.
+    private var ready: [HTTPConnection] = []
+    private var abandoned: [UInt64] = []
+    private var now: Instant
+    private var nextEvictionAt: Instant
+    private var date = (second: UInt64(0), text: "")
+    private var readBuffer = [UInt8](repeating: 0, count: 256 * 1024)
+
+    init(
+        _ configuration: NodeConfiguration,
+        refusal: Response,
+        poller: Poller,
+        log: Log,
+        at now: Instant
+    ) throws(SystemError) {
+        self.poller = poller
+        self.log = log
+        self.refusal = refusal
+        self.now = now
+        nextEvictionAt = now
+        timers = configuration.timers
+        limits.headerBytes = configuration.limits.headBytes
+        limits.bodyBytes = configuration.limits.bodyBytes
+        nodeHeader = String(configuration.node.number)
+        let (descriptors, configured) = (
+            try DescriptorLimit.raise(), configuration.limits.connections
+        )
+        let free = max(descriptors - HTTPServer.reservedDescriptors, descriptors / 4)
+        let limit = max(1, min(configured, free))
+        maxConnections = limit
+        if limit < configured {
+            log.warning(
+                "http",
+                "the process may have too few descriptors open for all connections it is to take",
+                [
+                    "descriptors": .number(Int64(descriptors)),
+                    "configured": .number(Int64(configured)), "connections": .number(Int64(limit)),
+                ]
+            )
+        }
+        acceptor = try Acceptor(
+            configuration.http,
+            .httpListener,
+            poller: poller,
+            log: log,
+            component: "http"
+        )
+    }
+
+    var port: UInt16 { acceptor?.port ?? 0 }
+    var connectionCount: Int { connections.count }
+    /// Whether `servePipelined` has work.
+    var hasPipelined: Bool { !ready.isEmpty }
+
+    func setTime(_ now: Instant, wallMilliseconds: UInt64) {
+        self.now = now
+        let second = wallMilliseconds / 1000
+        if second != date.second { date = (second, IMFFixdate.string(secondsSinceEpoch: second)) }
+    }
+
+    /// Extends all timeouts by a time in which the process was stopped, and could not read what clients sent.
+    func forgivePause(nanoseconds pause: UInt64) {
+        connections.forEach { connection in
+            connection.phaseSince = connection.phaseSince.advanced(nanoseconds: pause)
+            connection.blockedSince = connection.blockedSince?.advanced(nanoseconds: pause)
+        }
+    }
+
+    /// The context of a connection that closed with a request in flight.
+    func nextAbandoned() -> UInt64? { abandoned.popLast() }
+
+    /// Stops listening and closes idle connections; clients that have connected or sent a request get a response.
+    func drain(_ sink: Sink) {
+        accept(atMost: Listener.backlog)
+        acceptor = nil
+        connections.forEach { connection in
+            if connection.pending == nil, !connection.isClosing { read(connection, sink) }
+            if connection.pending == nil, !connection.isClosing, connection.parser.phase == .idle {
+                closeWhenWritten(connection)
+            }
+        }
+    }
+
+    // MARK: Accepting
+
+    /// - Parameter limit: keeps a flood of new connections from starving the open ones.
+    func accept(atMost limit: Int = 256) {
+        for _ in 0..<limit {
+            guard let descriptor = acceptor?.accept(at: now) else { return }
+            if connections.count >= maxConnections { evictIdle() }
+            let context = connections.nextContext
+            do throws(SystemError) {
+                let output = OutputBuffer(keptCapacity: 16 * 1024)
+                let stream = try ByteStream(
+                    descriptor,
+                    poller: poller,
+                    token: context,
+                    output: output
+                )
+                if connections.count < maxConnections {
+                    counters.accepted += 1
+                    connections.insert(
+                        HTTPConnection(stream, context: context, limits: limits, at: now)
+                    )
+                } else {
+                    counters.refused += 1
+                    write(refusal, keepsAlive: false, isHead: false, to: stream)
+                    _ = stream.flush()
+                }
+            } catch {
+                log.error("http", "a connection cannot be watched", ["error": .text("\(error)")])
+            }
+        }
+    }
+
+    private func evictIdle() {
+        guard nextEvictionAt <= now else { return }
+        nextEvictionAt = now.advanced(by: HTTPServer.crowdedPause)
+        connections.forEach { connection in
+            guard connection.pending == nil, !connection.isClosing,
+                connection.stream.output.isEmpty,
+                !connection.isReady, connection.phase == .idle || connection.phase == .head,
+                connection.phaseSince.advanced(by: HTTPServer.crowdedIdle) <= now
+            else { return }
+            close(connection)
+        }
+    }
+
+    // MARK: Reading
+
+    func handle(_ event: Poller.Event, _ sink: Sink) {
+        guard let connection = connections.find(event.token) else { return }
+        if event.isReadable {
+            if connection.lingers {
+                switch connection.stream.read(into: &readBuffer) {
+                case .bytes, .wouldBlock: break
+                case .closed, .failed: close(connection)
+                }
+            } else if !connection.isClosing, !connection.inputHasEnded {
+                read(connection, sink)
+            }
+        }
+        if event.isWritable { markDirty(connection) }
+        if event.isBroken, connection.isClosing || connection.stream.interest.isEmpty {
+            close(connection)
+        }
+    }
+
+    private func read(_ connection: HTTPConnection, _ sink: Sink) {
+        switch connection.stream.read(into: &readBuffer) {
+        case .bytes(let count):
+            counters.bytesReceived += UInt64(count)
+            connection.parser.feed(readBuffer[..<count])
+            parse(connection, sink)
+            watchInput(connection)
+        case .wouldBlock: break
+        case .closed:
+            // The client may have closed its side only: its requests are still answered.
+            connection.inputHasEnded = true
+            watchInput(connection)
+            parse(connection, sink)
+        case .failed: close(connection)
+        }
+    }
+
+    /// Reads from a client unless too many of its bytes are waiting.
+    private func watchInput(_ connection: HTTPConnection) {
+        let isEnough =
+            !connection.awaitsMore
+            && connection.parser.bufferedByteCount > HTTPServer.maxWaitingBytes
+        setReading(
+            !connection.inputHasEnded
+                && (connection.lingers
+                    || !connection.isClosing && !connection.isThrottled && !isEnough),
+            connection
+        )
+    }
+
+    private func setReading(_ isOn: Bool, _ connection: HTTPConnection) {
+        do {
+            try connection.stream.setReading(isOn)
+        } catch {
+            log.error("http", "a connection cannot be watched", ["error": .text("\(error)")])
+            close(connection)
+        }
+    }
+
+    /// Delivers one request, unless one is in flight; those behind it wait for `servePipelined`.
+    private func parse(_ connection: HTTPConnection, _ sink: Sink) {
+        while connection.pending == nil, !connection.isClosing {
+            guard connection.stream.output.count < HTTPServer.maxUnsentBytes else {
+                connection.isThrottled = true
+                return watchInput(connection)
+            }
+            switch connection.parser.next() {
+            case .needsMore:
+                connection.awaitsMore = true
+                notePhase(connection)
+                if connection.inputHasEnded { closeWhenWritten(connection) }
+                return
+            case .sendContinue:
+                connection.stream.output.bytes.append(contentsOf: ResponseSerializer.continueBytes)
+                markDirty(connection)
+            case .request(let request):
+                // The next request has its own timeout, even if part of it is here already.
+                connection.phase = .idle
+                connection.awaitsMore = false
+                connection.pending = (request.method == .head, request.keepsAlive)
+                return sink(connection.context, .request(request))
+            case .failed(let error): reject(.malformed(error), connection, sink)
+            }
+        }
+    }
+
+    private func reject(_ input: Input, _ connection: HTTPConnection, _ sink: Sink) {
+        connection.lingers = true
+        connection.pending = (isHead: false, keepsAlive: false)
+        sink(connection.context, input)
+    }
+
+    private func notePhase(_ connection: HTTPConnection) {
+        let phase = connection.parser.phase
+        // Staying in `idle` after a response restarts the idle timeout.
+        guard phase != connection.phase || phase == .idle else { return }
+        connection.phase = phase
+        connection.phaseSince = now
+    }
+
+    /// Delivers requests that waited behind an answered one, oldest first.
+    ///
+    /// They have a time budget of their own, so the list shrinks however many new requests arrive.
+    func servePipelined(_ sink: Sink) {
+        guard !ready.isEmpty else { return }
+        let end = Clock.monotonic() + HTTPServer.pipelineTime
+        var served = 0
+        for index in ready.indices {
+            let connection = ready[index]
+            served += 1
+            guard !connection.isClosing else { continue }
+            connection.isReady = false
+            if connection.parser.bufferedByteCount > 0 || connection.inputHasEnded {
+                parse(connection, sink)
+            }
+            if !connection.isClosing { watchInput(connection) }
+            notePhase(connection)
+            if Clock.monotonic() >= end { break }
+        }
+        ready.removeFirst(served)
+    }
+
+    private func markReady(_ connection: HTTPConnection) {
+        guard !connection.isReady else { return }
+        connection.isReady = true
+        ready.append(connection)
+    }
+
+    // MARK: Writing
+
+    /// Queues the response to the request in flight; it is dropped if the connection has closed.
+    func respond(to context: UInt64, _ response: consuming Response) {
+        guard let connection = connections.find(context) else { return }
+        guard let pending = connection.pending.take() else {
+            fatalError("invariant broken: a response without a request")
+        }
+        let isLast = connection.inputHasEnded && connection.parser.bufferedByteCount == 0
+        let keepsAlive = pending.keepsAlive && !connection.isClosing && !isLast && acceptor != nil
+        write(response, keepsAlive: keepsAlive, isHead: pending.isHead, to: connection.stream)
+        markDirty(connection)
+        connection.phaseSince = now
+        if keepsAlive { markReady(connection) } else { connection.isClosing = true }
+    }
+
+    private func write(
+        _ response: consuming Response,
+        keepsAlive: Bool,
+        isHead: Bool,
+        to stream: ByteStream
+    ) {
+        response.headers.append("Verdict-Node", nodeHeader)
+        ResponseSerializer.append(
+            response,
+            date: date.text,
+            keepAlive: keepsAlive,
+            headOnly: isHead,
+            into: &stream.output.bytes
+        )
+    }
+
+    private func markDirty(_ connection: HTTPConnection) {
+        guard !connection.isDirty else { return }
+        connection.isDirty = true
+        dirty.append(connection)
+    }
+
+    /// Writes all queued output, with one system call for each connection.
+    func flush() {
+        for connection in dirty {
+            connection.isDirty = false
+            // It closed since it was marked, and is no longer in the poller.
+            guard connections.find(connection.context) != nil else { continue }
+            let (sent, stop) = connection.stream.flush()
+            counters.bytesSent += UInt64(sent)
+            switch stop {
+            case nil: didFlush(connection)
+            case .wouldBlock:
+                if connection.blockedSince == nil || sent > 0 { connection.blockedSince = now }
+                // Nobody reads what comes after the last request.
+                if connection.isClosing { watchInput(connection) }
+            default: close(connection)
+            }
+        }
+        dirty.removeAll(keepingCapacity: true)
+    }
+
+    private func didFlush(_ connection: HTTPConnection) {
+        connection.blockedSince = nil
+        if connection.isClosing, connection.pending == nil {
+            guard connection.lingers else { return close(connection) }
+            connection.stream.finishWriting()
+            connection.phaseSince = now
+            setReading(true, connection)
+        } else if connection.isThrottled {
+            connection.isThrottled = false
+            markReady(connection)
+        }
+    }
+
+    // MARK: Closing
+
+    private func closeWhenWritten(_ connection: HTTPConnection) {
+        connection.isClosing = true
+        markDirty(connection)
+    }
+
+    private func close(_ connection: HTTPConnection) {
+        if connection.pending.take() != nil { abandoned.append(connection.context) }
+        connection.stream.close()
+        connection.isClosing = true
+        connections.remove(connection)
+    }
+
+    /// Ends connections that are too slow or idle for too long.
+    ///
+    /// - Returns: false if connections can no longer be accepted.
+    func tick(_ sink: Sink) -> Bool {
+        connections.forEach { checkTimeout($0, sink) }
+        return acceptor?.tick(at: now) ?? true
+    }
+
+    private func checkTimeout(_ connection: HTTPConnection, _ sink: Sink) {
+        func isOver(_ limit: Duration) -> Bool { connection.phaseSince.advanced(by: limit) <= now }
+        if let since = connection.blockedSince {
+            if since.advanced(by: timers.httpIdle) <= now { close(connection) }
+        } else if connection.pending != nil {
+            return
+        } else if connection.isClosing {
+            if isOver(HTTPServer.lingerTime) { close(connection) }
+        } else if !connection.isReady {
+            switch connection.phase {
+            case .idle, .closed: if isOver(timers.httpIdle) { close(connection) }
+            case .head: if isOver(timers.httpHead) { reject(.timedOut, connection, sink) }
+            case .body: if isOver(timers.httpBody) { reject(.timedOut, connection, sink) }
+            }
+        }
+    }
+}

@@ -1,0 +1,470 @@
+import Raft
+import Reactor
+import Replica
+
+/// TCP between nodes: each node connects to each other one, says hello, and sends over that connection only.
+///
+/// After each call the owner takes `nextEvent()` until it is nil. Frames are decoded one at a time, so a hello is judged
+/// before the frame behind it.
+final class PeerTransport {
+    enum Event {
+        /// A connection to the peer is open; the owner calls `greet`.
+        case opened(NodeID)
+        /// A peer has identified itself; the owner calls `finishHandshake`.
+        case handshake(NodeID, incarnation: UInt64, PeerIdentity?)
+        case connected(NodeID)
+        /// `isBroken`: the peer's system says that the process is gone.
+        case disconnected(NodeID, isBroken: Bool)
+        case refused(by: NodeID, String, RefusalKind)
+        case message(PeerMessage, from: NodeID)
+    }
+    private enum Source {
+        case link(PeerLink)
+        case inbound(InboundPeer)
+    }
+
+    /// Connections without an accepted hello, at most.
+    private static let maxUnidentified = 64
+    /// Bytes buffered for such a connection, at most; only a known peer may send large frames.
+    private static let maxGreetingBytes = 1024
+
+    /// Peers that were refused because of their data directory.
+    private(set) var refusedPeers: UInt64 = 0
+    private let cluster: String
+    private let node: NodeID
+    private let incarnation: UInt64
+    private let poller: Poller
+    private let mailbox: Mailbox<LoopMessage>
+    private let log: Log
+    private let acceptor: Acceptor
+    private let links: [PeerLink]
+    private var inbound: [InboundPeer?] = []
+    private var lastGeneration: UInt64 = 0
+    private var now: Instant
+    private var readBuffer = [UInt8](repeating: 0, count: 256 * 1024)
+    private var events: [Event] = []
+    /// The connection whose frames are being decoded.
+    private var source: Source?
+    // Anybody can connect, and a refused peer retries each second: these limit the log's rate.
+    private var unidentifiedLines = LineLimit(perSecond: 5)
+    private var loggedRefusals: [NodeID: (reason: String, at: Instant)] = [:]
+    private var floodLoggedAt: Instant?
+
+    init(
+        _ configuration: NodeConfiguration,
+        incarnation: UInt64,
+        poller: Poller,
+        mailbox: Mailbox<LoopMessage>,
+        log: Log,
+        at now: Instant
+    ) throws(SystemError) {
+        cluster = configuration.cluster
+        node = configuration.node
+        self.incarnation = incarnation
+        self.poller = poller
+        self.mailbox = mailbox
+        self.log = log
+        self.now = now
+        acceptor = try Acceptor(
+            configuration.peerListen,
+            .peerListener,
+            poller: poller,
+            log: log,
+            component: "peer"
+        )
+        links = configuration.peers.filter { $0.node != configuration.node }.enumerated().map {
+            PeerLink(peer: $1.node, address: HostPort($1.address), slot: $0)
+        }
+    }
+
+    var port: UInt16 { acceptor.port }
+    /// When `connectDueLinks` has work next.
+    var deadline: Instant { links.reduce(.distantFuture) { min($0, $1.deadline) } }
+
+    var gauges: [Gauges.Peer] {
+        links.map { link in
+            Gauges.Peer(
+                node: link.peer.number,
+                isConnected: link.isUp,
+                roundTripNanoseconds: nil,
+                clockOffsetMilliseconds: nil,
+                bytesSent: link.bytesSent,
+                bytesReceived: connection(from: link.peer)?.bytesReceived ?? 0,
+                queuedBytes: UInt64(link.stream?.output.count ?? 0)
+            )
+        }
+    }
+
+    /// Poll tokens of the connections that carry peers' messages.
+    var inboundTokens: [UInt64] {
+        links.compactMap { connection(from: $0.peer) }.map {
+            PollToken.make(.peerInbound, slot: $0.slot, generation: $0.generation)
+        }
+    }
+
+    /// The incarnation of the process that is connected as this peer.
+    func incarnation(of peer: NodeID) -> UInt64? { connection(from: peer)?.hello?.incarnation }
+
+    func setTime(_ now: Instant) { self.now = now }
+
+    func nextEvent() -> Event? {
+        while events.isEmpty, let source {
+            switch source {
+            case .link(let link): decodeReply(on: link)
+            case .inbound(let connection): if let event = decode(on: connection) { return event }
+            }
+        }
+        return events.isEmpty ? nil : events.removeFirst()
+    }
+
+    /// Accepts the peer of the last `handshake` event, unless there is a refusal; `identity` is this node's.
+    func finishHandshake(refusal: IdentityRefusal?, identity: PeerIdentity?) {
+        switch source {
+        case .link(let link): finishHandshake(on: link, refusal)
+        case .inbound(let connection): finishHandshake(on: connection, refusal, identity)
+        case nil: fatalError("invariant broken: no handshake is in progress")
+        }
+    }
+
+    /// Closes both connections of a peer that was readmitted with a new data directory.
+    func disconnect(_ peer: NodeID) {
+        let reason = "another data directory stands for it now"
+        if let connection = connection(from: peer) { close(connection, reason) }
+        if let link = link(to: peer), link.isUp { fail(link, reason) }
+    }
+
+    /// Closes connections that have not identified themselves in time.
+    ///
+    /// - Returns: false if connections can no longer be accepted.
+    func tick() -> Bool {
+        for case let connection? in inbound
+        where connection.peer == nil
+            && connection.since.advanced(by: PeerLink.greetingTimeout) <= now
+        {
+            close(connection, "it did not say who it is in time")
+        }
+        return acceptor.tick(at: now)
+    }
+
+    private func link(to peer: NodeID) -> PeerLink? { links.first { $0.peer == peer } }
+
+    private func connection(from peer: NodeID) -> InboundPeer? {
+        inbound.first { $0?.peer == peer } ?? nil
+    }
+
+    private func makeGeneration() -> UInt64 {
+        lastGeneration = (lastGeneration + 1) & PollToken.generationMask
+        return lastGeneration
+    }
+
+    // MARK: Outbound
+
+    /// Starts, restarts and times out links.
+    func connectDueLinks() {
+        for link in links where link.deadline <= now {
+            if case .down = link.state { connect(link) } else { fail(link, "no answer in time") }
+        }
+    }
+
+    /// Connects to the peer's next address; a host name is resolved again once all its addresses have been tried.
+    private func connect(_ link: PeerLink) {
+        do throws(SystemError) {
+            guard let address = ResolvedAddress.numeric(link.address) ?? link.addresses.popLast()
+            else {
+                link.state = .resolving
+                return try Resolver.lookUp(link.address) { [mailbox, slot = link.slot] in
+                    mailbox.post(.resolved(slot: slot, $0))
+                }
+            }
+            let descriptor = try Socket.connect(to: address)
+            Socket.limitUnacknowledged(descriptor, milliseconds: 5000)
+            link.generation = makeGeneration()
+            link.state = .connecting(since: now)
+            link.stream = try ByteStream(
+                descriptor,
+                poller: poller,
+                token: PollToken.make(.peerOutbound, slot: link.slot, generation: link.generation),
+                interest: [.read, .write]
+            )
+        } catch {
+            fail(link, "\(error)")
+        }
+    }
+
+    func resolved(slot: Int, _ result: Result<[ResolvedAddress], SystemError>) {
+        let link = links[slot]
+        guard case .resolving = link.state else { return }
+        switch result {
+        case .success(let addresses):
+            link.addresses = addresses.reversed()
+            connect(link)
+        case .failure(let error): fail(link, "\(error)")
+        }
+    }
+
+    func linkIsReady(_ event: Poller.Event) {
+        let link = links[PollToken.slot(event.token)]
+        guard link.generation == PollToken.generation(event.token), let stream = link.stream else {
+            return
+        }
+        if case .connecting = link.state {
+            guard event.isWritable else { return }
+            let code = stream.connectionError
+            guard code == 0 else {
+                return fail(link, SystemError("connect", code: code).description)
+            }
+            link.state = .greeting(since: now)
+            return events.append(.opened(link.peer))
+        }
+        if event.isReadable {
+            let transfer = stream.read(into: &readBuffer)
+            if case .bytes(let count) = transfer {
+                link.decoder.feed(readBuffer[..<count])
+                source = .link(link)
+            }
+            check(transfer, of: "read", on: link)
+        }
+        if event.isWritable { flush(link) }
+    }
+
+    func greet(_ peer: NodeID, identity: PeerIdentity?) {
+        guard let stream = link(to: peer)?.stream else { return }
+        let hello = Hello(
+            cluster: cluster,
+            from: node,
+            to: peer,
+            incarnation: incarnation,
+            identity: identity
+        )
+        PeerFrame.hello(hello).encode(into: &stream.output.bytes)
+    }
+
+    private func decodeReply(on link: PeerLink) {
+        do throws(WireError) {
+            switch (try link.decoder.next(), link.state) {
+            case (nil, _): source = nil
+            case (.helloReply(.welcome(let incarnation, let identity)), .greeting):
+                events.append(.handshake(link.peer, incarnation: incarnation, identity))
+            case (.helloReply(.refused(let reason, let kind)), .greeting):
+                events.append(.refused(by: link.peer, reason, kind))
+                fail(link, "refused by the peer: \(reason)")
+            default: fail(link, "a frame that has no place here")
+            }
+        } catch {
+            fail(link, "\(error)")
+        }
+    }
+
+    private func finishHandshake(on link: PeerLink, _ refusal: IdentityRefusal?) {
+        if let refusal { return fail(link, "not the peer it should be: \(refusal)") }
+        link.state = .up
+        link.backoff = PeerLink.firstBackoff
+        link.loggedFailure = nil
+        log.info(
+            "peer",
+            "link up",
+            ["peer": .number(Int64(link.peer.number)), "address": .text("\(link.address)")]
+        )
+        events.append(.connected(link.peer))
+    }
+
+    func send(_ envelope: ReplicaOutput.Envelope) {
+        guard let link = link(to: envelope.to), link.isUp, let stream = link.stream,
+            stream.output.count < PeerLink.maxQueuedBytes
+        else { return }
+        PeerFrame.message(envelope.message).encode(into: &stream.output.bytes)
+    }
+
+    func flush() {
+        for link in links where link.stream?.output.isEmpty == false { flush(link) }
+    }
+
+    private func flush(_ link: PeerLink) {
+        guard let (sent, stop) = link.stream?.flush() else { return }
+        link.bytesSent += UInt64(sent)
+        check(stop, of: "write", on: link)
+    }
+
+    private func check(_ transfer: Transfer?, of call: String, on link: PeerLink) {
+        switch transfer {
+        case .closed: fail(link, "closed by the peer", isBroken: true)
+        case .failed(let code):
+            fail(
+                link,
+                SystemError(call, code: code).description,
+                isBroken: SystemError.meansReset(code)
+            )
+        case .bytes, .wouldBlock, nil: break
+        }
+    }
+
+    /// Takes a link down and schedules the next try.
+    private func fail(_ link: PeerLink, _ reason: String, isBroken: Bool = false) {
+        if link.isUp { events.append(.disconnected(link.peer, isBroken: isBroken)) }
+        if link.isUp || link.loggedFailure != reason {
+            log.warning(
+                "peer",
+                "link down",
+                [
+                    "peer": .number(Int64(link.peer.number)),
+                    "address": .text("\(link.address)"), "reason": .text(reason),
+                ]
+            )
+            link.loggedFailure = reason
+        }
+        link.stream?.close()
+        link.stream = nil
+        link.decoder = FrameDecoder()
+        link.state = .down(until: now.advanced(by: link.backoff))
+        link.backoff = min(link.backoff * 2, PeerLink.longestBackoff)
+    }
+
+    // MARK: Inbound
+
+    /// Accepts a few connections; the rest wait for the next iteration, since a flood may never end.
+    func accept() {
+        for _ in 0..<16 {
+            guard let descriptor = acceptor.accept(at: now) else { return }
+            evictUnidentified()
+            let slot = inbound.firstIndex { $0 == nil } ?? inbound.count
+            if slot == inbound.count { inbound.append(nil) }
+            let generation = makeGeneration()
+            do throws(SystemError) {
+                let token = PollToken.make(.peerInbound, slot: slot, generation: generation)
+                let stream = try ByteStream(descriptor, poller: poller, token: token)
+                inbound[slot] = InboundPeer(stream, slot: slot, generation: generation, at: now)
+            } catch {
+                return log.error(
+                    "peer",
+                    "a connection cannot be watched",
+                    ["error": .text("\(error)")]
+                )
+            }
+        }
+    }
+
+    /// Closes the oldest unidentified connection at the limit, so that a flood cannot keep a real peer out.
+    private func evictUnidentified() {
+        let waiting = inbound.compactMap { $0 }.filter { $0.peer == nil }
+        guard waiting.count >= PeerTransport.maxUnidentified,
+            let oldest = waiting.min(by: { $0.since < $1.since })
+        else { return }
+        close(oldest, nil)
+        guard floodLoggedAt.map({ $0.advanced(by: .seconds(10)) <= now }) ?? true else { return }
+        floodLoggedAt = now
+        log.warning("peer", "many connections to the peer port say nothing; the oldest are closed")
+    }
+
+    func readInbound(token: UInt64) {
+        guard let connection = inbound[PollToken.slot(token)],
+            connection.generation == PollToken.generation(token)
+        else { return }
+        switch connection.stream.read(into: &readBuffer) {
+        case .bytes(let count):
+            connection.bytesReceived += UInt64(count)
+            connection.decoder.feed(readBuffer[..<count])
+            source = .inbound(connection)
+        case .wouldBlock: break
+        case .closed: close(connection, nil)
+        case .failed(let code): close(connection, SystemError("read", code: code).description)
+        }
+    }
+
+    private func decode(on connection: InboundPeer) -> Event? {
+        do throws(WireError) {
+            switch (try connection.decoder.next(), connection.peer) {
+            case (.message(let message), let peer?): return .message(message, from: peer)
+            case (.hello(let hello), nil):
+                if let reason = mismatch(in: hello) {
+                    refuse(connection, reason, .other, isLogged: true)
+                    return nil
+                }
+                connection.hello = hello
+                return .handshake(hello.from, incarnation: hello.incarnation, hello.identity)
+            case (nil, nil) where connection.decoder.bufferedBytes > PeerTransport.maxGreetingBytes:
+                close(connection, "it sent more than a hello before it said who it is")
+            case (nil, _): source = nil
+            default: close(connection, "a frame that has no place here")
+            }
+        } catch {
+            close(connection, "\(error)")
+        }
+        return nil
+    }
+
+    private func mismatch(in hello: Hello) -> String? {
+        if hello.cluster != cluster {
+            return "it is of cluster \"\(hello.cluster)\", this node of \"\(cluster)\""
+        }
+        if hello.to != node {
+            return "it looks for node \(hello.to.number), this is node \(node.number)"
+        }
+        if hello.from == node { return "it says it is node \(node.number), which this node is" }
+        guard link(to: hello.from) == nil else { return nil }
+        return "node \(hello.from.number) is not among this node's peers: give all the same list"
+    }
+
+    private func finishHandshake(
+        on connection: InboundPeer,
+        _ refusal: IdentityRefusal?,
+        _ identity: PeerIdentity?
+    ) {
+        guard let peer = connection.hello?.from else { return }
+        if let refusal {
+            refusedPeers += 1
+            let reason = refusal.description
+            let isNews =
+                loggedRefusals[peer].map {
+                    $0.reason != reason || $0.at.advanced(by: .seconds(60)) <= now
+                } ?? true
+            if isNews { loggedRefusals[peer] = (reason, now) }
+            return refuse(connection, reason, refusal.kind, isLogged: isNews)
+        }
+        // A peer has one connection: a new one means that it gave the old one up.
+        if let old = self.connection(from: peer) { close(old, nil) }
+        connection.peer = peer
+        // The peer is back, so the link to it need not wait for its backoff.
+        if let link = link(to: peer), case .down = link.state {
+            link.backoff = PeerLink.firstBackoff
+            link.state = .down(until: now)
+        }
+        // A new connection takes a few bytes at once, or something is wrong with it.
+        if !reply(.welcome(incarnation: incarnation, identity: identity), on: connection) {
+            close(connection, "its hello could not be answered")
+        }
+    }
+
+    private func refuse(
+        _ connection: InboundPeer,
+        _ reason: String,
+        _ kind: RefusalKind,
+        isLogged: Bool
+    ) {
+        _ = reply(.refused(reason, kind: kind), on: connection)
+        close(connection, isLogged ? reason : nil)
+    }
+
+    private func reply(_ reply: HelloReply, on connection: InboundPeer) -> Bool {
+        PeerFrame.helloReply(reply).encode(into: &connection.stream.output.bytes)
+        return connection.stream.flush().stop == nil
+    }
+
+    /// Closes a connection to the peer port; a reason is logged.
+    private func close(_ connection: InboundPeer, _ reason: String?) {
+        connection.stream.close()
+        inbound[connection.slot] = nil
+        if case .inbound(let current) = source, current === connection { source = nil }
+        guard let reason, connection.peer != nil || unidentifiedLines.allows(at: now) else {
+            return
+        }
+        log.warning(
+            "peer",
+            "connection refused or closed",
+            [
+                "peer": .number(Int64(connection.hello?.from.number ?? 0)),
+                "reason": .text(reason),
+                "left_out_before": .number(Int64(unidentifiedLines.takeLeftOut())),
+            ]
+        )
+    }
+}
