@@ -72,7 +72,7 @@ extension RaftNode {
         granted = [id]
         refused = []
         resetElectionDeadline(at: now)
-        guard configuration.membership.quorum > 1 else {
+        guard membership.quorum > 1 else {
             campaign(isTransfer: false, at: now, into: &actions)
             return
         }
@@ -137,7 +137,7 @@ extension RaftNode {
         if reply.granted {
             guard term == currentTerm.next, !granted.contains(voter) else { return }
             granted.append(voter)
-            if granted.count >= configuration.membership.quorum, !isDiskStuck {
+            if granted.count >= membership.quorum, !isDiskStuck {
                 campaign(isTransfer: false, at: now, into: &actions)
             }
         } else if term > currentTerm {
@@ -224,7 +224,7 @@ extension RaftNode {
     mutating func grantedVote(by voter: NodeID, at now: Instant, into actions: inout [Action]) {
         guard !granted.contains(voter) else { return }
         granted.append(voter)
-        if granted.count >= configuration.membership.quorum {
+        if granted.count >= membership.quorum {
             becomeLeader(at: now, into: &actions)
         }
     }
@@ -234,7 +234,6 @@ extension RaftNode {
     /// - Returns: whether no quorum can grant any more.
     private mutating func countRefusal(by voter: NodeID) -> Bool {
         if !refused.contains(voter) { refused.append(voter) }
-        let members = configuration.membership
-        return members.voters.count - refused.count < members.quorum
+        return membership.voters.count - refused.count < membership.quorum
     }
 }

@@ -3,7 +3,7 @@ extension RaftNode {
     var allowsInference: Bool { configuration.commitInference && isPairQuorum }
 
     /// A follower and its leader are a quorum, and there is somebody else to be spared.
-    private var isPairQuorum: Bool { configuration.membership.voters.count == 3 }
+    private var isPairQuorum: Bool { membership.voters.count == 3 }
 
     /// Moves a follower's commit index to the newest entry of its term that is on its own disk and
     /// on its leader's (docs/commit-inference.md has the proof).

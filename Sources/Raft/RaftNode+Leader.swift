@@ -107,7 +107,7 @@ extension RaftNode {
     /// Entries of earlier terms are never counted; they are committed along with it (§3.6.2).
     private mutating func advanceCommitIndex() {
         var best = commitIndex
-        let quorum = configuration.membership.quorum
+        let quorum = membership.quorum
         if durableIndex > best, holders(of: durableIndex) >= quorum { best = durableIndex }
         for peer in peers.indices where peers[peer].counts && peers[peer].matchIndex > best {
             if holders(of: peers[peer].matchIndex) >= quorum { best = peers[peer].matchIndex }
@@ -130,7 +130,7 @@ extension RaftNode {
     ///
     /// If it is cut off one way only, the others still hear it: it leaves them an heir.
     mutating func heartbeat(at now: Instant, into actions: inout [Action]) {
-        let quorum = configuration.membership.quorum
+        let quorum = membership.quorum
         var counted = 1
         var active = 1
         for peer in peers where peer.isVoter {

@@ -26,7 +26,7 @@ extension RaftNode {
     /// Answers the reads whose round a quorum has echoed, and starts the next round.
     mutating func serveReads(into actions: inout [Action]) {
         if !reads.confirming.isEmpty {
-            guard echoes(of: reads.round) >= configuration.membership.quorum else { return }
+            guard echoes(of: reads.round) >= membership.quorum else { return }
             for read in reads.confirming {
                 actions.append(.readReady(read: read, index: reads.index))
             }
@@ -34,7 +34,7 @@ extension RaftNode {
         }
         // Before it has committed in its own term, a leader may not know all that is committed.
         guard !reads.waiting.isEmpty, hasCommittedInTerm else { return }
-        if configuration.membership.quorum == 1 {
+        if membership.quorum == 1 {
             for read in reads.waiting {
                 actions.append(.readReady(read: read, index: commitIndex))
             }

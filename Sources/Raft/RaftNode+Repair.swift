@@ -42,7 +42,7 @@ extension RaftNode {
     /// can do so only under a leader that it helped into office.
     @inline(__always)
     var needsEveryVoter: Bool {
-        configuration.membership.quorum == configuration.membership.voters.count
+        membership.quorum == membership.voters.count
     }
 
     /// May give its vote, which it has not forgotten.

@@ -5,6 +5,8 @@
 /// *Consensus: Bridging Theory and Practice*, 2014; section numbers in this module are its).
 package struct RaftNode: ~Copyable {
     package let configuration: RaftConfiguration
+    /// The cluster's members; `configuration.membership` is read only at start-up.
+    package let membership: Membership
     package internal(set) var role: Role
     package internal(set) var currentTerm: Term
     package internal(set) var votedFor: NodeID?
@@ -81,7 +83,7 @@ package struct RaftNode: ~Copyable {
     /// Whether the others could elect another leader without this one's vote, for all that it knows: who is silent may
     /// hear others, who repairs its log does not vote.
     package var hasHeirs: Bool {
-        peers.count { $0.counts } >= configuration.membership.quorum
+        peers.count { $0.counts } >= membership.quorum
     }
     var peers: [Progress]
     let peerIDs: [NodeID]
@@ -120,6 +122,7 @@ package struct RaftNode: ~Copyable {
         )
         let members = configuration.membership
         self.configuration = configuration
+        membership = members
         isVoter = members.isVoter(configuration.node)
         // In local variables: the optimizer of Swift 6.3 destroys properties that were never set if one
         // of them is changed in a branch before all are.

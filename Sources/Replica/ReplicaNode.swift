@@ -387,7 +387,7 @@ package struct ReplicaNode: ~Copyable {
             if peers[at].node == leader { isConnected = true }
         }
         // What this node has on its disk counts for nothing while it repairs.
-        let quorum = raft.configuration.membership.quorum
+        let quorum = raft.membership.quorum
         return isConnected && (raft.participation == .full || others >= quorum)
     }
 

@@ -241,7 +241,7 @@ extension ReplicaNode {
             // One whose log is being repaired can say so when it is whole.
             if isAround, progress.counts, condition?.serves == true, reaches { ready += 1 }
         }
-        return (hasLog ? possible : ready) >= configuration.raft.membership.quorum
+        return (hasLog ? possible : ready) >= raft.membership.quorum
     }
 
     /// Whether a node came in empty, and waits for a state: it will say what it is given.
@@ -265,7 +265,7 @@ extension ReplicaNode {
 
     /// The newest digest that most nodes have.
     private var majorityMark: DigestMark? {
-        let quorum = configuration.raft.membership.quorum
+        let quorum = raft.membership.quorum
         var candidates = peers.flatMap(\.marks)
         candidates += machine.digest.marks
         candidates.sort { $0.index > $1.index }
@@ -299,6 +299,6 @@ extension ReplicaNode {
             }
         }
         let most = votes.values.max() ?? 0
-        return votes.count > 1 && most + silent < configuration.raft.membership.quorum
+        return votes.count > 1 && most + silent < raft.membership.quorum
     }
 }

@@ -60,7 +60,7 @@ extension ReplicaNode {
         if isAlone { return store.manifest == nil ? nil : .isAlone }
         // A state that differs serves nobody.
         guard quarantine == nil else { return nil }
-        let membership = configuration.raft.membership
+        let membership = raft.membership
         let needed = min(membership.quorum, membership.voters.count - 1)
         let serving = otherVoters(at: now).count { $0.condition.serves }
         return serving >= needed || isOneOfTwoThatDiffer(at: now)

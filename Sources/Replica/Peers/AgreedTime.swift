@@ -134,7 +134,7 @@ extension ReplicaNode {
     func agreedTime(at now: Instant, wall: WallTime) -> Timestamp? {
         AgreedTime.reading(
             own: wall.milliseconds,
-            voters: configuration.raft.membership.voters.count,
+            voters: raft.membership.voters.count,
             clocks: knownClocks(at: now),
             waitsForAll: now.nanoseconds(since: leaderSince) < ReplicaNode.patienceForClocks
         ).map { Timestamp(milliseconds: $0) }
@@ -160,7 +160,7 @@ extension ReplicaNode {
     /// Each voter's clock is known, also of those that are away: half of them being wrong can be told.
     package var knowsAllClocks: Bool {
         knownClocks(at: lastTurnAt).reduce(1) { known, _ in known + 1 }
-            == configuration.raft.membership.voters.count
+            == raft.membership.voters.count
     }
 
     /// Enough clocks are known in this turn for something to be proposed.
@@ -175,7 +175,7 @@ extension ReplicaNode {
     private func clockCorrection(beyond tolerance: UInt64) -> Int64 {
         AgreedTime.correction(
             own: lastWall.milliseconds,
-            voters: configuration.raft.membership.voters.count,
+            voters: raft.membership.voters.count,
             clocks: knownClocks(at: lastTurnAt),
             tolerance: tolerance
         )

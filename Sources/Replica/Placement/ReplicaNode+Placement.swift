@@ -50,7 +50,7 @@ package enum PlacementNotice: Hashable, Sendable {
 extension ReplicaNode {
     private static var lookInterval: Duration { .seconds(1) }
 
-    private var voters: [NodeID] { raft.configuration.membership.voters.sorted() }
+    private var voters: [NodeID] { raft.membership.voters }
 
     /// Round trips between all voters, from own measurements and the others' reports.
     package var roundTrips: RoundTrips {

@@ -312,7 +312,7 @@ extension ReplicaNode {
         } catch {
             let reason = "\(error), at \(install.source)"
             let others = otherVoters(at: now).filter { $0.node != install.source }
-            let areAllThere = others.count + 2 >= configuration.raft.membership.voters.count
+            let areAllThere = others.count + 2 >= raft.membership.voters.count
             let limit =
                 others.contains { $0.condition == .healthy }
                 ? ReplicaNode.maxRefusedForOthers

@@ -134,7 +134,7 @@ extension ReplicaNode {
 
     /// What a majority of the nodes has room for, whatever this one has.
     package func majorityRoom(at now: Instant) -> DiskRoom {
-        let members = raft.configuration.membership
+        let members = raft.membership
         var reached = 0
         var withRoom = 0
         var withReserve = 0
@@ -227,7 +227,7 @@ extension ReplicaNode {
     private mutating func leaveOfficeForStall(at now: Instant) {
         // Alone there is nobody to leave it to. Nor is there while others repair their logs and the rest is too few: its own
         // vote would wait for the disk. While it leads it gives them what they lack.
-        guard raft.configuration.membership.quorum > 1, raft.hasQuorum, raft.hasHeirs else {
+        guard raft.membership.quorum > 1, raft.hasQuorum, raft.hasHeirs else {
             return
         }
         guard !raft.isTransferring else {

@@ -240,7 +240,7 @@ extension ReplicaNode {
         // So many are there without a state that nobody is to have one any more.
         let isServed = others.contains { $0.condition.serves }
         let isDeserted =
-            !isServed && others.count + 1 >= configuration.raft.membership.quorum
+            !isServed && others.count + 1 >= raft.membership.quorum
         // An operator wanted another state than this one: it comes back only where all gave theirs up at once.
         if stateFault == nil, !isDeserted { return }
         if isStateOfNoUse {
@@ -268,7 +268,7 @@ extension ReplicaNode {
     private mutating func isStateWithheld(at now: Instant) -> Bool {
         guard let withheld = pulling.withheld, withheld.by == raft.leader else { return false }
         let serving = otherVoters(at: now).count { $0.condition.serves }
-        guard serving >= configuration.raft.membership.quorum else {
+        guard serving >= raft.membership.quorum else {
             // They could not agree yet, though their states may be the same.
             pulling.withheld = (withheld.by, now)
             return false
@@ -313,7 +313,7 @@ extension ReplicaNode {
     /// Who was not heard for so long may be gone for good.
     static var patienceWithTheLost: Duration { .seconds(600) }
 
-    var isAlone: Bool { configuration.isAlone }
+    var isAlone: Bool { raft.membership.voters.count < 2 }
 
     // MARK: For checkers
 

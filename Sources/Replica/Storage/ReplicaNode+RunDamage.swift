@@ -84,7 +84,7 @@ extension ReplicaNode {
         scrubbing.state.findings.allSatisfy {
             $0.failure.part == .list && !$0.failure.isUnread && $0.offset >= run.footerOffset
         } && scrubbing.state.known.values.count { $0 == .kept } == 1 && store.mended.isEmpty
-            && otherVoters(at: now).count >= configuration.raft.membership.quorum
+            && otherVoters(at: now).count >= raft.membership.quorum
     }
 
     mutating func noteKept(at now: Instant) {
@@ -109,7 +109,7 @@ extension ReplicaNode {
             $0.condition.serves && keepsUp($0.node, among: others, at: now)
         }
         // Without comparing there is nothing to confirm.
-        let needed = configuration.digestInterval == nil ? 1 : configuration.raft.membership.quorum
+        let needed = configuration.digestInterval == nil ? 1 : raft.membership.quorum
         return serving >= needed
             && others.contains { $0.condition == .healthy }
             && !others.contains {
@@ -142,7 +142,7 @@ extension ReplicaNode {
     /// The other voters that can be reached, and what they say of themselves.
     func otherVoters(at now: Instant) -> [(node: NodeID, condition: NodeCondition)] {
         peers.compactMap { peer in
-            guard configuration.raft.membership.isVoter(peer.node), isReachable(peer, at: now),
+            guard raft.membership.isVoter(peer.node), isReachable(peer, at: now),
                 let condition = peer.status?.condition
             else { return nil }
             return (peer.node, condition)
