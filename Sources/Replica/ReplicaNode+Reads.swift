@@ -24,7 +24,7 @@ extension ReplicaNode {
             peers.contains(where: { $0.node == leader && $0.isConnected })
         {
             let round = reads.beginRound(at: now)
-            output.messages.append(.init(to: leader, message: .readIndex(round: round)))
+            output.send(.readIndex(round: round), to: leader)
         }
     }
 
@@ -36,7 +36,7 @@ extension ReplicaNode {
             peers.contains(where: { $0.node == leader && $0.isConnected })
         else { return }
         for round in reads.takeOverdue(at: now, retryAfter: configuration.forwardRetry) {
-            output.messages.append(.init(to: leader, message: .readIndex(round: round)))
+            output.send(.readIndex(round: round), to: leader)
         }
     }
 

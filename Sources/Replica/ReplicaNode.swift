@@ -406,7 +406,7 @@ package struct ReplicaNode: ~Copyable {
         while i < actions.count {
             switch actions[i] {
             case .send(let message):
-                output.messages.append(.init(to: message.to, message: .raft(message)))
+                output.send(.raft(message), to: message.to)
             case .persist(let write):
                 if registry?.follow(write.entries, after: write.truncateAfter) == true {
                     doMembersChange = true
@@ -480,15 +480,11 @@ package struct ReplicaNode: ~Copyable {
             toldCondition = condition
             nextPingAt = now.advanced(by: pingInterval)
             for peer in peers where peer.isConnected {
-                output.messages.append(
-                    .init(to: peer.node, message: .ping(sentAt: now, status))
-                )
+                output.send(.ping(sentAt: now, status), to: peer.node)
                 // Until all have met it is said again and again: any message may be lost.
                 if registry?.durable.isFormed == false { sendMembers(to: peer.node) }
                 guard sharesRoundTrips || !isFullyUpgraded else { continue }
-                output.messages.append(
-                    .init(to: peer.node, message: .roundTrips(roundTripReport(at: now)))
-                )
+                output.send(.roundTrips(roundTripReport(at: now)), to: peer.node)
             }
         }
         watchPlacement(at: now)

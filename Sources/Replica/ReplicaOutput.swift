@@ -37,6 +37,11 @@ package struct ReplicaOutput: ~Copyable {
 
     package init() {}
 
+    @inline(__always)
+    mutating func send(_ message: consuming PeerMessage, to peer: NodeID) {
+        messages.append(Envelope(to: peer, message: message))
+    }
+
     /// Empties all parts, keeping their memory.
     package mutating func removeAll() {
         messages.empty()

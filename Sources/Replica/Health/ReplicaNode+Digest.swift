@@ -152,7 +152,7 @@ extension ReplicaNode {
             nextDigestAt = min(nextDigestAt, now.advanced(by: pause))
         } else if let leader = raft.leader, comparison.askedAt?.advanced(by: pause) ?? now <= now {
             comparison.askedAt = now
-            output.messages.append(.init(to: leader, message: .pull(.comparisonWanted(index))))
+            output.send(.pull(.comparisonWanted(index)), to: leader)
         }
     }
 

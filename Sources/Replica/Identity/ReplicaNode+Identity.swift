@@ -275,8 +275,6 @@ extension ReplicaNode {
 
     mutating func sendMembers(to peer: NodeID) {
         guard let registry else { return }
-        output.messages.append(
-            .init(to: peer, message: .members(registry.tags, isFormed: registry.durable.isFormed))
-        )
+        output.send(.members(registry.tags, isFormed: registry.durable.isFormed), to: peer)
     }
 }

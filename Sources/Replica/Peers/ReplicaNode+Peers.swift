@@ -117,10 +117,10 @@ extension ReplicaNode {
             requests.requeueAll()
             reads.requeueAll()
         }
-        output.messages.append(.init(to: peer, message: .ping(sentAt: now, status)))
+        output.send(.ping(sentAt: now, status), to: peer)
         // Before the members, so that a new cluster's first leader knows every release.
         if configuration.release.level > .one {
-            output.messages.append(.init(to: peer, message: .roundTrips(roundTripReport(at: now))))
+            output.send(.roundTrips(roundTripReport(at: now)), to: peer)
         }
         sendMembers(to: peer)
     }
@@ -171,9 +171,7 @@ extension ReplicaNode {
         case .pull(let message): received(message, from: peer, at: now)
         case .ping(let sentAt, let status):
             note(status, of: i)
-            output.messages.append(
-                .init(to: peer, message: .pong(sentAt: sentAt, wall: wall(at: now), self.status))
-            )
+            output.send(.pong(sentAt: sentAt, wall: wall(at: now), self.status), to: peer)
         case .members(let tags, let isFormed):
             receiveMembers(tags, isFormed: isFormed, from: peer, at: now)
         case .pong(let sentAt, let wall, let status):

@@ -211,7 +211,7 @@ extension ReplicaNode {
                 )
                 return true
             }
-            output.messages.append(.init(to: leader, message: .forward(forward)))
+            output.send(.forward(forward), to: leader)
         }
     }
 
@@ -235,9 +235,7 @@ extension ReplicaNode {
     private mutating func tell(_ refused: [ForwardQueue.Origin]) {
         for origin in refused {
             counters.forwardsRefused += 1
-            output.messages.append(
-                .init(to: origin.peer, message: .forwardRefused(number: origin.number))
-            )
+            output.send(.forwardRefused(number: origin.number), to: origin.peer)
         }
     }
 
@@ -251,9 +249,7 @@ extension ReplicaNode {
             )
         else {
             counters.forwardsRefused += 1
-            output.messages.append(
-                .init(to: peer, message: .forwardRefused(number: forward.number))
-            )
+            output.send(.forwardRefused(number: forward.number), to: peer)
             return
         }
         counters.forwardedIn += UInt64(taken)

@@ -129,7 +129,7 @@ extension ReplicaNode {
             offset: UInt64(offset),
             count: UInt32(install.asked)
         )
-        output.messages.append(.init(to: install.source, message: .pull(message)))
+        output.send(.pull(message), to: install.source)
     }
 
     /// Asks again for what did not come.

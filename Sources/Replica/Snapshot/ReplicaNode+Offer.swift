@@ -40,7 +40,7 @@ extension ReplicaNode {
         guard mayHandOn(entry.index, mergedAt: merging.chosenAt, to: peer, at: lastTurnAt) else {
             return journal.lacks(index) || !comparison.isTold
         }
-        output.messages.append(.init(to: peer, message: .pull(.checkpointOffered(entry))))
+        output.send(.pull(.checkpointOffered(entry)), to: peer)
         return true
     }
 
@@ -144,9 +144,7 @@ extension ReplicaNode {
         _ bytes: [UInt8]?,
         to peer: NodeID
     ) {
-        output.messages.append(
-            .init(to: peer, message: .pull(.file(file, offset: offset, bytes)))
-        )
+        output.send(.pull(.file(file, offset: offset, bytes)), to: peer)
     }
 
     /// - Returns: whether the read was for a peer that fetches the checkpoint.

@@ -94,7 +94,7 @@ extension ReplicaNode {
                 from: wanted,
                 maxBytes: UInt32(size)
             )
-            output.messages.append(.init(to: peer.node, message: .pull(message)))
+            output.send(.pull(message), to: peer.node)
             return
         }
     }
@@ -212,9 +212,7 @@ extension ReplicaNode {
         }
         // Whoever lacks the same entries says which it has after them.
         let first = journal.nextEntry(from: from)
-        output.messages.append(
-            .init(to: peer, message: .pull(.entries(from: from, first: first, entries)))
-        )
+        output.send(.pull(.entries(from: from, first: first, entries)), to: peer)
     }
 
     /// Takes what was read, if it was read for a peer or for a backup.

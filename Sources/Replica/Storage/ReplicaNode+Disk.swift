@@ -302,7 +302,7 @@ extension ReplicaNode {
     /// Tells the peers at once what this node says of itself.
     mutating func tellStatus(at now: Instant) {
         for peer in peers where peer.isConnected {
-            output.messages.append(.init(to: peer.node, message: .ping(sentAt: now, status)))
+            output.send(.ping(sentAt: now, status), to: peer.node)
         }
     }
 }

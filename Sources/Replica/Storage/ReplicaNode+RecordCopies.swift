@@ -74,7 +74,7 @@ extension ReplicaNode {
 
     private mutating func answerWish(_ payload: [UInt8]?) {
         let wish = copies.wishes.removeFirst()
-        output.messages.append(.init(to: wish.peer, message: .pull(.record(wish.trace, payload))))
+        output.send(.pull(.record(wish.trace, payload)), to: wish.peer)
         for handle in copies.handles { store.unpin(handle) }
         copies.handles = []
         copies.underWay = nil

@@ -130,7 +130,7 @@ extension ReplicaNode {
     private mutating func ask(_ i: Int, for trace: RecordTrace, at now: Instant) {
         repairs[i].dueAt = now.advanced(by: ReplicaNode.pullPatience)
         for peer in peers where peer.isConnected && !repairs[i].without.contains(peer.node) {
-            output.messages.append(.init(to: peer.node, message: .pull(.recordWanted(trace))))
+            output.send(.pull(.recordWanted(trace)), to: peer.node)
         }
         if haveAllRefused(i) { postponeRepair(i, at: now) }
     }

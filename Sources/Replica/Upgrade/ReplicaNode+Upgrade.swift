@@ -48,7 +48,7 @@ extension ReplicaNode {
         let level = configuration.release.level
         guard leader == node else {
             guard activation.shouldAskLeader(at: now) else { return }
-            output.messages.append(.init(to: leader, message: .activationWanted(level)))
+            output.send(.activationWanted(level), to: leader)
             return
         }
         guard raft.proposalRefusal == nil, activation.shouldPropose(in: raft.currentTerm)
