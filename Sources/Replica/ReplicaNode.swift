@@ -45,11 +45,9 @@ package struct ReplicaNode: ~Copyable {
     var nextPingAt: Instant
     /// As the peers were told last.
     var toldCondition: NodeCondition?
-    var journalReads: [JournalReadTicket] = []
+    var diskReads = DiskReads()
     /// Journal reads that could not be planned yet.
-    var deferredReads: [JournalReadTicket] = []
-    var failedReads: [FailedRead] = []
-    var nextDiskReadNumber: UInt64 = 1
+    var deferredReads: [LogRead] = []
     var diskWatch = DiskWatch()
     var learning = Learning()
     /// What the peers were last told of `diskRoom`.
@@ -133,14 +131,12 @@ package struct ReplicaNode: ~Copyable {
     var isIntakeAsking = false
     /// Room is looked for again then.
     var nextIntakeTryAt: Instant
-    /// Parts of the intake that are read again; a page of the first one is, under this number.
+    /// Parts of the intake that are read again, a page of the first one at a time.
     var intakeReadings: [IntakeReading]
-    var intakeRead: (number: UInt64, began: Instant)?
     var nextIntakeReadAt: Instant
     var placement: Placement
     var activation: Activation
     var backups: [Backup] = []
-    var backupReads = BackupReads()
     package var counters = ReplicaCounters()
     /// As in `RaftNode`: without it each call of a method that does not change the node copies all of it.
     private let place: (any Sendable)? = nil
@@ -424,9 +420,7 @@ package struct ReplicaNode: ~Copyable {
             case .readRefused(let number):
                 readAnswered(number, index: nil)
             case .readEntries(let peer, let from, let maxBytes):
-                planJournalRead(
-                    JournalReadTicket(peer: peer, from: from, maxBytes: maxBytes)
-                )
+                planJournalRead(LogRead(peer: peer, from: from, maxBytes: maxBytes))
             case .repaired(let index):
                 repairEnded(through: index)
             case .transferEnded(let target, let succeeded):

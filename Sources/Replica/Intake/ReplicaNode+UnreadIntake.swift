@@ -58,7 +58,8 @@ extension ReplicaNode {
 
     /// Part of the house-keeping: goes on with the next part.
     mutating func readIntakeAgain(at now: Instant) {
-        guard !intakeReadings.isEmpty, intakeRead == nil, nextIntakeReadAt <= now else { return }
+        guard !intakeReadings.isEmpty, nextIntakeReadAt <= now else { return }
+        for case .intake in diskReads.owners { return }
         // In turn, so that a page which is lost for good keeps no other part waiting.
         intakeReadings.append(intakeReadings.removeFirst())
         takeInWhatWasRead(at: now)
@@ -67,38 +68,24 @@ extension ReplicaNode {
 
     private mutating func readNextPage(at now: Instant) {
         guard let reading = intakeReadings.first, let place = reading.next else { return }
-        let read = DiskRead(
-            number: nextDiskReadNumber,
-            file: reading.part.place.file,
-            offset: place.lowerBound,
-            count: place.count
-        )
-        nextDiskReadNumber += 1
-        intakeRead = (read.number, now)
-        output.loads.append(read)
+        let read = DiskRead(reading.part.place.file, at: place.lowerBound, count: place.count)
+        diskReads.issue(read, for: .intake(began: now), into: &output)
     }
 
-    /// - Returns: whether the read was of the intake.
     mutating func intakeReadCompleted(
-        _ number: UInt64,
         _ result: Result<[UInt8], DiskError>,
+        began: Instant,
         at now: Instant
-    ) -> Bool {
-        guard let read = intakeRead, read.number == number else { return false }
-        intakeRead = nil
+    ) {
         if intakeReadings[0].nextIsRead(result) {
-            if intakeReadings[0].next != nil {
-                readNextPage(at: now)
-                return true
-            }
+            if intakeReadings[0].next != nil { return readNextPage(at: now) }
         } else {
             // A bad place may take seconds, and other reads wait behind it.
-            let took = Duration.nanoseconds(Int64(clamping: now.nanoseconds(since: read.began)))
+            let took = Duration.nanoseconds(Int64(clamping: now.nanoseconds(since: began)))
             let rest = max(.milliseconds(500), min(took * 10, .seconds(30)))
             nextIntakeReadAt = now.advanced(by: rest)
         }
         takeInWhatWasRead(at: now)
-        return true
     }
 
     /// Takes in the records of the first part, as far as its pages are there.

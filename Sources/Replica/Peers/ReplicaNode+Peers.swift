@@ -1,4 +1,4 @@
-package import Journal
+import Journal
 package import Raft
 import Verification
 
@@ -44,15 +44,6 @@ package struct PeerState: Hashable, Sendable {
         if marks.count == StateDigest.maxMarks { marks.removeFirst() }
         marks.append(mark)
     }
-}
-
-/// A read of the journal under way for a peer that lags.
-struct JournalReadTicket {
-    var peer: NodeID
-    var from: LogIndex
-    var maxBytes: Int
-    /// Set once it is planned.
-    var read: DiskRead?
 }
 
 extension ReplicaNode {
@@ -228,64 +219,18 @@ extension ReplicaNode {
 
     /// Reads for a peer, one at a time: the core asks again after a while, and while the disk hangs
     /// its wishes must not pile up.
-    mutating func planJournalRead(_ ticket: JournalReadTicket) {
+    mutating func planJournalRead(_ wanted: LogRead) {
         // Only its last wish counts.
-        deferredReads.removeAll { $0.peer == ticket.peer }
-        if let underWay = journalReads.first(where: { $0.peer == ticket.peer }) {
-            if underWay.from != ticket.from { deferredReads.append(ticket) }
+        deferredReads.removeAll { $0.peer == wanted.peer }
+        for case .replication(let underWay) in diskReads.owners where underWay.peer == wanted.peer {
+            if underWay.from != wanted.from { deferredReads.append(wanted) }
             return
         }
-        if offerCheckpoint(to: ticket.peer, lacking: ticket.from) { return }
-        guard var read = journal.planRead(from: ticket.from, maxBytes: ticket.maxBytes) else {
+        if offerCheckpoint(to: wanted.peer, lacking: wanted.from) { return }
+        guard let read = journal.planRead(from: wanted.from, maxBytes: wanted.maxBytes) else {
             // Applied here but not on this disk yet: it will be, or the node will stop.
-            deferredReads.append(ticket)
-            return
+            return deferredReads.append(wanted)
         }
-        read.number = nextDiskReadNumber
-        nextDiskReadNumber += 1
-        var ticket = ticket
-        ticket.read = read
-        journalReads.append(ticket)
-        output.diskReads.append(read)
-    }
-
-    /// A read of `output.diskReads` is done.
-    package mutating func readCompleted(
-        _ number: UInt64,
-        _ result: Result<[UInt8], DiskError>,
-        at now: Instant
-    ) {
-        if triesAgain(number, result, at: now) { return }
-        if pulled(number, result) || logScrubbed(number, result) { return }
-        if intakeReadCompleted(number, result, at: now) { return }
-        if loadCompleted(number, result, at: now) || mergeReadCompleted(number, result, at: now)
-            || stateScrubbed(number, result, at: now) || recordExamined(number, result, at: now)
-            || copyRead(number, result)
-        {
-            return
-        }
-        guard let i = journalReads.firstIndex(where: { $0.read?.number == number }),
-            let read = journalReads[i].read
-        else { return }
-        let ticket = journalReads.remove(at: i)
-        do {
-            let entries = try journal.entries(
-                in: result,
-                of: read,
-                from: ticket.from,
-                maxBytes: ticket.maxBytes
-            )
-            raft.entriesRead(
-                for: ticket.peer,
-                from: ticket.from,
-                entries: entries,
-                at: now,
-                into: &actions
-            )
-            settle(at: now)
-        } catch {
-            // The core asks again after an election time-out, if the peer still needs it.
-            readFailed(error)
-        }
+        diskReads.issue(read, for: .replication(wanted), into: &output)
     }
 }

@@ -79,17 +79,10 @@ extension ReplicaNode {
             return answerFile(file, offset, nil, to: peer)
         }
         // The answer is on its way, from a slow disk.
-        guard !pulling.files.contains(where: { $0.peer == peer }) else { return }
+        guard !diskReads.owners.contains(.snapshotChunk(for: peer)) else { return }
         pulling.offered[at].lastRun = offered.handles.first { store.run($0)?.file == file }
-        let read = DiskRead(
-            number: nextDiskReadNumber,
-            file: file,
-            offset: Int(offset),
-            count: count
-        )
-        nextDiskReadNumber += 1
-        pulling.files.append((peer, read))
-        output.loads.append(read)
+        let read = DiskRead(file, at: Int(offset), count: count)
+        diskReads.issue(read, for: .snapshotChunk(for: peer), into: &output)
     }
 
     private mutating func beginOffer(to peer: NodeID, at now: Instant) {
@@ -138,23 +131,7 @@ extension ReplicaNode {
     /// The log that a peer needs behind the checkpoint that it fetches begins there.
     var oldestOffered: LogIndex? { pulling.offered.map(\.manifest.entry.index).min() }
 
-    private mutating func answerFile(
-        _ file: String,
-        _ offset: UInt64,
-        _ bytes: [UInt8]?,
-        to peer: NodeID
-    ) {
+    mutating func answerFile(_ file: String, _ offset: UInt64, _ bytes: [UInt8]?, to peer: NodeID) {
         output.send(.pull(.file(file, offset: offset, bytes)), to: peer)
-    }
-
-    /// - Returns: whether the read was for a peer that fetches the checkpoint.
-    mutating func fileRead(_ number: UInt64, _ result: Result<[UInt8], DiskError>) -> Bool {
-        guard let i = pulling.files.firstIndex(where: { $0.read.number == number }) else {
-            return false
-        }
-        let (peer, read) = pulling.files.remove(at: i)
-        // What cannot be read is not there; the peer begins anew.
-        answerFile(read.file, UInt64(read.offset), try? result.get(), to: peer)
-        return true
     }
 }

@@ -16,12 +16,8 @@ struct Pulling {
     var restsUntil: Instant?
     /// How long that lasted, and how many entries were missing then.
     var rest = (time: Duration.zero, missing: UInt64.max)
-    /// Reads of the journal for peers that asked, one a peer, and for this node's own gaps.
-    var reads: [Read] = []
     /// Checkpoints that peers fetch, one a peer.
     var offered: [Offered] = []
-    /// Reads of their files for peers that asked, one a peer.
-    var files: [(peer: NodeID, read: DiskRead)] = []
     /// The first entry that each peer says it has from the one on that it was asked for, and has not got.
     var oldest: [NodeID: LogIndex] = [:]
     var oldestFrom = LogIndex.zero
@@ -33,12 +29,6 @@ struct Pulling {
     /// The piece that the source of a checkpoint said last that it has not got.
     var missing: (file: String, offset: Int)?
 
-    struct Read {
-        var peer: NodeID
-        var from: LogIndex
-        var maxBytes: Int
-        var read: DiskRead
-    }
 }
 
 extension ReplicaNode {
@@ -178,7 +168,7 @@ extension ReplicaNode {
     // MARK: Answering
 
     private mutating func serve(_ peer: NodeID, from: LogIndex, maxBytes: Int) {
-        guard !pulling.reads.contains(where: { $0.peer == peer }) else { return }
+        for case .pull(let underWay) in diskReads.owners where underWay.peer == peer { return }
         let maxBytes = min(maxBytes, PieceSize.largest)
         guard from > .zero, from <= raft.commitIndex else {
             answer(peer, from, [])
@@ -192,19 +182,15 @@ extension ReplicaNode {
             )
             return
         }
-        guard var read = journal.planRead(from: from, maxBytes: maxBytes) else {
+        guard let read = journal.planRead(from: from, maxBytes: maxBytes) else {
             answer(peer, from, [])
             return
         }
-        read.number = nextDiskReadNumber
-        nextDiskReadNumber += 1
-        pulling.reads.append(
-            Pulling.Read(peer: peer, from: from, maxBytes: maxBytes, read: read)
-        )
-        output.diskReads.append(read)
+        let wanted = LogRead(peer: peer, from: from, maxBytes: maxBytes)
+        diskReads.issue(read, for: .pull(wanted), into: &output)
     }
 
-    private mutating func answer(_ peer: NodeID, _ from: LogIndex, _ entries: [Entry]) {
+    mutating func answer(_ peer: NodeID, _ from: LogIndex, _ entries: [Entry]) {
         if peer == configuration.raft.node {
             // What could not be read is tried again as if no answer had come.
             if journal.fill(entries) { pulling.asked = nil }
@@ -215,27 +201,4 @@ extension ReplicaNode {
         output.send(.pull(.entries(from: from, first: first, entries)), to: peer)
     }
 
-    /// Takes what was read, if it was read for a peer or for a backup.
-    ///
-    /// - Returns: whether it was.
-    mutating func pulled(_ number: UInt64, _ result: Result<[UInt8], DiskError>) -> Bool {
-        if fileRead(number, result) || backupRead(number, result) { return true }
-        guard let i = pulling.reads.firstIndex(where: { $0.read.number == number }) else {
-            return false
-        }
-        let asked = pulling.reads.remove(at: i)
-        do {
-            let entries = try journal.entries(
-                in: result,
-                of: asked.read,
-                from: asked.from,
-                maxBytes: asked.maxBytes
-            )
-            answer(asked.peer, asked.from, entries)
-        } catch {
-            answer(asked.peer, asked.from, [])
-            readFailed(error)
-        }
-        return true
-    }
 }

@@ -33,21 +33,17 @@ struct Backup {
     var firstIndex: LogIndex
 }
 
-/// Reads under way for backups.
-struct BackupReads {
-    enum Part {
+/// What a disk read is to bring for a backup.
+struct BackupRead: Equatable {
+    enum Part: Equatable {
         case file
         /// Entries from this one through the other.
         case log(from: LogIndex, through: LogIndex)
     }
-    struct Read {
-        /// Whose it is.
-        var backup: UInt64
-        var context: UInt64
-        var part: Part
-        var read: DiskRead
-    }
-    var reads: [Read] = []
+    /// Whose it is.
+    var backup: UInt64
+    var context: UInt64
+    var part: Part
 }
 
 /// What a backup consists of, as far as it is known.
@@ -212,13 +208,10 @@ extension ReplicaNode {
         guard let run = pinned.manifest.runs.first(where: { $0.file == file }),
             offset < UInt64(run.bytes)
         else { return .notInIt }
-        let read = DiskRead(
-            number: 0,
-            file: file,
-            offset: Int(offset),
-            count: min(ReplicaNode.backupPiece, run.bytes - Int(offset))
-        )
-        begin(read, .file, of: id, context)
+        let count = min(ReplicaNode.backupPiece, run.bytes - Int(offset))
+        let wanted = BackupRead(backup: id, context: context, part: .file)
+        let read = DiskRead(file, at: Int(offset), count: count)
+        diskReads.issue(read, for: .backup(wanted), into: &output)
         return .begun
     }
 
@@ -240,52 +233,32 @@ extension ReplicaNode {
                 maxBytes: ReplicaNode.backupPiece
             )
         else { return .notInIt }
-        begin(
-            read,
-            .log(from: LogIndex(index), through: pinned.manifest.entry.index),
-            of: id,
-            context
-        )
+        let part = BackupRead.Part.log(from: LogIndex(index), through: pinned.manifest.entry.index)
+        let wanted = BackupRead(backup: id, context: context, part: part)
+        diskReads.issue(read, for: .backup(wanted), into: &output)
         return .begun
     }
 
-    private mutating func begin(
-        _ read: DiskRead,
-        _ part: BackupReads.Part,
-        of backup: UInt64,
-        _ context: UInt64
+    mutating func backupRead(
+        _ done: BackupRead,
+        _ result: Result<[UInt8], DiskError>,
+        of read: DiskRead
     ) {
-        var read = read
-        read.number = nextDiskReadNumber
-        nextDiskReadNumber += 1
-        backupReads.reads.append(
-            BackupReads.Read(backup: backup, context: context, part: part, read: read)
-        )
-        // Beside the log's own thread: no commit waits for it.
-        output.loads.append(read)
-    }
-
-    /// - Returns: whether the read was for a backup.
-    mutating func backupRead(_ number: UInt64, _ result: Result<[UInt8], DiskError>) -> Bool {
-        guard let i = backupReads.reads.firstIndex(where: { $0.read.number == number }) else {
-            return false
-        }
-        let done = backupReads.reads.remove(at: i)
         do throws(JournalError) {
-            let piece = try piece(of: done, result)
+            let piece = try piece(done.part, in: result, of: read)
             if piece.isEmpty, case .log(let from, _) = done.part {
                 // Its segment was given up or made again meanwhile.
-                guard let read = journal.planRead(from: from, maxBytes: ReplicaNode.backupPiece)
+                guard let again = journal.planRead(from: from, maxBytes: ReplicaNode.backupPiece)
                 else {
                     // The backup lacks it; that says nothing new of the file.
-                    let gone = JournalError.missing(file: done.read.file)
+                    let gone = JournalError.missing(file: read.file)
                     output.backupPieces.append(
                         BackupPiece(context: done.context, result: .failure(gone))
                     )
-                    return true
+                    return
                 }
-                begin(read, done.part, of: done.backup, done.context)
-                return true
+                diskReads.issue(again, for: .backup(done), into: &output)
+                return
             }
             output.backupPieces.append(BackupPiece(context: done.context, result: .success(piece)))
         } catch {
@@ -296,20 +269,20 @@ extension ReplicaNode {
             default: break
             }
         }
-        return true
     }
 
     private func piece(
-        of done: BackupReads.Read,
-        _ result: Result<[UInt8], DiskError>
+        _ part: BackupRead.Part,
+        in result: Result<[UInt8], DiskError>,
+        of read: DiskRead
     ) throws(JournalError) -> [UInt8] {
-        guard case .log(let from, let through) = done.part else {
+        guard case .log(let from, let through) = part else {
             let bytes: [UInt8]
             do { bytes = try result.get() } catch { throw .disk(error) }
-            guard bytes.count == done.read.count else {
+            guard bytes.count == read.count else {
                 throw .damaged(
-                    file: done.read.file,
-                    offset: done.read.offset + bytes.count,
+                    file: read.file,
+                    offset: read.offset + bytes.count,
                     what: "the file ends here"
                 )
             }
@@ -317,12 +290,12 @@ extension ReplicaNode {
         }
         let entries = try journal.entries(
             in: result,
-            of: done.read,
+            of: read,
             from: from,
             maxBytes: ReplicaNode.backupPiece
         )
         var records: [UInt8] = []
-        records.reserveCapacity(done.read.count)
+        records.reserveCapacity(read.count)
         for entry in entries where entry.index <= through {
             EntryRecords.append(entry, to: &records)
         }
@@ -396,9 +369,10 @@ extension ReplicaNode {
         guard !backups.isEmpty else { return }
         prepareBackups(at: now)
         // Who waits for a piece asks for it, however long the disk takes.
-        for at in backups.indices
-        where backupReads.reads.contains(where: { $0.backup == backups[at].id }) {
-            backups[at].askedAt = now
+        for case .backup(let read) in diskReads.owners {
+            for at in backups.indices where backups[at].id == read.backup {
+                backups[at].askedAt = now
+            }
         }
         let patience = ReplicaNode.backupPatience
         for backup in backups where backup.askedAt.advanced(by: patience) <= now {

@@ -30,9 +30,6 @@ extension ReplicaNode {
         return .loading
     }
 
-    /// Attempts' records under way.
-    package var loadsUnderWay: Int { loads.count }
-
     private mutating func enqueue(_ waiter: LoadTable.Waiter) {
         placesToLoad.removeAll(keepingCapacity: true)
         machine.unloaded(waiter.attempt, into: &placesToLoad)
@@ -46,13 +43,9 @@ extension ReplicaNode {
         failures: Int = 0,
         _ waiters: [LoadTable.Waiter] = []
     ) {
-        let read = store.read(place.location, number: nextDiskReadNumber)
-        nextDiskReadNumber += 1
+        let read = diskReads.issue(store.read(place.location, number: 0), for: .load, into: &output)
         store.pin(place.location.run)
-        var load = LoadTable.Load(place: place, read: read, waiters: waiters)
-        load.failures = failures
-        loads.begin(load)
-        output.loads.append(read)
+        loads.begin(LoadTable.Load(place: place, read: read, waiters: waiters, failures: failures))
     }
 
     /// Whether all that a committed entry names is in memory; what is not is read.
@@ -85,26 +78,21 @@ extension ReplicaNode {
         }
     }
 
-    /// A read of `output.loads` is done.
-    ///
-    /// - Returns: false if the read was none of these.
     mutating func loadCompleted(
         _ number: UInt64,
         _ result: Result<[UInt8], DiskError>,
         at now: Instant
-    ) -> Bool {
-        guard let load = loads.finish(number) else { return false }
+    ) {
+        guard let load = loads.finish(number) else { return }
         store.unpin(load.place.location.run)
         do {
             let bytes = try result.get()
             let record = try StateStore.record(in: bytes, of: load.read)
             try machine.load(record, from: load.place)
         } catch {
-            loadFailed(load, "\(error)", isChecksumWrong: error is JournalError, at: now)
-            return true
+            return loadFailed(load, "\(error)", isChecksumWrong: error is JournalError, at: now)
         }
         for waiter in load.waiters { goOn(waiter) }
-        return true
     }
 
     /// Who waited for a record finds the attempt in memory, or waits for another record; or there is no such attempt

@@ -28,7 +28,7 @@ struct Merging {
     var moved: [(from: RecordPlace, to: RecordLocation)] = []
     var bytesBefore = 0
     /// The read under way, and what it is to bring.
-    var read: (number: UInt64, read: DiskRead, entries: Range<Int>)?
+    var read: (number: UInt64, entries: Range<Int>)?
     /// A piece of this input could not be read: its records are read one by one, since what cannot be read may be
     /// one that nobody needs.
     var isCareful = false
@@ -157,10 +157,8 @@ extension ReplicaNode {
     }
 
     private mutating func read(_ file: String, at offset: Int, count: Int, entries: Range<Int>) {
-        let read = DiskRead(number: nextDiskReadNumber, file: file, offset: offset, count: count)
-        nextDiskReadNumber += 1
-        merging.read = (read.number, read, entries)
-        output.loads.append(read)
+        let read = DiskRead(file, at: offset, count: count)
+        merging.read = (diskReads.issue(read, for: .merge, into: &output).number, entries)
     }
 
     /// Reads as many of the live records from here on as lie within one piece.
@@ -178,34 +176,31 @@ extension ReplicaNode {
         read(run.file, at: start, count: end - start, entries: next..<last)
     }
 
-    /// A read of the merge is done.
-    ///
-    /// - Returns: false if the read was none of it.
     mutating func mergeReadCompleted(
-        _ number: UInt64,
         _ result: Result<[UInt8], DiskError>,
+        of read: DiskRead,
         at now: Instant
-    ) -> Bool {
-        guard let read = merging.read, read.number == number else { return false }
+    ) {
+        guard let wanted = merging.read, wanted.number == read.number else { return }
         merging.read = nil
         do {
             let bytes = try result.get()
-            if try merging.takeList(bytes) { return true }
+            if try merging.takeList(bytes) { return }
             if case .copying(let entries, _) = merging.phase {
-                for entry in entries[read.entries] {
-                    try copy(entry, bytes, read.read)
+                for entry in entries[wanted.entries] {
+                    try copy(entry, bytes, read)
                 }
-                merging.phase = .copying(entries, next: read.entries.upperBound)
+                merging.phase = .copying(entries, next: wanted.entries.upperBound)
             }
         } catch let error as DiskError {
             if case .copying = merging.phase, !merging.isCareful {
                 merging.isCareful = true
-                return true
+                return
             }
             // What was copied so far would be copied again and again.
             if error.isUnreadable {
                 mergeFoundDamage(.disk(error), at: now)
-                return true
+                return
             }
             abandonMerge(at: now)
             counters.storeFailures += 1
@@ -216,7 +211,6 @@ extension ReplicaNode {
         } catch {
             giveUpState("\(error)")
         }
-        return true
     }
 
     private mutating func copy(

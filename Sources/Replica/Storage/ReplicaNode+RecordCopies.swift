@@ -11,7 +11,7 @@ struct RecordCopies {
     }
     var wishes: [Wish] = []
     /// For the first of them.
-    var underWay: (search: RecordSearch, read: DiskRead)?
+    var underWay: RecordSearch?
     /// The runs that are looked through, pinned in the store.
     var handles: [Int] = []
 }
@@ -40,11 +40,8 @@ extension ReplicaNode {
         goOn(with: RecordSearch(for: .ordinal(trace.ordinal), in: store.manifest?.runs ?? []))
     }
 
-    /// - Returns: whether the read was for a peer's wish.
-    mutating func copyRead(_ number: UInt64, _ result: Result<[UInt8], DiskError>) -> Bool {
-        guard case (var search, let read)? = copies.underWay, read.number == number else {
-            return false
-        }
+    mutating func copyRead(_ result: Result<[UInt8], DiskError>, of read: DiskRead) {
+        guard var search = copies.underWay else { return }
         // What is damaged here as well is for this node's own scrub to tell.
         let bytes = try? result.get()
         if search.take(bytes) != nil, let bytes,
@@ -56,7 +53,6 @@ extension ReplicaNode {
             goOn(with: search)
         }
         lookForCopy()
-        return true
     }
 
     /// A record in the form that the peer had: its merges may have dropped the details sooner than this node's.
@@ -68,8 +64,8 @@ extension ReplicaNode {
     }
 
     private mutating func goOn(with search: RecordSearch) {
-        guard let read = read(for: search) else { return answerWish(nil) }
-        copies.underWay = (search, read)
+        guard read(search, for: .recordCopy) != nil else { return answerWish(nil) }
+        copies.underWay = search
     }
 
     private mutating func answerWish(_ payload: [UInt8]?) {
@@ -81,11 +77,8 @@ extension ReplicaNode {
     }
 
     /// Has the next piece of a search read; `nil` if the search is over.
-    mutating func read(for search: RecordSearch) -> DiskRead? {
+    mutating func read(_ search: RecordSearch, for owner: DiskReads.Owner) -> DiskRead? {
         guard let (file, offset, count) = search.wanted else { return nil }
-        let read = DiskRead(number: nextDiskReadNumber, file: file, offset: offset, count: count)
-        nextDiskReadNumber += 1
-        output.loads.append(read)
-        return read
+        return diskReads.issue(DiskRead(file, at: offset, count: count), for: owner, into: &output)
     }
 }

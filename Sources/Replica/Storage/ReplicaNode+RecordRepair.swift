@@ -89,7 +89,7 @@ extension ReplicaNode {
     // MARK: What is left of it
 
     private mutating func examine(_ i: Int, _ search: RecordSearch, at now: Instant) {
-        guard let read = read(for: search) else {
+        guard let read = read(search, for: .repair) else {
             repairs[i].phase = .unexamined
             repairs[i].awaitedUntil = now
             return postponeRepair(i, at: now)
@@ -97,22 +97,17 @@ extension ReplicaNode {
         repairs[i].phase = .examining(search, read)
     }
 
-    /// - Returns: whether the read was for a repair.
     mutating func recordExamined(
-        _ number: UInt64,
         _ result: Result<[UInt8], DiskError>,
+        of read: DiskRead,
         at now: Instant
-    ) -> Bool {
+    ) {
         for i in repairs.indices {
-            guard case .examining(var search, let read) = repairs[i].phase, read.number == number
-            else { continue }
+            guard case .examining(var search, read) = repairs[i].phase else { continue }
             let bytes = try? result.get()
             guard let entry = search.take(bytes), let bytes,
                 let trace = RecordTrace(of: bytes, entry)
-            else {
-                examine(i, search, at: now)
-                return true
-            }
+            else { return examine(i, search, at: now) }
             if (try? StateStore.record(in: bytes, of: read)) != nil {
                 // It was read wrongly, or before its repair.
                 forgetDamage(of: repairs.remove(at: i), at: now)
@@ -120,9 +115,8 @@ extension ReplicaNode {
                 repairs[i].phase = .asking(trace, entry)
                 ask(i, for: trace, at: now)
             }
-            return true
+            return
         }
-        return false
     }
 
     // MARK: Asking

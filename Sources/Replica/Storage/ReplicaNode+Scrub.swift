@@ -7,8 +7,6 @@ struct Scrubbing {
     var budget = 0
     /// The log was looked at last.
     var isStatesTurn = false
-    /// The piece of a segment that is being looked at.
-    var log: DiskRead?
     /// When the round of the log began that is under way, or was the last one.
     var logBegan: Instant?
     /// Since when the log has had batches that the promise does not name.
@@ -67,7 +65,7 @@ extension ReplicaNode {
     }
 
     private mutating func scrubLog(at now: Instant) {
-        guard scrubbing.log == nil else { return }
+        guard !diskReads.owners.contains(.logScrub) else { return }
         if journal.beginsScrubRound {
             if let began = scrubbing.logBegan,
                 began.advanced(by: configuration.scrubInterval) > now
@@ -79,19 +77,8 @@ extension ReplicaNode {
             journal.renewsPromise = true
             registry?.renew()
         }
-        guard var read = journal.planScrub() else { return }
-        read.number = nextDiskReadNumber
-        nextDiskReadNumber += 1
+        guard let read = journal.planScrub() else { return }
         scrubbing.budget -= read.count
-        scrubbing.log = read
-        output.diskReads.append(read)
-    }
-
-    /// - Returns: whether the read was of the log, to look for damage.
-    mutating func logScrubbed(_ number: UInt64, _ result: Result<[UInt8], DiskError>) -> Bool {
-        guard let read = scrubbing.log, read.number == number else { return false }
-        scrubbing.log = nil
-        do { try journal.scrubbed(result, of: read) } catch { readFailed(error) }
-        return true
+        diskReads.issue(read, for: .logScrub, into: &output)
     }
 }

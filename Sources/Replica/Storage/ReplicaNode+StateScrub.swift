@@ -177,26 +177,17 @@ extension ReplicaNode {
             return
         }
         scrubbing.state.turnsWaited = 0
-        let read = DiskRead(
-            number: nextDiskReadNumber,
-            file: run.file,
-            offset: offset,
-            count: count
-        )
-        nextDiskReadNumber += 1
         scrubbing.budget -= count
-        scrubbing.state.read = read
-        output.loads.append(read)
+        let read = DiskRead(run.file, at: offset, count: count)
+        scrubbing.state.read = diskReads.issue(read, for: .stateScrub, into: &output)
     }
 
-    /// - Returns: whether the read was of a run, to look for damage.
     mutating func stateScrubbed(
-        _ number: UInt64,
         _ result: Result<[UInt8], DiskError>,
+        of read: DiskRead,
         at now: Instant
-    ) -> Bool {
-        if manifestScrubbed(number, result) { return true }
-        guard let read = scrubbing.state.read, read.number == number else { return false }
+    ) {
+        guard scrubbing.state.read == read else { return }
         scrubbing.state.read = nil
         if case .success(let bytes) = result {
             scrubbing.state.counts.bytes += UInt64(bytes.count)
@@ -204,7 +195,6 @@ extension ReplicaNode {
         if !takeList(result, at: now), case .reading(let scan) = scrubbing.state.phase {
             take(result, of: read, scan, at: now)
         }
-        return true
     }
 
     private mutating func take(

@@ -1,0 +1,57 @@
+package import Journal
+package import Raft
+
+extension ReplicaNode {
+    /// A read of `output.diskReads` or `output.loads` is done.
+    ///
+    /// An owner that can cancel its read ignores a stale result.
+    package mutating func readCompleted(
+        _ number: UInt64,
+        _ result: Result<[UInt8], DiskError>,
+        at now: Instant
+    ) {
+        guard let (read, owner) = diskReads.complete(number, result, at: now) else { return }
+        switch owner {
+        case .replication(let wanted):
+            // After a failure the core asks again within an election timeout.
+            do {
+                let entries = try entries(wanted, in: result, of: read)
+                raft.entriesRead(
+                    for: wanted.peer,
+                    from: wanted.from,
+                    entries: entries,
+                    at: now,
+                    into: &actions
+                )
+                settle(at: now)
+            } catch { readFailed(error) }
+        case .pull(let wanted):
+            do {
+                answer(wanted.peer, wanted.from, try entries(wanted, in: result, of: read))
+            } catch {
+                answer(wanted.peer, wanted.from, [])
+                readFailed(error)
+            }
+        case .snapshotChunk(let peer):
+            // An unreadable file is reported as missing; the peer starts over.
+            answerFile(read.file, UInt64(read.offset), try? result.get(), to: peer)
+        case .backup(let wanted): backupRead(wanted, result, of: read)
+        case .intake(let began): intakeReadCompleted(result, began: began, at: now)
+        case .logScrub: do { try journal.scrubbed(result, of: read) } catch { readFailed(error) }
+        case .manifestScrub: manifestScrubbed(result)
+        case .stateScrub: stateScrubbed(result, of: read, at: now)
+        case .load: loadCompleted(number, result, at: now)
+        case .merge: mergeReadCompleted(result, of: read, at: now)
+        case .repair: recordExamined(result, of: read, at: now)
+        case .recordCopy: copyRead(result, of: read)
+        }
+    }
+
+    private mutating func entries(
+        _ wanted: LogRead,
+        in result: Result<[UInt8], DiskError>,
+        of read: DiskRead
+    ) throws(JournalError) -> [Entry] {
+        try journal.entries(in: result, of: read, from: wanted.from, maxBytes: wanted.maxBytes)
+    }
+}
