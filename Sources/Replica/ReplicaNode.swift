@@ -21,7 +21,7 @@ package struct ReplicaNode: ~Copyable {
     var requests: RequestTable
     var reads: ReadTable
     var peerReads = PeerReads()
-    var peers: [PeerState]
+    var peers: PeerSet
     var ledger: RepeatLedger
     /// The report of repeats under way, until it is seen applied.
     var report: RepeatBatch?
@@ -42,9 +42,6 @@ package struct ReplicaNode: ~Copyable {
     var lastWall = WallTime(milliseconds: 0)
     var lastTurnAt: Instant
     var nextHousekeepingAt: Instant
-    var nextPingAt: Instant
-    /// As the peers were told last.
-    var toldCondition: NodeCondition?
     var diskReads = DiskReads()
     /// Journal reads that could not be planned yet.
     var deferredReads: [LogRead] = []
@@ -206,10 +203,8 @@ package struct ReplicaNode: ~Copyable {
         self.requests = RequestTable(limit: configuration.maxPendingRequests)
         self.reads = ReadTable(incarnation: configuration.incarnation)
         self.ledger = RepeatLedger(maxItems: configuration.maxRepeatItems)
-        let membership = configuration.raft.membership
-        self.peers = membership.others(than: configuration.raft.node)
-            .map { PeerState(node: $0, isVoter: membership.isVoter($0)) }
-        self.placement = Placement(peers: peers.count, configuration.placement)
+        self.peers = PeerSet(configuration.raft, at: now)
+        self.placement = Placement(policy: PlacementPolicy(configuration.placement ?? .init()))
         self.activation = Activation(
             isFounder: log.lastIndex == .zero
                 && registry.map { $0.origin == .fresh || !$0.durable.isFormed } ?? true
@@ -217,7 +212,6 @@ package struct ReplicaNode: ~Copyable {
         self.nextReportAt = now.advanced(by: configuration.repeatReportInterval)
         self.lastTurnAt = now
         self.nextHousekeepingAt = now
-        self.nextPingAt = now
         self.nextNotesAt = now.advanced(by: ReplicaNode.notesInterval)
         self.comparison = WantedComparison(
             wantedSince: now,
@@ -376,15 +370,9 @@ package struct ReplicaNode: ~Copyable {
         if leader == node {
             return raft.hasQuorum && raft.term(at: raft.commitIndex) == raft.currentTerm
         }
-        var others = 0
-        var isConnected = false
-        for at in peers.indices where peers[at].isConnected {
-            if peers[at].isVoter { others += 1 }
-            if peers[at].node == leader { isConnected = true }
-        }
         // What this node has on its disk counts for nothing while it repairs.
-        let quorum = raft.membership.quorum
-        return isConnected && (raft.participation == .full || others >= quorum)
+        return peers.isConnected(leader)
+            && (raft.participation == .full || peers.connectedVoterCount >= raft.membership.quorum)
     }
 
     /// Whether this node has lacked something for longer than `limit` that its leader has committed: what is decided shows
@@ -469,18 +457,7 @@ package struct ReplicaNode: ~Copyable {
         watchIntake(at: now)
         watchClock()
         watchGaps()
-        // What peers do for each other, and refuse, goes by it.
-        if nextPingAt <= now || toldCondition != condition {
-            toldCondition = condition
-            nextPingAt = now.advanced(by: pingInterval)
-            for peer in peers where peer.isConnected {
-                output.send(.ping(sentAt: now, status), to: peer.node)
-                // Until all have met it is said again and again: any message may be lost.
-                if registry?.durable.isFormed == false { sendMembers(to: peer.node) }
-                guard sharesRoundTrips || !isFullyUpgraded else { continue }
-                output.send(.roundTrips(roundTripReport(at: now)), to: peer.node)
-            }
-        }
+        pingPeers(at: now)
         watchPlacement(at: now)
         if nextNotesAt <= now {
             nextNotesAt = now.advanced(by: ReplicaNode.notesInterval)
@@ -508,11 +485,5 @@ package struct ReplicaNode: ~Copyable {
         deferredReads.removeAll()
         // Only a leader has anyone to read for.
         if raft.role == .leader { for ticket in deferred { planJournalRead(ticket) } }
-    }
-}
-
-extension Membership {
-    func others(than node: NodeID) -> [NodeID] {
-        (voters + learners).filter { $0 != node }.sorted()
     }
 }

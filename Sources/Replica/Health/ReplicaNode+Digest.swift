@@ -213,12 +213,12 @@ extension ReplicaNode {
     /// Who builds its state anew, too, will not: it waits for the same checkpoint.
     private func canCompare(_ index: LogIndex, for peer: NodeID, at now: Instant) -> Bool {
         // Who was just elected has not heard yet how far the others are.
-        guard leaderSince.advanced(by: ReplicaNode.reachableWithin) <= now else { return true }
+        guard leaderSince.advanced(by: PeerState.reachableWithin) <= now else { return true }
         var ready = 1
         var possible = 1
         var hasLog = false
         for progress in raft.progress where progress.isVoter {
-            let state = peers.first { $0.node == progress.node }
+            let state = peers[progress.node]
             // A leader that has just been elected knows nobody's log yet, but what they said of themselves.
             let reaches =
                 progress.matchIndex >= index
@@ -227,7 +227,7 @@ extension ReplicaNode {
                 hasLog = reaches && progress.counts
                 continue
             }
-            let isThere = state.map { isReachable($0, at: now) } ?? false
+            let isThere = state?.isReachable(at: now) ?? false
             let condition = state?.status?.condition
             let isWithoutState =
                 condition == .rebuilding || condition == .quarantined || isEmpty(state)
@@ -266,20 +266,20 @@ extension ReplicaNode {
     /// The newest digest that most nodes have.
     private var majorityMark: DigestMark? {
         let quorum = raft.membership.quorum
-        var candidates = peers.flatMap(\.marks)
+        var candidates = peers.all.flatMap(\.marks)
         candidates += machine.digest.marks
         candidates.sort { $0.index > $1.index }
         return candidates.first { candidate in
             if machine.digest.isCompared(candidate) { return false }
             var count = machine.digest.mark(at: candidate.index) == candidate ? 1 : 0
-            for peer in peers where peer.marks.contains(candidate) { count += 1 }
+            for peer in peers.all where peer.marks.contains(candidate) { count += 1 }
             return count >= quorum
         }
     }
 
     private var allHaveNewestMark: Bool {
         guard let newest = machine.digest.marks.last else { return false }
-        return peers.allSatisfy { $0.marks.contains { $0.index == newest.index } }
+        return peers.all.allSatisfy { $0.marks.contains { $0.index == newest.index } }
     }
 
     /// Whether no digest of the newest mark comes to a majority, whatever those say who are there and have not spoken.
@@ -287,7 +287,7 @@ extension ReplicaNode {
         guard let newest = machine.digest.marks.last else { return false }
         var votes = [newest.digest: 1]
         var silent = 0
-        for peer in peers where peer.isVoter && peer.status?.condition != .quarantined {
+        for peer in peers.all where peer.isVoter && peer.status?.condition != .quarantined {
             let heard = peer.lastHeardAt ?? leaderSince
             if let mark = peer.marks.last(where: { $0.index == newest.index }) {
                 votes[mark.digest, default: 0] += 1

@@ -62,7 +62,7 @@ extension ReplicaNode {
         guard quarantine == nil else { return nil }
         let membership = raft.membership
         let needed = min(membership.quorum, membership.voters.count - 1)
-        let serving = otherVoters(at: now).count { $0.condition.serves }
+        let serving = peers.voters(at: now).count { $0.condition.serves }
         return serving >= needed || isOneOfTwoThatDiffer(at: now)
             ? nil : .isNeeded(serving: serving, needed: needed)
     }
@@ -71,8 +71,8 @@ extension ReplicaNode {
     ///
     /// It gets none before they agree, and cannot say which of them is right: only an operator can, who has this one go.
     private func isOneOfTwoThatDiffer(at now: Instant) -> Bool {
-        let others = otherVoters(at: now)
-        let differs = peers.contains { peer in
+        let others = peers.voters(at: now)
+        let differs = peers.all.contains { peer in
             others.contains { $0.node == peer.node && $0.condition.serves }
                 && peer.marks.contains { mark in
                     machine.digest.mark(at: mark.index).map { $0 != mark } ?? false

@@ -63,7 +63,7 @@ extension ReplicaNode {
             status.condition.counts && status.role != .repairing
         }
         var count = self.node != node && counts(status) ? 1 : 0
-        for peer in peers where peer.node != node && peer.isVoter && isReachable(peer, at: now) {
+        for peer in peers.all where peer.node != node && peer.isVoter && peer.isReachable(at: now) {
             if let status = peer.status, counts(status) { count += 1 }
         }
         return count
@@ -116,9 +116,7 @@ extension ReplicaNode {
         isRunning: Bool,
         at now: Instant
     ) -> IdentityRefusal? {
-        guard registry != nil, let i = peers.firstIndex(where: { $0.node == peer }) else {
-            return nil
-        }
+        guard registry != nil, peers[peer] != nil else { return nil }
         let refusal: IdentityRefusal?
         if let greeting {
             // Before anything is learned of it: nodes of different keys never form a cluster.
@@ -134,14 +132,8 @@ extension ReplicaNode {
         } else {
             refusal = .noIdentity(peer)
         }
-        // Who is refused while another process of this peer is heard says nothing of that one, which goes on.
-        if refusal == nil || !isRunning {
-            // That one may only have been silent: it greets anew, if it is there.
-            if refusal != nil, peers[i].isWelcome, peers[i].isConnected {
-                output.disconnects.append(peer)
-            }
-            peers[i].isWelcome = refusal == nil
-            peers[i].refusal = refusal
+        if peers.greeted(by: peer, refusal: refusal, isRunning: isRunning) {
+            output.disconnects.append(peer)
         }
         membersChanged(at: now)
         return refusal
@@ -176,7 +168,7 @@ extension ReplicaNode {
     mutating func membersChanged(at now: Instant) {
         guard let replaced = registry?.takeReplaced() else { return }
         for node in replaced {
-            if let i = peers.firstIndex(where: { $0.node == node }) { peers[i].isWelcome = false }
+            peers.replaced(node)
             raft.memberReplaced(node, at: now, into: &actions)
             output.disconnects.append(node)
         }
@@ -268,7 +260,7 @@ extension ReplicaNode {
 
     mutating func identityWritten(at now: Instant) {
         if registry?.written() == true {
-            for peer in peers where peer.isConnected { sendMembers(to: peer.node) }
+            for peer in peers.connected { sendMembers(to: peer) }
         }
         membersChanged(at: now)
     }

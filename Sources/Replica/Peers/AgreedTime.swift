@@ -147,7 +147,9 @@ extension ReplicaNode {
     private static var patienceForClocks: UInt64 { 2_000_000_000 }
 
     /// What the other voters' clocks have reached, as far as it is known.
-    private func knownClocks(at now: Instant) -> KnownClocks { KnownClocks(peers: peers, now: now) }
+    private func knownClocks(at now: Instant) -> KnownClocks {
+        KnownClocks(peers: peers.all, now: now)
+    }
 
     /// The time of what this node, the leader, would propose now; `nil` while it proposes nothing, since too few
     /// clocks are known.

@@ -5,10 +5,6 @@ struct Placement {
     /// What was heard, or said, since then counts as being so now.
     static let recently = Duration.seconds(2)
 
-    /// By place in `ReplicaNode.peers`.
-    var meters: [RoundTripMeter]
-    var reports: [RoundTripReport?]
-    var reportedAt: [Instant]
     var policy: PlacementPolicy
     /// Keeps apart moves to a node that hears more of the others.
     var reachBackoff = MoveBackoff(first: .seconds(10), longest: .seconds(300))
@@ -19,12 +15,6 @@ struct Placement {
     /// The leader that was last known: its turn does not come when it is lost.
     var lastLeader: NodeID?
 
-    init(peers: Int, _ settings: PlacementSettings?) {
-        meters = Array(repeating: RoundTripMeter(), count: peers)
-        reports = Array(repeating: nil, count: peers)
-        reportedAt = Array(repeating: Instant(nanoseconds: 0), count: peers)
-        policy = PlacementPolicy(settings ?? PlacementSettings())
-    }
 }
 
 /// Where leadership should be, as one node sees it.
@@ -58,15 +48,10 @@ extension ReplicaNode {
         var trips = RoundTrips(count: voters.count)
         for (place, voter) in voters.enumerated() {
             for (other, peer) in voters.enumerated() where other != place {
-                if voter == node {
-                    guard let i = peers.firstIndex(where: { $0.node == peer }) else { continue }
-                    trips[place, other] = placement.meters[i].least
-                } else {
-                    guard let i = peers.firstIndex(where: { $0.node == voter }),
-                        let trip = placement.reports[i]?[peer]?.roundTrip
-                    else { continue }
-                    trips[place, other] = UInt64(trip) * 1000
-                }
+                trips[place, other] =
+                    voter == node
+                    ? peers[peer]?.meter.least
+                    : peers[voter]?.report?[peer]?.roundTrip.map { UInt64($0) * 1000 }
             }
         }
         return trips
@@ -100,23 +85,16 @@ extension ReplicaNode {
     /// What this node says of its ways to the others.
     func roundTripReport(at now: Instant) -> RoundTripReport {
         RoundTripReport(
-            peers.indices.map { i in
+            peers.all.map { peer in
                 RoundTripReport.Item(
-                    node: peers[i].node,
-                    roundTrip: placement.meters[i].least.map {
-                        UInt32(clamping: max(1, $0 / 1000))
-                    },
-                    silence: peers[i].lastHeardAt.map {
+                    node: peer.node,
+                    roundTrip: peer.meter.least.map { UInt32(clamping: max(1, $0 / 1000)) },
+                    silence: peer.lastHeardAt.map {
                         UInt32(clamping: now.nanoseconds(since: $0) / 1_000_000)
                     } ?? .max
                 )
             } + configuration.release.announcement
         )
-    }
-
-    mutating func received(_ report: RoundTripReport, from peer: Int, at now: Instant) {
-        placement.reports[peer] = report
-        placement.reportedAt[peer] = now
     }
 
     /// A leader changes: what was seen while it led tells nothing of the next one.
@@ -163,36 +141,23 @@ extension ReplicaNode {
             raft.term(at: raft.commitIndex) == raft.currentTerm
         else { return false }
         for progress in raft.progress where progress.isVoter {
-            guard let i = peers.firstIndex(where: { $0.node == progress.node }),
+            guard let peer = peers[progress.node],
                 progress.state == .replicate, !progress.isFull, progress.repair == 0,
                 progress.matchIndex >= placement.committedAtLastLook,
-                isReachable(peers[i], at: now), isWell(i)
+                peer.isReachable(at: now), peer.status?.isWell == true
             else { return false }
             for other in voters where other != progress.node && other != node {
-                guard hears(i, other, at: now) else { return false }
+                guard hears(peer.node, other, at: now) else { return false }
             }
         }
         return true
     }
 
-    private func isWell(_ peer: Int) -> Bool {
-        guard let status = peers[peer].status else { return false }
-        return status.condition.serves && status.room == .enough && !status.isDiskStalled
-    }
-
-    private func isHealthy(_ voter: NodeID) -> Bool {
-        peers.first { $0.node == voter }?.status?.condition == .healthy
-    }
-
-    private func freshReport(of peer: Int, at now: Instant) -> RoundTripReport? {
-        guard placement.reportedAt[peer].advanced(by: Placement.recently) > now else { return nil }
-        return placement.reports[peer]
-    }
+    private func isHealthy(_ voter: NodeID) -> Bool { peers[voter]?.status?.condition == .healthy }
 
     /// Whether a peer says that it has heard another node lately; true where nobody says such things.
-    func hears(_ peer: Int, _ other: NodeID, at now: Instant) -> Bool {
-        guard sharesRoundTrips else { return true }
-        return freshReport(of: peer, at: now)?[other]?.isHeard ?? false
+    func hears(_ peer: NodeID, _ other: NodeID, at now: Instant) -> Bool {
+        !sharesRoundTrips || peers[peer]?.hears(other, at: now) == true
     }
 
     // MARK: Reach
@@ -219,17 +184,18 @@ extension ReplicaNode {
         let inOrder =
             candidates.filter { isHealthy($0) } + candidates.filter { !isHealthy($0) }
         for candidate in inOrder {
-            guard let i = peers.firstIndex(where: { $0.node == candidate }), isWell(i),
-                let report = freshReport(of: i, at: now)
+            guard let peer = peers[candidate], peer.status?.isWell == true,
+                peer.freshReport(at: now) != nil
             else { continue }
             let hearsAll = voters.allSatisfy { other in
                 if other == candidate { return true }
-                guard let heard = lastHeard(other, by: i, in: report) else { return false }
+                guard let heard = peer.lastHeard(other) else { return false }
                 let since = silentSince(other, at: now)
                 let earliest =
                     since.map { $0.nanoseconds + margin }
                     ?? now.nanoseconds - min(now.nanoseconds, Placement.recently.nanosecondCount)
-                return heard > earliest && !isDeaf(other, to: candidate, since: earliest, at: now)
+                return heard > earliest
+                    && peers[other]?.isDeaf(to: candidate, since: earliest, at: now) != true
             }
             guard hearsAll else { continue }
             placement.reachBackoff.moved(at: now)
@@ -244,56 +210,25 @@ extension ReplicaNode {
     ///
     /// Who is down or deaf keeps no one from leading where all others hear each other.
     private func isWithinReach(_ voter: NodeID, at now: Instant) -> Bool {
-        guard let i = peers.firstIndex(where: { $0.node == voter }) else { return false }
-        let isHeardHere = peers[i].lastHeardAt.map { now < $0.advanced(by: Placement.recently) }
-        guard
-            isHeardHere ?? false
-                || peers.indices.contains(where: { other in
-                    other != i && freshReport(of: other, at: now)?[voter]?.isHeard ?? false
-                })
-        else { return false }
-        guard let report = freshReport(of: i, at: now) else { return true }
-        return report.items.contains(where: \.isHeard)
-    }
-
-    /// When a peer that reports heard another one last, in this node's nanoseconds; `nil` if never.
-    private func lastHeard(
-        _ other: NodeID,
-        by peer: Int,
-        in report: RoundTripReport
-    ) -> UInt64? {
-        guard let silence = report[other]?.silence, silence != .max else { return nil }
-        let age = (placement.meters[peer].least ?? 0) / 2 + UInt64(silence) * 1_000_000
-        let sentAt = placement.reportedAt[peer].nanoseconds
-        return sentAt > age ? sentAt - age : 0
-    }
-
-    /// Whether a voter said lately, after `since`, that it has not heard the candidate since then.
-    private func isDeaf(
-        _ voter: NodeID,
-        to candidate: NodeID,
-        since: UInt64,
-        at now: Instant
-    ) -> Bool {
-        guard let i = peers.firstIndex(where: { $0.node == voter }),
-            let report = freshReport(of: i, at: now),
-            placement.reportedAt[i].nanoseconds > since
-        else { return false }
-        return (lastHeard(candidate, by: i, in: report) ?? 0) <= since
+        guard let peer = peers[voter] else { return false }
+        let isHeard =
+            peer.lastHeardAt.map { now < $0.advanced(by: Placement.recently) } ?? false
+            || peers.all.contains { $0.node != voter && $0.hears(voter, at: now) }
+        return isHeard && peer.freshReport(at: now)?.items.contains(where: \.isHeard) ?? true
     }
 
     /// Since when this leader and a voter do not hear each other, one or both; `nil` if they do, or not
     /// for long enough to tell.
     private func silentSince(_ voter: NodeID, at now: Instant) -> Instant? {
-        guard let i = peers.firstIndex(where: { $0.node == voter }) else { return nil }
+        guard let peer = peers[voter] else { return nil }
         // One that was never heard has been silent since this process began.
-        let heard = peers[i].lastHeardAt ?? startedAt
+        let heard = peer.lastHeardAt ?? startedAt
         let patience = raft.timing.electionTimeout
         if now.nanoseconds(since: heard) >= patience { return heard }
         // It is heard, and says that it does not hear this node.
-        guard let silence = freshReport(of: i, at: now)?[node]?.silence else { return nil }
+        guard let silence = peer.freshReport(at: now)?[node]?.silence else { return nil }
         let age = UInt64(silence) * 1_000_000
-        let reported = placement.reportedAt[i].nanoseconds
+        let reported = peer.reportedAt.nanoseconds
         guard age >= patience, reported > age else { return nil }
         return Instant(nanoseconds: reported - age)
     }
@@ -317,10 +252,9 @@ extension ReplicaNode {
             return
         }
         // What this node measures now counts too: a way that has become slow.
-        let slowest = peers.compactMap(\.roundTrip).max() ?? 0
+        let slowest = peers.all.compactMap(\.roundTrip).max() ?? 0
         let present = voters.indices.filter { place in
-            voters[place] == node
-                || peers.contains { $0.node == voters[place] && isReachable($0, at: now) }
+            voters[place] == node || peers[voters[place]]?.isReachable(at: now) == true
         }
         var timing = DerivedTiming.timing(
             trips,

@@ -186,7 +186,7 @@ extension ReplicaNode {
 
     private mutating func forwardQueued(at now: Instant) {
         guard let leader = raft.leader, leader != node, requests.hasQueued,
-            peers.contains(where: { $0.node == leader && $0.isConnected })
+            peers.isConnected(leader)
         else { return }
         while requests.hasQueued {
             lastForward += 1

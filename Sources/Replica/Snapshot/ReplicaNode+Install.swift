@@ -113,7 +113,7 @@ extension ReplicaNode {
         }
         install.askedAt = now
         // An answer to the first question may still come: it must not pass for the shorter end of a file.
-        let bytes = pieceSize(from: install.source, at: now)
+        let bytes = peers.chunkSize(from: install.source, at: now)
         install.asked = install.unanswered > 0 ? min(install.asked, bytes) : bytes
         install.unanswered += 1
         installing = install
@@ -311,7 +311,7 @@ extension ReplicaNode {
             return nil
         } catch {
             let reason = "\(error), at \(install.source)"
-            let others = otherVoters(at: now).filter { $0.node != install.source }
+            let others = peers.voters(at: now).filter { $0.node != install.source }
             let areAllThere = others.count + 2 >= raft.membership.voters.count
             let limit =
                 others.contains { $0.condition == .healthy }

@@ -66,19 +66,19 @@ extension ReplicaNode {
             pulling.asked = nil
         }
         if let rest = pulling.restsUntil, rest > now { return }
-        guard !peers.isEmpty, let wanted = journal.wantedEntry else { return }
+        guard !peers.all.isEmpty, let wanted = journal.wantedEntry else { return }
         guard journal.lacks(wanted) else {
             let own = configuration.raft.node
             pulling.asked = (own, wanted, now)
             serve(own, from: wanted, maxBytes: PieceSize.largest)
             return
         }
-        for _ in peers.indices {
-            pulling.turn = (pulling.turn + 1) % peers.count
-            let peer = peers[pulling.turn]
+        for _ in peers.all.indices {
+            pulling.turn = (pulling.turn + 1) % peers.all.count
+            let peer = peers.all[pulling.turn]
             guard peer.isConnected else { continue }
             pulling.asked = (peer.node, wanted, now)
-            let size = pieceSize(from: peer.node, isLate: pulling.late == peer.node, at: now)
+            let size = peers.chunkSize(from: peer.node, isLate: pulling.late == peer.node, at: now)
             if pulling.late == peer.node { pulling.late = nil }
             let message = PullMessage.entriesWanted(
                 from: wanted,
@@ -131,7 +131,7 @@ extension ReplicaNode {
         pulling.oldestFrom = wanted
         let isNews = pulling.oldest.updateValue(first, forKey: peer) != first
         // Who is behind itself, or cannot read what it has, says nothing of the rest.
-        let answers = peers.filter(\.isConnected).map { pulling.oldest[$0.node] }
+        let answers = peers.connected.map { pulling.oldest[$0] }
         guard !answers.contains(nil),
             let next = answers.compactMap({ $0 }).filter({ $0 > wanted }).min()
         else {
@@ -140,7 +140,7 @@ extension ReplicaNode {
             return
         }
         let oldest = pulling.oldest.values.min() ?? .zero
-        if pulling.oldest.count == peers.count, oldest > wanted {
+        if pulling.oldest.count == peers.all.count, oldest > wanted {
             journal.giveUp(before: oldest, keptFrom: logKeptFrom)
             // What is older goes at once: whoever looks into the directory would take what is gone between for damage.
             removeOldLog()

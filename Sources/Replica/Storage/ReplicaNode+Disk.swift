@@ -144,7 +144,7 @@ extension ReplicaNode {
             if room != .none { withReserve += 1 }
         }
         if members.isVoter(node) { count(diskRoom) }
-        for peer in peers where members.isVoter(peer.node) && isReachable(peer, at: now) {
+        for peer in peers.all where peer.isVoter && peer.isReachable(at: now) {
             count(peer.status?.room ?? .enough)
         }
         if reached < members.quorum || withRoom >= members.quorum { return .enough }
@@ -266,11 +266,8 @@ extension ReplicaNode {
     /// The voter with the longest log among those that answer, serve, and whose disks are well; one whose state is
     /// damaged only if no other is there.
     func successor(at now: Instant) -> NodeID? {
-        func isWell(_ status: NodeStatus) -> Bool {
-            status.condition.serves && status.room == .enough && !status.isDiskStalled
-        }
-        return successor(at: now) { $0.condition == .healthy && isWell($0) }
-            ?? successor(at: now, isFit: isWell)
+        successor(at: now) { $0.condition == .healthy && $0.isWell }
+            ?? successor(at: now) { $0.isWell }
     }
 
     /// The voter with the longest log among those that answer and are fit.
@@ -282,12 +279,11 @@ extension ReplicaNode {
     }
 
     func successor(at now: Instant, isFit: (NodeID, NodeStatus) -> Bool) -> NodeID? {
-        let fit = peers.filter { peer in
-            peer.status.map { isFit(peer.node, $0) } ?? false && isReachable(peer, at: now)
-        }
-        return raft.progress
+        raft.progress
             .filter { progress in
-                progress.isVoter && fit.contains { $0.node == progress.node }
+                guard progress.isVoter, let peer = peers[progress.node], let status = peer.status
+                else { return false }
+                return isFit(peer.node, status) && peer.isReachable(at: now)
                     && !journal.lacks(progress.matchIndex.next)
             }
             .max { $0.matchIndex < $1.matchIndex }?.node
@@ -301,8 +297,6 @@ extension ReplicaNode {
 
     /// Tells the peers at once what this node says of itself.
     mutating func tellStatus(at now: Instant) {
-        for peer in peers where peer.isConnected {
-            output.send(.ping(sentAt: now, status), to: peer.node)
-        }
+        for peer in peers.connected { output.send(.ping(sentAt: now, status), to: peer) }
     }
 }

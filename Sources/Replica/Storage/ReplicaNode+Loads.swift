@@ -212,7 +212,7 @@ extension ReplicaNode {
             !isPublishingInstall
         else { return }
         if isStateWithheld(at: now), speaksForItself() { return }
-        let hasHelp = otherVoters(at: now).contains { peer in
+        let hasHelp = peers.voters(at: now).contains { peer in
             peer.condition == .healthy
                 || peer.condition == .damaged && damagedFetches < ReplicaNode.maxRefusedCopies
         }
@@ -224,7 +224,7 @@ extension ReplicaNode {
         let since = helplessSince ?? now
         helplessSince = since
         guard since.advanced(by: ReplicaNode.patienceWithoutHelp) <= now else { return }
-        let others = otherVoters(at: now)
+        let others = peers.voters(at: now)
         // So many are there without a state that nobody is to have one any more.
         let isServed = others.contains { $0.condition.serves }
         let isDeserted =
@@ -255,7 +255,7 @@ extension ReplicaNode {
     /// Where two differ, only the third one can tell which of them is right.
     private mutating func isStateWithheld(at now: Instant) -> Bool {
         guard let withheld = pulling.withheld, withheld.by == raft.leader else { return false }
-        let serving = otherVoters(at: now).count { $0.condition.serves }
+        let serving = peers.voters(at: now).count { $0.condition.serves }
         guard serving >= raft.membership.quorum else {
             // They could not agree yet, though their states may be the same.
             pulling.withheld = (withheld.by, now)

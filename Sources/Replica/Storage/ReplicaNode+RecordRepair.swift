@@ -123,14 +123,14 @@ extension ReplicaNode {
 
     private mutating func ask(_ i: Int, for trace: RecordTrace, at now: Instant) {
         repairs[i].dueAt = now.advanced(by: ReplicaNode.pullPatience)
-        for peer in peers where peer.isConnected && !repairs[i].without.contains(peer.node) {
-            output.send(.pull(.recordWanted(trace)), to: peer.node)
+        for peer in peers.connected where !repairs[i].without.contains(peer) {
+            output.send(.pull(.recordWanted(trace)), to: peer)
         }
         if haveAllRefused(i) { postponeRepair(i, at: now) }
     }
 
     private func haveAllRefused(_ i: Int) -> Bool {
-        peers.allSatisfy { !$0.isConnected || repairs[i].without.contains($0.node) }
+        peers.connected.allSatisfy(repairs[i].without.contains)
     }
 
     /// A peer's answer: the payload of its copy, or that it has none.

@@ -84,7 +84,7 @@ extension ReplicaNode {
         scrubbing.state.findings.allSatisfy {
             $0.failure.part == .list && !$0.failure.isUnread && $0.offset >= run.footerOffset
         } && scrubbing.state.known.values.count { $0 == .kept } == 1 && store.mended.isEmpty
-            && otherVoters(at: now).count >= raft.membership.quorum
+            && peers.voters(at: now).count >= raft.membership.quorum
     }
 
     mutating func noteKept(at now: Instant) {
@@ -104,7 +104,7 @@ extension ReplicaNode {
     /// several that are damaged one at a time does without, in the order of their numbers: what it fetches is looked
     /// through on the way, so damage of a leader that has not found it yet does not spread (`damage(in:at:of:_:at:)`).
     func mayGiveUp(at now: Instant) -> Bool {
-        let others = otherVoters(at: now)
+        let others = peers.voters(at: now)
         let serving = others.count {
             $0.condition.serves && keepsUp($0.node, among: others, at: now)
         }
@@ -120,33 +120,13 @@ extension ReplicaNode {
     /// Whether a voter has applied what this node had when it told of its damage, and hears the others.
     ///
     /// One that lags, or that the next leader cannot reach, could not confirm a fetched state for as long as that lasts.
-    private func keepsUp(
-        _ voter: NodeID,
-        among others: [(node: NodeID, condition: NodeCondition)],
-        at now: Instant
-    ) -> Bool {
-        guard let i = peers.firstIndex(where: { $0.node == voter }),
-            let applied = peers[i].status?.appliedIndex, applied >= scrubbing.state.keptAt
-        else { return false }
-        return hearsAll(i, others, at: now)
+    private func keepsUp(_ voter: NodeID, among others: [PeerSet.Voter], at now: Instant) -> Bool {
+        guard let applied = peers[voter]?.status?.appliedIndex else { return false }
+        return applied >= scrubbing.state.keptAt && hearsAll(voter, others, at: now)
     }
 
-    private func hearsAll(
-        _ peer: Int,
-        _ others: [(node: NodeID, condition: NodeCondition)],
-        at now: Instant
-    ) -> Bool {
-        others.allSatisfy { $0.node == peers[peer].node || hears(peer, $0.node, at: now) }
-    }
-
-    /// The other voters that can be reached, and what they say of themselves.
-    func otherVoters(at now: Instant) -> [(node: NodeID, condition: NodeCondition)] {
-        peers.compactMap { peer in
-            guard raft.membership.isVoter(peer.node), isReachable(peer, at: now),
-                let condition = peer.status?.condition
-            else { return nil }
-            return (peer.node, condition)
-        }
+    private func hearsAll(_ peer: NodeID, _ others: [PeerSet.Voter], at now: Instant) -> Bool {
+        others.allSatisfy { $0.node == peer || hears(peer, $0.node, at: now) }
     }
 
     private mutating func handOverDamaged(at now: Instant) {
@@ -158,11 +138,9 @@ extension ReplicaNode {
 
     /// One with a whole state that can lead, and that hears all those whom this node hears.
     private func wholeSuccessor(at now: Instant) -> NodeID? {
-        let others = otherVoters(at: now)
-        let reaching = peers.indices.filter { hearsAll($0, others, at: now) }.map { peers[$0].node }
+        let others = peers.voters(at: now)
         return successor(at: now) { peer, status in
-            status.condition == .healthy && status.room == .enough && !status.isDiskStalled
-                && reaching.contains(peer)
+            status.condition == .healthy && status.isWell && hearsAll(peer, others, at: now)
         }
     }
 

@@ -31,7 +31,7 @@ extension ReplicaNode {
     }
 
     private func upgradeBlockers(at now: Instant) -> [UpgradeBlocker] {
-        peers.compactMap { peer in
+        peers.all.compactMap { peer in
             let release = isReachable(peer, at: now) ? peer.release : nil
             if let release, release.level >= configuration.release.level { return nil }
             return UpgradeBlocker(node: peer.node, release: release)
@@ -56,12 +56,6 @@ extension ReplicaNode {
         // Like a leader's first entry it needs no wall clock, so it never waits for the clocks to agree.
         _ = raft.propose([[level.number]], kind: .activation, wall: .zero, at: now, into: &actions)
         settle(at: now)
-    }
-
-    mutating func noteRelease(in report: RoundTripReport, of peer: Int) {
-        let release = Release(announcedIn: report)
-        peers[peer].release = release
-        if release.level < configuration.release.level { activation.leaveToOperator() }
     }
 
     /// Whether this node can store data of a level; tells the operator once if not.

@@ -69,6 +69,8 @@ package struct NodeStatus: Hashable, Sendable {
     package var condition: NodeCondition
     /// The newest digest of its state that it keeps.
     package var mark: DigestMark?
+    /// It serves, and its disk has free space and is not stalled.
+    var isWell: Bool { condition.serves && room == .enough && !isDiskStalled }
     package init(
         role: Role,
         term: Term,

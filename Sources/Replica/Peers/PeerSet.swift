@@ -1,0 +1,153 @@
+import Raft
+import Verification
+
+/// All per-peer state, addressed by `NodeID`; events of non-members are ignored.
+struct PeerSet {
+    typealias Voter = (node: NodeID, condition: NodeCondition)
+
+    /// After this long without a chunk request a link counts as idle.
+    private static let pacingPause = Duration.seconds(5)
+
+    /// Sorted by node.
+    private(set) var all: [PeerState]
+    private var nextPingAt: Instant
+    /// This node's condition as of the last round of pings.
+    private var toldCondition: NodeCondition?
+
+    init(_ raft: RaftConfiguration, at now: Instant) {
+        let members = raft.membership
+        all = (members.voters + members.learners).filter { $0 != raft.node }.sorted()
+            .map { PeerState(node: $0, isVoter: members.isVoter($0)) }
+        nextPingAt = now
+    }
+
+    subscript(node: NodeID) -> PeerState? { index(of: node).map { all[$0] } }
+
+    private func index(of node: NodeID) -> Int? { all.indices.first { all[$0].node == node } }
+
+    // MARK: Links
+
+    func isConnected(_ node: NodeID) -> Bool {
+        index(of: node).map { all[$0].isConnected } ?? false
+    }
+
+    var connected: [NodeID] { all.compactMap { $0.isConnected ? $0.node : nil } }
+
+    var connectedVoterCount: Int { all.indices.count { all[$0].isConnected && all[$0].isVoter } }
+
+    /// The reachable voters, each with the condition that it reports.
+    func voters(at now: Instant) -> [Voter] {
+        all.compactMap { peer in
+            guard peer.isVoter, peer.isReachable(at: now), let status = peer.status else {
+                return nil
+            }
+            return (peer.node, status.condition)
+        }
+    }
+
+    /// Returns false for a non-member.
+    mutating func connect(_ node: NodeID, at now: Instant) -> Bool {
+        guard let i = index(of: node) else { return false }
+        all[i].isConnected = true
+        all[i].lastHeardAt = now
+        return true
+    }
+
+    /// Returns false for a non-member.
+    mutating func disconnect(_ node: NodeID) -> Bool {
+        guard let i = index(of: node) else { return false }
+        all[i].isConnected = false
+        all[i].roundTrip = nil
+        all[i].release = nil
+        all[i].marks = []
+        // `clock` stays: both clocks keep running, so it still tells which are right.
+        all[i].clockOffset = nil
+        return true
+    }
+
+    /// Records the result of a handshake; returns whether an existing link must be closed.
+    mutating func greeted(by node: NodeID, refusal: IdentityRefusal?, isRunning: Bool) -> Bool {
+        // Refusing a second process says nothing about the one that is still heard.
+        guard let i = index(of: node), refusal == nil || !isRunning else { return false }
+        // An earlier process may only have been silent; if so, it greets again.
+        let mustClose = refusal != nil && all[i].isWelcome && all[i].isConnected
+        all[i].isWelcome = refusal == nil
+        all[i].refusal = refusal
+        return mustClose
+    }
+
+    /// The member was readmitted with a new data directory.
+    mutating func replaced(_ node: NodeID) {
+        if let i = index(of: node) { all[i].isWelcome = false }
+    }
+
+    // MARK: Messages
+
+    /// Notes the arrival of a message; returns false if it must be dropped.
+    mutating func accept(from node: NodeID, checksIdentity: Bool, at now: Instant) -> Bool {
+        guard let i = index(of: node), !checksIdentity || all[i].isWelcome else { return false }
+        all[i].lastHeardAt = now
+        return true
+    }
+
+    mutating func received(_ status: NodeStatus, from node: NodeID) {
+        guard let i = index(of: node) else { return }
+        all[i].status = status
+        all[i].note(status.mark)
+    }
+
+    mutating func received(_ report: RoundTripReport, from node: NodeID, at now: Instant) {
+        guard let i = index(of: node) else { return }
+        all[i].release = Release(announcedIn: report)
+        all[i].report = report
+        all[i].reportedAt = now
+    }
+
+    /// Records a pong: the peer's clock and a round trip in nanoseconds.
+    mutating func received(
+        _ clock: ClockReading,
+        from node: NodeID,
+        roundTrip sample: UInt64,
+        ownClock: WallTime,
+        electionTimeout: UInt64
+    ) {
+        guard let i = index(of: node) else { return }
+        if all[i].clock?.isBetter(than: clock, roundTrip: sample) != true { all[i].clock = clock }
+        // Assumes that the pong took half the round trip (RFC 5905 §8).
+        let own = Int64(clamping: ownClock.milliseconds)
+        let then = own - min(own, Int64(clamping: sample / 2_000_000))
+        all[i].clockOffset = Int64(clamping: clock.wall.milliseconds) - then
+        // The smoothing of TCP's round-trip estimate (RFC 6298 §2).
+        all[i].roundTrip = all[i].roundTrip.map { $0 - $0 / 8 + sample / 8 } ?? sample
+        all[i].meter.add(sample)
+        // A pong that a chunk delayed arrives after that chunk.
+        if isFetching(from: i, at: clock.at) {
+            all[i].pieces.pingTook(sample, electionTimeout: electionTimeout)
+        }
+    }
+
+    /// Whether to ping now: periodically, and when the condition changes, since peers act on it.
+    mutating func takePing(_ condition: NodeCondition, every interval: Duration, at now: Instant)
+        -> Bool
+    {
+        guard nextPingAt <= now || toldCondition != condition else { return false }
+        toldCondition = condition
+        nextPingAt = now.advanced(by: interval)
+        return true
+    }
+
+    // MARK: Pacing
+
+    /// Bytes to request from a peer now; `isLate` if the previous chunk has not arrived.
+    mutating func chunkSize(from node: NodeID, isLate: Bool = false, at now: Instant) -> Int {
+        guard let i = index(of: node) else { return PieceSize.least }
+        if !isFetching(from: i, at: now) { all[i].pieces.begins(roundTrip: all[i].roundTrip) }
+        if isLate { all[i].pieces.cameTooLate() }
+        all[i].askedForPieceAt = now
+        return all[i].pieces.bytes
+    }
+
+    private func isFetching(from i: Int, at now: Instant) -> Bool {
+        all[i].askedForPieceAt.map { $0.advanced(by: PeerSet.pacingPause) > now } ?? false
+    }
+}

@@ -1,0 +1,75 @@
+package import Raft
+import Verification
+
+/// What this node knows of a peer, for operators and for where to send.
+package struct PeerState: Hashable, Sendable {
+    package var node: NodeID
+    let isVoter: Bool
+    package var isConnected = false
+    /// Smoothed round trip, in nanoseconds; `nil` until measured on this link.
+    package var roundTrip: UInt64?
+    /// How far its wall clock is ahead of this node's, in milliseconds, as of the last round trip.
+    package var clockOffset: Int64?
+    /// How much it is asked for at a time, and when it was last.
+    var pieces = PieceSize()
+    var askedForPieceAt: Instant?
+    /// What its clock showed when it was heard last, on this link or an earlier one.
+    var clock: ClockReading?
+    package var lastHeardAt: Instant?
+    @inline(__always)
+    package var status: NodeStatus?
+    /// What it has announced on this link.
+    package var release: Release?
+    /// The newest digests that it has said, oldest first: all of the state that it has now.
+    var marks: [DigestMark] = []
+    /// Its directory is the one that stands for it.
+    var isWelcome = false
+    /// Why it was not let in when it last greeted.
+    package var refusal: IdentityRefusal?
+    var meter = RoundTripMeter()
+    /// Its latest round-trip report, and when that arrived.
+    var report: RoundTripReport?
+    var reportedAt = Instant(nanoseconds: 0)
+
+    /// A peer heard from within this time counts as reachable.
+    static let reachableWithin = Duration.seconds(2)
+
+    /// Others may be a mark ahead or behind when it says this one.
+    mutating func note(_ mark: DigestMark?) {
+        guard let mark else {
+            marks = []
+            return
+        }
+        guard marks.last != mark else { return }
+        if let last = marks.last, last.index >= mark.index { marks = [] }
+        if marks.count == StateDigest.maxMarks { marks.removeFirst() }
+        marks.append(mark)
+    }
+
+    func isReachable(at now: Instant) -> Bool {
+        guard isConnected, let lastHeardAt else { return false }
+        return lastHeardAt.advanced(by: PeerState.reachableWithin) > now
+    }
+
+    func freshReport(at now: Instant) -> RoundTripReport? {
+        reportedAt.advanced(by: Placement.recently) > now ? report : nil
+    }
+
+    /// Whether it reports having heard from another node recently.
+    func hears(_ other: NodeID, at now: Instant) -> Bool {
+        freshReport(at: now)?[other]?.isHeard ?? false
+    }
+
+    /// When it last heard from another node, in this node's nanoseconds; `nil` if never.
+    func lastHeard(_ other: NodeID) -> UInt64? {
+        guard let silence = report?[other]?.silence, silence != .max else { return nil }
+        let age = (meter.least ?? 0) / 2 + UInt64(silence) * 1_000_000
+        return reportedAt.nanoseconds > age ? reportedAt.nanoseconds - age : 0
+    }
+
+    /// Whether it has recently reported, after `since`, not hearing `other` since then.
+    func isDeaf(to other: NodeID, since: UInt64, at now: Instant) -> Bool {
+        freshReport(at: now) != nil && reportedAt.nanoseconds > since
+            && lastHeard(other) ?? 0 <= since
+    }
+}
