@@ -11,9 +11,9 @@ extension ReplicaNode {
     /// - Returns: whether some are left.
     package mutating func applyCommitted(at now: Instant) -> Bool {
         var budget = ReplicaNode.maxAppliedPerTurn
-        isApplyBlocked = isStateUseless
+        isApplyBlocked = health.isStateUseless
         // They would fill the memory until another state is here.
-        if isStateUseless { raft.applied(through: raft.commitIndex) }
+        if health.isStateUseless { raft.applied(through: raft.commitIndex) }
         // More deadlines have passed than can be in one turn.
         var isHeldUp = false
         while budget > 0, appliedIndex < raft.commitIndex, !isApplyBlocked, !isHeldUp {
@@ -38,15 +38,10 @@ extension ReplicaNode {
             budget -= entries.count
             raft.applied(through: appliedIndex)
         }
-        if isBehindEvidence { isBehindEvidence = isShortOfEvidence }
+        if health.isBehindEvidence, !isShortOfEvidence { health.caughtUpWithEvidence() }
         if isServing { reads.serve(applied: appliedIndex, into: &output.reads) }
         return appliedIndex < raft.commitIndex && !isApplyBlocked
     }
-
-    /// Whatever is applied is lost: the state cannot be used, or another one takes its place, with the next start.
-    ///
-    /// One that differs is first written down as it is.
-    var isStateUseless: Bool { stateFault != nil || isRebuilding && !isEvidenceDue }
 
     mutating func apply(_ entry: Entry, at now: Instant) {
         counters.applied += 1

@@ -64,32 +64,25 @@ package struct ReplicaNode: ~Copyable {
     private var isRegistrysTurn = true
     /// What is known of the peers' promises is written down then.
     var nextNotesAt: Instant
-    /// Set while this replica's state is known to differ from the others'.
-    package internal(set) var quarantine: Quarantine?
-    package internal(set) var isRebuilding = false
+    var health = StateHealth()
     var nextDigestAt: Instant
     var comparison: WantedComparison
     var pulling = Pulling()
     var installing: Installing?
-    /// Since when nobody has had a state to fetch in the place of one that cannot be read.
-    var helplessSince: Instant?
-    /// When a piece of one was written last.
-    var helpedAt: Instant
     /// What was fetched last was damaged where it came from: it is not asked for again before.
     var nextFetchAt: Instant?
     /// Copies that were refused, since they are damaged or cannot be read where they come from.
     var damagedFetches = 0
     /// Above the numbers of all runs that were fetched, for good or not.
     var nextFetchedRun: UInt64 = 0
-    /// Another state was put in the place of this one: the owner starts anew from the disk.
-    package internal(set) var isRetired = false
 
     var store: StateStore
     var checkpointing = Checkpointing()
     var merging = Merging()
     var scrubbing = Scrubbing()
     var repairs: [RecordRepair] = []
-    var repaired = RepairedRecords()
+    /// No record is repaired twice: the disk does not keep what is written there.
+    var repaired: [StateScrub.Place] = []
     var copies = RecordCopies()
     var loads = LoadTable()
     /// No request is held longer.
@@ -98,20 +91,6 @@ package struct ReplicaNode: ~Copyable {
     var prefetched = LogIndex.zero
     /// The next entry to be applied waits for a load.
     var isApplyBlocked = false
-    /// Why the state cannot be used any more.
-    var stateFault: String?
-    /// It was found so at the start.
-    var isStateOfNoUse = false
-    /// The state on the disk is known to differ from the others', though it was too much to be kept in memory.
-    var hasDiffered = false
-    /// An operator wanted another state than that of the checkpoint.
-    var hasGivenUpCheckpoint = false
-    /// The state that differed and is kept as evidence includes entries that this start has not applied yet: whether the
-    /// present one differs, too, they have to say first.
-    var isBehindEvidence = false
-    /// Nobody gives this node another one: it is made from the log.
-    var goesByLog = false
-    var hasSetAside = false
     /// Attempts whose waiters were told in this turn or the last, and are asked for right after.
     var served: [AttemptID] = []
     var servedBefore = 0
@@ -180,7 +159,6 @@ package struct ReplicaNode: ~Copyable {
         }
         self.configuration = configuration
         startedAt = now
-        helpedAt = now
         leaderSince = now
         self.registry = registry
         self.raft = RaftNode(
@@ -228,16 +206,18 @@ package struct ReplicaNode: ~Copyable {
         )
         resumeFetch(at: now)
         for damage in store.mended { output.notices.append(.runDamaged(damage, .madeAgain)) }
-        hasGivenUpCheckpoint = start.isGivenUp
-        if let fault = start.stateFault {
-            isStateOfNoUse = true
-            hasDiffered = start.hasDiffered
-            giveUpState(fault, isDamaged: !start.isGivenUp)
-        }
+        let steps = health.recovered(
+            fault: start.stateFault,
+            wasAbandoned: start.isGivenUp,
+            hasDiverged: start.hasDiffered,
+            isBehindEvidence: isShortOfEvidence,
+            healthFacts(at: now),
+            at: now
+        )
+        perform(steps, at: now)
         if case .damaged(let file, let offset, _) = start.stateDamage {
             repairRecord(in: file, at: offset, at: now)
         }
-        isBehindEvidence = isShortOfEvidence
         refreshRoom()
     }
 
@@ -465,7 +445,7 @@ package struct ReplicaNode: ~Copyable {
         }
         checkDigests(at: now)
         // What room there is, is for what decides.
-        if nextReportAt <= now, clusterRoom(at: now) == .enough, !isStateUseless {
+        if nextReportAt <= now, clusterRoom(at: now) == .enough, !health.isStateUseless {
             nextReportAt = now.advanced(by: configuration.repeatReportInterval)
             makeReport(at: now)
             // More than one report's worth waits: the next goes as soon as this one is applied.

@@ -42,6 +42,15 @@ package struct ReplicaOutput: ~Copyable {
         messages.append(Envelope(to: peer, message: message))
     }
 
+    /// Turns the results that have not left yet into failures.
+    mutating func retractResponses() {
+        for i in completions.indices {
+            if case .applied = completions[i].result { completions[i].result = .timedOut }
+        }
+        for i in reads.indices { reads[i].isReady = false }
+        for i in loaded.indices { loaded[i].isReady = false }
+    }
+
     /// Empties all parts, keeping their memory.
     package mutating func removeAll() {
         messages.empty()

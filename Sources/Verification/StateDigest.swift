@@ -20,6 +20,12 @@ package struct DigestMismatch: Hashable, Sendable {
     package var agreed: DigestMark
     /// What this replica had.
     package var own: [UInt8]
+
+    package init(at: EntryIndex, agreed: DigestMark, own: [UInt8]) {
+        self.at = at
+        self.agreed = agreed
+        self.own = own
+    }
 }
 
 /// A rolling digest of the state: a chain of SHA-256 over what each entry changed.

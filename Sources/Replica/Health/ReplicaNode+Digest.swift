@@ -50,58 +50,13 @@ struct WantedComparison {
 }
 
 extension ReplicaNode {
-    /// Whether answers from this node's state may be given.
-    @inline(__always)
-    package var isServing: Bool { quarantine == nil && !isRebuilding && !isBehindEvidence }
-
-    var isShortOfEvidence: Bool { !isAlone && store.keptEntry?.index ?? .zero > appliedIndex }
-
     /// The newest digest of this node's state that others can compare.
     @inline(__always)
     var newestMark: DigestMark? { isRebuilding ? nil : machine.digest.marks.last }
 
-    /// Looks whether an applied entry has shown that this replica differs; `isFromLogAlone` if the state was
-    /// built from the log just now, without a checkpoint.
-    mutating func noteMismatch(isFromLogAlone: Bool = false, at now: Instant) {
-        guard quarantine == nil, let mismatch = machine.mismatch else { return }
-        let found = Quarantine(mismatch: mismatch, isConfirmed: isFromLogAlone)
-        quarantine = found
-        noteEvidence(of: found)
-        output.notices.append(
-            .digest(isFromLogAlone ? .rebuiltInVain(mismatch) : .quarantined(mismatch))
-        )
-        beginQuarantine(at: now)
-    }
-
-    /// The log is sound, only the state is not: this node goes on to vote and to acknowledge, but
-    /// it answers nobody and does not lead.
-    mutating func beginQuarantine(at now: Instant) {
-        // What the wrong state has said since the last turn has not left yet.
-        for i in output.completions.indices {
-            if case .applied = output.completions[i].result {
-                output.completions[i].result = .timedOut
-            }
-        }
-        for i in output.reads.indices { output.reads[i].isReady = false }
-        for i in output.loaded.indices { output.loaded[i].isReady = false }
-        // Their entries may be applied without an answer from here on: nothing is claimed.
-        output.completions += requests.giveUpAll()
-        raft.avoidOffice(true, at: now)
-        handOverInQuarantine(at: now)
-    }
-
-    mutating func handOverInQuarantine(at now: Instant) {
-        guard raft.role == .leader, !isServing else { return }
-        // One that serves and has no room is better than one that does not serve.
-        let serving = successor(at: now) { $0.condition.serves }
-        guard let successor = successor(at: now) ?? serving else { return }
-        _ = raft.transferLeadership(to: successor, at: now, into: &actions)
-        settle(at: now)
-    }
-
     /// Every so often the leader has the replicas compare what their states have come to.
     mutating func checkDigests(at now: Instant) {
-        if !isServing { handOverInQuarantine(at: now) }
+        handOverInQuarantine(at: now)
         guard let interval = configuration.digestInterval, nextDigestAt <= now else { return }
         nextDigestAt = now.advanced(by: interval)
         let wanted = wantedComparison(at: now)
@@ -232,7 +187,7 @@ extension ReplicaNode {
             let isWithoutState =
                 condition == .rebuilding || condition == .quarantined || isEmpty(state)
             let heard = max(state?.lastHeardAt ?? leaderSince, leaderSince)
-            let isLost = heard.advanced(by: ReplicaNode.patienceWithTheLost) <= now
+            let isLost = heard.advanced(by: StateHealth.lostNodeTimeout) <= now
             if isThere ? !isWithoutState : !isLost { possible += 1 }
             // One that starts anew is back before long.
             let isAround =

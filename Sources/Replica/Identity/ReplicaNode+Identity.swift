@@ -73,7 +73,7 @@ extension ReplicaNode {
     @inline(__always)
     package var condition: NodeCondition {
         if isRebuilding { return .rebuilding }
-        if quarantine != nil || isBehindEvidence { return .quarantined }
+        if health.quarantine != nil || health.isBehindEvidence { return .quarantined }
         let whole = scrubbing.state.keepsDamage ? NodeCondition.damaged : .healthy
         guard let registry else { return whole }
         if registry.exclusion != nil { return .excluded }

@@ -393,7 +393,7 @@ extension ReplicaNode {
         if case .room = installing?.phase, store.hasRemovals { return nil }
         // The promise must be there before the log may be found shorter than the checkpoint, and the state that differs
         // before another one takes its place.
-        if case .publishing = installing?.phase, !journal.hasPromise || isEvidenceDue {
+        if case .publishing = installing?.phase, !journal.hasPromise || health.isEvidenceDue {
             return nil
         }
         if let ours = installing?.ours, ours.isFetched, hasEntry(ours.entry) {
@@ -421,13 +421,6 @@ extension ReplicaNode {
         return batch
     }
 
-    /// The owner starts anew from the disk with the next turn: whoever waits is told before.
-    mutating func retire() {
-        isRetired = true
-        endHolds(by: lastTurnAt)
-        nextHousekeepingAt = lastTurnAt
-    }
-
     /// - Returns: whether the batch was one of what was fetched.
     mutating func installCompleted(
         _ number: UInt64,
@@ -446,12 +439,11 @@ extension ReplicaNode {
             install.isListed = false
         }
         // Not what comes, but what stays of it, is a help.
-        if case .room = install.phase {} else { helpedAt = now }
+        if case .room = install.phase {} else { health.chunkWritten(at: now) }
         switch install.phase {
         case .publishing:
-            retire()
             installing = nil
-            output.notices.append(.installed(install.ours?.entry ?? .zero))
+            perform(health.restart(.installed(install.ours?.entry ?? .zero)), at: now)
             return true
         case .run(let at, let offset):
             install.hasNews = true

@@ -26,14 +26,6 @@ struct Checkpointing {
     var retryAt: Instant?
     /// A peer asked for a checkpoint, and there is none yet.
     var isWanted = false
-    /// Whether the state, which differs from the others', is still to be kept as evidence.
-    var evidence = Evidence.settled
-
-    enum Evidence {
-        case due
-        /// It is kept, or cannot be, or there is nothing to keep.
-        case settled
-    }
 }
 
 extension ReplicaNode {
@@ -75,7 +67,7 @@ extension ReplicaNode {
     }
 
     private func isEvidenceDue(at now: Instant) -> Bool {
-        isEvidenceDue && !isRetired && !machine.isBetweenEntries
+        health.isEvidenceDue && !isRetired && !machine.isBetweenEntries
             && now >= checkpointing.retryAt ?? now
     }
 
@@ -132,9 +124,10 @@ extension ReplicaNode {
 
     /// The next work for the queue beside the log's.
     mutating func nextBackground() -> DiskBatch? {
-        if stateFault != nil, isAlone || goesByLog {
-            guard !store.isBatchUnderWay, !hasSetAside, journal.reachesBack else { return nil }
-            hasSetAside = true
+        if health.needsReplay(isAlone: isAlone) {
+            guard !store.isBatchUnderWay, journal.reachesBack, health.beginSetAside() else {
+                return nil
+            }
             return store.setAsideBatch()
         }
         if let batch = nextRepairBatch() { return batch }
@@ -180,15 +173,16 @@ extension ReplicaNode {
                 )
             )
             prepareBackups(at: now)
-        case .kept(let entry): evidenceKept(entry)
+        case .kept(let entry):
+            endCheckpointInVain()
+            output.notices.append(.digest(.evidenceKept(entry)))
+            perform(health.evidenceSaved(healthFacts(at: now)), at: now)
         case .merge:
             journal.keepsPlaces = false
             mergePublished()
         case .marked: journal.keepsPlaces = false
         case .repaired: repairWritten(isDurable: true, at: now)
-        case .setAside:
-            retire()
-            output.notices.append(.digest(.startsAnew))
+        case .setAside: restart()
         case .failed(let work, let error):
             counters.storeFailures += 1
             output.notices.append(.storeFailed("\(work)", error))
@@ -200,12 +194,13 @@ extension ReplicaNode {
             guard work == .checkpoint else { return }
             endCheckpointInVain()
             checkpointing.retryAt = now.advanced(by: configuration.state.retryAfter)
-            evidenceFailed()
+            let facts = healthFacts(at: now)
+            perform(health.evidenceFailed(isInstalling: isFetchingCheckpoint, facts), at: now)
         }
     }
 
     /// What was written is not the newest checkpoint: its records belong to the next one.
-    mutating func endCheckpointInVain() {
+    private mutating func endCheckpointInVain() {
         machine.abandonCheckpoint()
         checkpointing.phase = .idle
         checkpointing.written = []

@@ -187,7 +187,7 @@ extension ReplicaNode {
             refreshRoom()
             sayHowDiskIs(at: now)
         }
-        let isBlocked = isApplyBlocked && !isStateUseless
+        let isBlocked = isApplyBlocked && !health.isStateUseless
         switch diskWatch.waits(
             behind: isBlocked ? appliedIndex : nil,
             stallAfter: configuration.diskStall,

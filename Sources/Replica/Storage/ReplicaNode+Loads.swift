@@ -61,7 +61,7 @@ extension ReplicaNode {
     /// Reads ahead for entries that are in the log and not applied yet, so that applying hardly ever
     /// waits.
     mutating func prefetch() {
-        guard machine.settledCount > 0, !isStateUseless else { return }
+        guard machine.settledCount > 0, !health.isStateUseless else { return }
         prefetched = max(min(prefetched, raft.lastIndex), appliedIndex)
         guard prefetched < raft.lastIndex, loads.count < configuration.state.maxLoads else {
             return
@@ -136,7 +136,7 @@ extension ReplicaNode {
         guard isRepairing || load.failures + 1 < ReplicaNode.maxLoadFailures else {
             for waiter in load.waiters { tell(waiter, isReady: false) }
             // Nothing is applied any more, and another state is on its way.
-            guard !isStateUseless else { return }
+            guard !health.isStateUseless else { return }
             // Who asks for one attempt is not worth all others: only an entry that is to be applied cannot do without its
             // record, and where enough others serve nothing is lost meanwhile.
             if isNeededToApply(load.place) || mayGiveUp(at: now) { return giveUpState(reason) }
@@ -174,134 +174,6 @@ extension ReplicaNode {
             self.load(load.place, failures: load.failures, load.waiters)
         }
     }
-
-    /// The state cannot be used any more.
-    ///
-    /// The log can: this node goes on to vote and to acknowledge, and has the leader's checkpoint instead.
-    /// Alone it has nobody to ask. Where its whole log is there, the checkpoint is moved aside and the owner
-    /// starts anew from the log; else it starts anew with what it has, since a read may fail once.
-    mutating func giveUpState(_ reason: String, isDamaged: Bool = true) {
-        guard stateFault == nil else { return }
-        stateFault = reason
-        helpedAt = lastTurnAt
-        isRebuilding = true
-        // Nothing is applied any more, so that it would never be that of an entry.
-        if machine.isBetweenEntries { checkpointing.evidence = .settled }
-        output.completions += requests.giveUpAll()
-        raft.avoidOffice(true, at: lastTurnAt)
-        output.notices.append(
-            isDamaged ? .stateDamaged(reason, isAlone: isAlone) : .digest(.rebuilding)
-        )
-        handOverInQuarantine(at: lastTurnAt)
-        guard isAlone, !journal.reachesBack else { return }
-        retire()
-        output.notices.append(.digest(.startsAnew))
-    }
-
-    /// Part of the house-keeping: a state that could not be read, or that an operator wanted to be built anew, and that
-    /// nobody has any more, is begun anew with what is on the disk.
-    ///
-    /// A read may have failed for a while only; and if a record is lost for good, a node that has all others is of
-    /// more use than one that has none. Those who have a state may not hand it on: one that nobody compared, while
-    /// those are away with whom it could be. A state that differs from the others' is not gone back to.
-    ///
-    /// If the state was found damaged at the start, it is made again from the log: a cluster in which all are without a
-    /// state would never have one again.
-    mutating func startAnewWithoutHelp(at now: Instant) {
-        guard isRebuilding, stateFault != nil || quarantine == nil, !hasDiffered, !isRetired,
-            !isPublishingInstall
-        else { return }
-        if isStateWithheld(at: now), speaksForItself() { return }
-        let hasHelp = peers.voters(at: now).contains { peer in
-            peer.condition == .healthy
-                || peer.condition == .damaged && damagedFetches < ReplicaNode.maxRefusedCopies
-        }
-        guard !hasHelp || helpedAt.advanced(by: ReplicaNode.patienceWithHelp) <= now else {
-            helplessSince = nil
-            store.isGivenUp = hasGivenUpCheckpoint
-            return
-        }
-        let since = helplessSince ?? now
-        helplessSince = since
-        guard since.advanced(by: ReplicaNode.patienceWithoutHelp) <= now else { return }
-        let others = peers.voters(at: now)
-        // So many are there without a state that nobody is to have one any more.
-        let isServed = others.contains { $0.condition.serves }
-        let isDeserted =
-            !isServed && others.count + 1 >= raft.membership.quorum
-        // An operator wanted another state than this one: it comes back only where all gave theirs up at once.
-        if stateFault == nil, !isDeserted { return }
-        if isStateOfNoUse {
-            // What one start could not use is of little use to the next, which begins to fetch another state anew; and this
-            // node's vote is missed meanwhile. So that is only for where nobody is to have one any more, or where most are
-            // gone for good.
-            guard isDeserted || !isServed && isLogSound(since, now) else { return }
-            // The log makes the state again, if the whole of it is there.
-            guard store.manifest == nil || !journal.reachesBack else {
-                goesByLog = true
-                return
-            }
-        }
-        // Durably, or the next start would do without it again.
-        store.isGivenUp = false
-        guard store.manifest?.isGivenUp != true else { return }
-        retire()
-        output.notices.append(.digest(.startsAnew))
-    }
-
-    /// Whether the leader is there and gives no state away, as it does while no majority says whose is right, and enough
-    /// others are there to do without this node for the time that a start takes.
-    ///
-    /// Where two differ, only the third one can tell which of them is right.
-    private mutating func isStateWithheld(at now: Instant) -> Bool {
-        guard let withheld = pulling.withheld, withheld.by == raft.leader else { return false }
-        let serving = peers.voters(at: now).count { $0.condition.serves }
-        guard serving >= raft.membership.quorum else {
-            // They could not agree yet, though their states may be the same.
-            pulling.withheld = (withheld.by, now)
-            return false
-        }
-        return withheld.since.advanced(by: ReplicaNode.patienceWithHelp) <= now
-    }
-
-    /// Goes back to the checkpoint that an operator wanted replaced, or to the log.
-    ///
-    /// - Returns: false if it has neither.
-    private mutating func speaksForItself() -> Bool {
-        guard let manifest = store.manifest else {
-            guard isStateOfNoUse, journal.reachesBack else { return false }
-            // Without a checkpoint a start goes by the log.
-            retire()
-            output.notices.append(.digest(.startsAnew))
-            return true
-        }
-        if hasGivenUpCheckpoint {
-            store.isGivenUp = false
-            // Durably, or the next start would do without it again.
-            guard !manifest.isGivenUp else { return true }
-            retire()
-            output.notices.append(.digest(.startsAnew))
-            return true
-        }
-        guard isStateOfNoUse, journal.reachesBack else { return false }
-        goesByLog = true
-        return true
-    }
-
-    /// Whether most have been away for so long that they may be gone for good, and this log was read through without damage:
-    /// it is the last one, and the state that goes for it the last one, too.
-    private func isLogSound(_ since: Instant, _ now: Instant) -> Bool {
-        since.advanced(by: ReplicaNode.patienceWithTheLost) <= now && journal.scrub.rounds > 0
-            && journal.postponedDamage == nil
-    }
-
-    /// So long nobody need have given a piece of a state, though some could.
-    private static var patienceWithHelp: Duration { .seconds(60) }
-    private static var patienceWithoutHelp: Duration { .seconds(10) }
-    /// Who was not heard for so long may be gone for good.
-    static var patienceWithTheLost: Duration { .seconds(600) }
-
-    var isAlone: Bool { raft.membership.voters.count < 2 }
 
     // MARK: For checkers
 

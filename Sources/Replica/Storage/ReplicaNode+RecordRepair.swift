@@ -25,14 +25,6 @@ struct RecordRepair {
     var pause = ReplicaNode.pullPatience
 }
 
-/// What repairs have come to since the start.
-struct RepairedRecords {
-    /// None is repaired twice: the disk does not keep what is written there.
-    var places: [StateScrub.Place] = []
-    /// One of them was after the state had been given up.
-    var mayMendState = false
-}
-
 /// Single records of the state are repaired in place, from any peer's copy.
 ///
 /// It takes neither a leader nor a state, here or there, and the node serves meanwhile. A checkpoint could only come from the
@@ -53,7 +45,7 @@ extension ReplicaNode {
         }
         guard !isAlone, repairs.count < ReplicaNode.maxRecordRepairs,
             let run = store.manifest?.runs.first(where: { $0.file == file }),
-            !repaired.places.contains(.init(run: run.sequence, offset: offset))
+            !repaired.contains(.init(run: run.sequence, offset: offset))
         else { return false }
         let until = now.advanced(by: ReplicaNode.repairPatience)
         repairs.append(RecordRepair(run: run, offset: offset, awaitedUntil: until, dueAt: now))
@@ -62,7 +54,9 @@ extension ReplicaNode {
 
     /// Part of the house-keeping: takes the steps that are due.
     mutating func keepRepairing(at now: Instant) {
-        takeUpRepairedState(at: now)
+        if health.isRepaired, !isPublishingInstall, repairs.allSatisfy({ $0.awaitedUntil <= now }) {
+            restart()
+        }
         for i in repairs.indices.reversed() where repairs[i].dueAt <= now {
             guard store.manifest?.runs.contains(repairs[i].run) == true else {
                 repairs.remove(at: i)
@@ -187,8 +181,8 @@ extension ReplicaNode {
             let place = "\(repair.run.file) at byte \(repair.offset)"
             output.notices.append(.runDamaged(place, .repaired))
             scrubbing.state.count(repair.run, at: repair.offset)
-            repaired.places.append(.init(run: repair.run.sequence, offset: repair.offset))
-            repaired.mayMendState = stateFault != nil
+            repaired.append(.init(run: repair.run.sequence, offset: repair.offset))
+            health.recordRepaired()
             return forgetDamage(of: repair, at: now)
         }
     }
@@ -207,20 +201,10 @@ extension ReplicaNode {
         endRunScrub()
     }
 
-    /// A state that was given up for its damage alone is of use to the next start.
-    private mutating func takeUpRepairedState(at now: Instant) {
-        guard repaired.mayMendState, repairs.allSatisfy({ $0.awaitedUntil <= now }),
-            quarantine == nil, !hasDiffered, !hasGivenUpCheckpoint,
-            !isPublishingInstall, !isRetired
-        else { return }
-        retire()
-        output.notices.append(.digest(.startsAnew))
-    }
-
     // MARK: For checkers
 
     /// Where the record lies that was repaired last.
     package var lastRepaired: (file: String, offset: Int)? {
-        repaired.places.last.map { (RunName.file($0.run), $0.offset) }
+        repaired.last.map { (RunName.file($0.run), $0.offset) }
     }
 }

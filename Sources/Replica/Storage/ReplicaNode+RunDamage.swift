@@ -59,8 +59,7 @@ extension ReplicaNode {
         }
         guard canStartMend(run, at: now) else { return giveUpState(kept) }
         endRunScrub()
-        retire()
-        output.notices.append(.digest(.startsAnew))
+        restart()
     }
 
     /// Asks the others for the records that only they still have.
@@ -132,8 +131,7 @@ extension ReplicaNode {
     private mutating func handOverDamaged(at now: Instant) {
         guard raft.role == .leader, !raft.isTransferring, let next = wholeSuccessor(at: now)
         else { return }
-        _ = raft.transferLeadership(to: next, at: now, into: &actions)
-        settle(at: now)
+        _ = transferLeadership(to: next, at: now)
     }
 
     /// One with a whole state that can lead, and that hears all those whom this node hears.

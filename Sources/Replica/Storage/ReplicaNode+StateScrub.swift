@@ -86,7 +86,7 @@ extension ReplicaNode {
 
     /// Reads a little of the runs of the state.
     mutating func scrubState(at now: Instant) {
-        guard scrubbing.state.read == nil, isServing, stateFault == nil, !isRetired else { return }
+        guard scrubbing.state.read == nil, isServing, !isRetired else { return }
         if scrubManifest() { return }
         if case .resting = scrubbing.state.phase {
             guard beginRunScrub(at: now) else { return }
