@@ -75,7 +75,7 @@ extension ReplicaNode {
                     .retentionChanged(settings, before: kept, at: entry.index)
                 )
             }
-        case .repeats(let batch): reportApplied(batch)
+        case .repeats(let batch): proposer.reportApplied(batch.request)
         case .readmit(let readmission):
             let isAdmitted = machine.readmissions.contains { $0.index == index }
             applyReadmission(readmission, isAdmitted: isAdmitted, at: entry.index, now)
@@ -90,33 +90,8 @@ extension ReplicaNode {
         case .open, .defineFlow, .tick: break
         }
         // A state that is not to be trusted answers nobody: who waits is answered by its deadline.
-        guard isServing, let id = command.request, id.node == node.number,
-            id.incarnation == configuration.incarnation
-        else { return }
-        complete(id, with: result)
-    }
-
-    private mutating func complete(_ id: RequestID, with result: Applied) {
-        // The definition was lost with a leader: the open goes again, behind its definition.
-        if case .refused(.unknownFlow) = result, requests.requeueForMissingFlow(id.sequence) {
-            return
-        }
-        guard let request = requests.finish(id.sequence), let context = request.context else {
-            return
-        }
-        output.completions.append(
-            Completion(
-                context: context,
-                submittedAt: request.submittedAt,
-                result: .applied(result)
-            )
-        )
-    }
-
-    private mutating func reportApplied(_ batch: RepeatBatch) {
-        guard let report, batch.request == report.request else { return }
-        self.report = nil
-        _ = requests.finish(reportSequence)
+        guard isServing, let id = command.request else { return }
+        if let done = proposer.complete(id, with: result) { output.completions.append(done) }
     }
 
     /// Applies an entry found on disk at start.

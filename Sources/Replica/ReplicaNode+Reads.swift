@@ -20,7 +20,7 @@ extension ReplicaNode {
             raft.read(reads.beginRound(at: now), at: now, into: &actions)
             settle(at: now)
             if isServing { reads.serve(applied: appliedIndex, into: &output.reads) }
-        } else if let leader = raft.leader, peers.isConnected(leader) {
+        } else if let leader = connectedLeader {
             let round = reads.beginRound(at: now)
             output.send(.readIndex(round: round), to: leader)
         }
@@ -30,9 +30,7 @@ extension ReplicaNode {
     ///
     /// A leader's own rounds wait in the core, which answers or refuses each.
     mutating func askAgain(at now: Instant) {
-        guard raft.role != .leader, let leader = raft.leader, peers.isConnected(leader) else {
-            return
-        }
+        guard raft.role != .leader, let leader = connectedLeader else { return }
         for round in reads.takeOverdue(at: now, retryAfter: configuration.forwardRetry) {
             output.send(.readIndex(round: round), to: leader)
         }

@@ -18,23 +18,10 @@ package struct ReplicaNode: ~Copyable {
 
     /// Actions of the core not carried out yet; empty between calls.
     var actions: [Action] = []
-    var requests: RequestTable
+    var proposer: Proposer
     var reads: ReadTable
     var peerReads = PeerReads()
     var peers: PeerSet
-    var ledger: RepeatLedger
-    /// The report of repeats under way, until it is seen applied.
-    var report: RepeatBatch?
-    /// The place of the report under way in `requests`.
-    var reportSequence: UInt64 = 0
-    var nextReportNumber: UInt64 = 1
-    var nextReportAt: Instant
-    /// Commands that peers forwarded, to be proposed in the next turn.
-    var forwarded = ForwardQueue()
-    /// The number of the last forward sent.
-    var lastForward: UInt64 = 0
-    /// The index of the last tick proposed here; one is under way while it is not applied.
-    var tickIndex = LogIndex.zero
     /// The newest applied entry that may have changed the state, by the log and not by what the state made of it; after
     /// a start the newest one of all.
     var mayHaveChangedAt: LogIndex
@@ -49,8 +36,6 @@ package struct ReplicaNode: ~Copyable {
     var learning = Learning()
     /// What the peers were last told of `diskRoom`.
     var announcedRoom = DiskRoom.enough
-    /// The next request to propose is larger than what the disk has room for, or it is not known what time it is.
-    var isQueueHeld = false
     /// When this node took office last.
     var leaderSince: Instant
     /// This node's clock is far from most members'.
@@ -96,8 +81,6 @@ package struct ReplicaNode: ~Copyable {
     var servedBefore = 0
     /// Used over and over, to save allocations.
     var placesToLoad: [RecordPlace] = []
-    /// The index of the last settings proposed here.
-    var settingsIndex = LogIndex.zero
     var intake: Intake
     /// A majority could not be reached since then.
     var cannotCommitSince: Instant?
@@ -178,16 +161,14 @@ package struct ReplicaNode: ~Copyable {
         self.nextIntakeTryAt = now
         self.nextIntakeReadAt = now
         self.intakeReadings = intake.unread.map(IntakeReading.init)
-        self.requests = RequestTable(limit: configuration.maxPendingRequests)
+        self.proposer = Proposer(configuration, at: now)
         self.reads = ReadTable(incarnation: configuration.incarnation)
-        self.ledger = RepeatLedger(maxItems: configuration.maxRepeatItems)
         self.peers = PeerSet(configuration.raft, at: now)
         self.placement = Placement(policy: PlacementPolicy(configuration.placement ?? .init()))
         self.activation = Activation(
             isFounder: log.lastIndex == .zero
                 && registry.map { $0.origin == .fresh || !$0.durable.isFormed } ?? true
         )
-        self.nextReportAt = now.advanced(by: configuration.repeatReportInterval)
         self.lastTurnAt = now
         self.nextHousekeepingAt = now
         self.nextNotesAt = now.advanced(by: ReplicaNode.notesInterval)
@@ -248,7 +229,7 @@ package struct ReplicaNode: ~Copyable {
         if nextHousekeepingAt <= now { keepHouse(at: now) }
         let hasMore = applyCommitted(at: now)
         activation.complete(isActive: isFullyUpgraded, at: now, into: &output)
-        forwarded.applied(through: appliedIndex)
+        proposer.applied(through: appliedIndex)
         proposeTickIfDue(at: now, wall: wall)
         proposeSettingsIfDue()
         drainIntake(at: now)
@@ -270,7 +251,7 @@ package struct ReplicaNode: ~Copyable {
         let hasEvictions =
             !isApplyBlocked && machine.evict(keeping: configuration.state.cacheBytes)
         releaseServed()
-        return hasMore || canProposeMore || hasCheckpointWork || hasEvictions
+        return hasMore || proposer.canProposeMore(raft) || hasCheckpointWork || hasEvictions
     }
 
     /// What came out since it was taken last.
@@ -300,7 +281,7 @@ package struct ReplicaNode: ~Copyable {
         var deadline = min(raft.nextDeadline, nextHousekeepingAt)
         // While proposals are refused the house-keeping looks again: a deadline that has passed
         // would call for one turn after the other in vain.
-        if raft.role == .leader, tickIndex <= appliedIndex, raft.proposalRefusal == nil,
+        if proposer.canTick(raft, applied: appliedIndex),
             let due = machine.nextDeadline, let time = logTime(at: now, wall: wall)
         {
             let wait = due.milliseconds.subtractingReportingOverflow(time.milliseconds)
@@ -405,13 +386,8 @@ package struct ReplicaNode: ~Copyable {
         counters.roleChanges += 1
         if change.role == .leader { leaderSince = now }
         output.notices.append(.roleChanged(change))
-        // What was proposed or forwarded in another term may be lost: all that waits is sent
-        // again, to whoever leads now. A command that was not lost is known by its request ID.
-        requests.requeueAll()
+        proposer.roleChanged(&counters, into: &output)
         reads.requeueAll()
-        forgetForwarded()
-        tickIndex = .zero
-        settingsIndex = .zero
         comparison.proposedAt = .zero
         leaderChanged(change.leader, at: now)
     }
@@ -419,18 +395,12 @@ package struct ReplicaNode: ~Copyable {
     /// What is due every 100 ms: time-outs, lost forwards, pings, the report of repeats.
     private mutating func keepHouse(at now: Instant) {
         nextHousekeepingAt = now.advanced(by: ReplicaNode.housekeepingInterval)
-        counters.sentAgain = requests.sentAgain
+        counters.sentAgain = proposer.requests.sentAgain
         learning.applied(through: appliedIndex)
-        let overdue = requests.expire(
-            at: now,
-            retryAfter: configuration.forwardRetry,
-            learnedThrough: learning.through
-        )
-        for completion in overdue {
-            counters.timedOut += 1
-            output.completions.append(completion)
-        }
-        for completion in reads.expire(at: now) { output.reads.append(completion) }
+        let overdue = proposer.expire(at: now, learnedThrough: learning.through)
+        counters.timedOut += UInt64(overdue.count)
+        output.completions += overdue
+        output.reads += reads.expire(at: now)
         keepLoads(at: now)
         askAgain(at: now)
         watchDisk(at: now)
@@ -445,11 +415,8 @@ package struct ReplicaNode: ~Copyable {
         }
         checkDigests(at: now)
         // What room there is, is for what decides.
-        if nextReportAt <= now, clusterRoom(at: now) == .enough, !health.isStateUseless {
-            nextReportAt = now.advanced(by: configuration.repeatReportInterval)
-            makeReport(at: now)
-            // More than one report's worth waits: the next goes as soon as this one is applied.
-            if !ledger.isEmpty { nextReportAt = now }
+        if clusterRoom(at: now) == .enough, !health.isStateUseless {
+            proposer.reportRepeatsIfDue(at: now)
         }
         keepLog(at: now)
         pull(at: now)

@@ -84,9 +84,7 @@ extension ReplicaNode {
         }
         // What is marked is compared once the others have said what they have there.
         guard agreed != nil || isMarkDue else { return }
-        var bytes: [UInt8] = []
-        Command.checkDigest(agreed).encode(into: &bytes)
-        forwarded.append(bytes)
+        proposer.propose(.checkDigest(agreed))
         comparison.proposedAt = raft.lastIndex.next
         comparison.markedAt = now
         counters.digestChecks += 1

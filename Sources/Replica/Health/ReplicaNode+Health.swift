@@ -58,7 +58,7 @@ extension ReplicaNode {
             case .notify(let notice): output.notices.append(notice)
             case .retractResponses: output.retractResponses()
             case .stopServing:
-                output.completions += requests.giveUpAll()
+                output.completions += proposer.failAll()
                 raft.avoidOffice(true, at: now)
             case .announce: tellStatus(at: now)
             case .transferLeadership: handOverInQuarantine(at: now)

@@ -137,7 +137,7 @@ extension ReplicaNode {
             return .refused(.full)
         }
         var callback = callback
-        callback.origin.request = id ?? makeRequestID()
+        callback.origin.request = id ?? proposer.makeRequestID()
         if callback.notDecidedBefore == nil {
             callback.notDecidedBefore = machine.earliestDecision(of: callback.attempt)
         }
@@ -181,20 +181,7 @@ extension ReplicaNode {
     mutating func drainIntake(at now: Instant) {
         guard canCommit else { return }
         for (number, callback) in intake.ready(bytes: maxIntakeUnderWay) {
-            let sequence = requests.takeSequence()
-            var bytes: [UInt8] = []
-            Command.callback(callback).encode(into: &bytes)
-            requests.append(
-                RequestTable.Request(
-                    sequence: sequence,
-                    command: bytes,
-                    definition: nil,
-                    context: nil,
-                    submittedAt: now,
-                    deadline: .distantFuture
-                )
-            )
-            intake.submitted(number, as: sequence)
+            intake.submitted(number, as: proposer.enqueue(.callback(callback), at: now))
         }
     }
 
@@ -204,15 +191,13 @@ extension ReplicaNode {
             return
         }
         if result == .refused(.unknownAttempt) {
-            if let sequence = intake.refused(callback.origin.request) {
-                _ = requests.finish(sequence)
-            }
+            if let sequence = intake.refused(callback.origin.request) { proposer.finish(sequence) }
             return
         }
         guard let applied = intake.applied(callback.origin.request, at: index)
         else { return }
         counters.intakeReplicated += 1
-        if let sequence = applied.sequence { _ = requests.finish(sequence) }
+        if let sequence = applied.sequence { proposer.finish(sequence) }
         if case .refused(let refusal) = result {
             counters.intakeNotRecorded += 1
             output.notices.append(.intakeNotRecorded(callback.attempt, callback.key, refusal))
@@ -221,7 +206,7 @@ extension ReplicaNode {
             return
         }
         if applied.repeats > 0 {
-            ledger.note(callback, count: applied.repeats, lastAt: applied.lastRepeatAt)
+            proposer.noteRepeats(of: callback, count: applied.repeats, lastAt: applied.lastRepeatAt)
         }
         tellTakenIn(applied.waiting)
     }

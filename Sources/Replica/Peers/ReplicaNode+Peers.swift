@@ -34,7 +34,7 @@ extension ReplicaNode {
         askForRecords(peer, at: now)
         // Forwards on the old link may be lost.
         if raft.leader == peer {
-            requests.requeueAll()
+            proposer.leaderReconnected()
             reads.requeueAll()
         }
         output.send(.ping(sentAt: now, status), to: peer)
@@ -68,9 +68,10 @@ extension ReplicaNode {
             raft.received(message, at: now, into: &actions)
             settle(at: now)
         case .forward(let forward):
-            receiveForward(forward, from: peer)
+            let limit = raft.role == .leader ? configuration.maxForwardedBytes : nil
+            proposer.receive(forward, from: peer, limit: limit, &counters, into: &output)
         case .forwardRefused(let number):
-            if raft.leader == peer { requests.refused(forward: number) }
+            if raft.leader == peer { proposer.forwardRefused(number) }
         case .readIndex(let round):
             receiveReadIndex(round: round, from: peer, at: now)
             settle(at: now)

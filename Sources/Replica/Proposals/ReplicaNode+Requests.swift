@@ -2,15 +2,6 @@ package import Raft
 package import Verification
 
 extension ReplicaNode {
-    /// Names the next request.
-    mutating func makeRequestID() -> RequestID {
-        RequestID(
-            node: node.number,
-            incarnation: configuration.incarnation,
-            sequence: requests.takeSequence()
-        )
-    }
-
     /// Answers a callback from this node's own state if its key is known here, and counts the
     /// repeat; `nil` if it has to go through the log.
     ///
@@ -20,7 +11,7 @@ extension ReplicaNode {
         counters.answeredLocally += 1
         var recorded = callback
         recorded.key = machine.recordedKey(of: callback)
-        ledger.note(recorded)
+        proposer.noteRepeat(recorded)
         return decision
     }
 
@@ -48,42 +39,17 @@ extension ReplicaNode {
         maxHold: Duration? = nil,
         at now: Instant
     ) -> Submission {
-        // What nobody waits for has bounds of its own: an intake that drains must not shut clients out.
-        guard requests.awaitedCount < requests.limit else {
-            return .refused(.tooManyPending(limit: requests.limit))
-        }
-        let place = makeRequestID()
-        let id = known ?? place
-        var command = command
-        command.request = id
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(256)
-        command.encode(into: &bytes)
-        guard bytes.count <= PeerFrame.maxPayloadLength else {
-            return .refused(.tooLarge(limit: PeerFrame.maxPayloadLength))
-        }
-        var definitionBytes: [UInt8]?
-        if let definition, machine.flow(definition.digest) == nil {
-            var encoded: [UInt8] = []
-            Command.defineFlow(definition).encode(into: &encoded)
-            guard encoded.count <= PeerFrame.maxPayloadLength else {
-                return .refused(.tooLarge(limit: PeerFrame.maxPayloadLength))
-            }
-            definitionBytes = encoded
-        }
-        counters.submitted += 1
-        requests.append(
-            RequestTable.Request(
-                sequence: place.sequence,
-                command: bytes,
-                definition: definitionBytes,
-                context: context,
-                submittedAt: now,
-                deadline: holdEnd(of: maxHold, since: heldSince ?? now),
-                isKnownAs: known?.sequence
-            )
+        let needsDefinition = definition.map { machine.flow($0.digest) == nil } ?? false
+        let submission = proposer.submit(
+            command,
+            definition: needsDefinition ? definition : nil,
+            as: known,
+            context: context,
+            deadline: holdEnd(of: maxHold, since: heldSince ?? now),
+            at: now
         )
-        return .taken(id)
+        if case .taken = submission { counters.submitted += 1 }
+        return submission
     }
 
     /// When a request is given up that waits since `start`, and whose client does not wait longer than `limit`.
@@ -95,227 +61,58 @@ extension ReplicaNode {
     /// Whoever waits, or comes from now on, is told what has come of it by `end`: for an orderly stop.
     package mutating func endHolds(by end: Instant) {
         holdsEndAt = min(holdsEndAt, end)
-        requests.endHolds(by: holdsEndAt)
+        proposer.endHolds(by: holdsEndAt)
         reads.endHolds(by: holdsEndAt)
         loads.endHolds(by: holdsEndAt)
     }
 
     /// Requests of this node's own clients that wait for their entry.
-    package var pendingRequests: Int { requests.awaitedCount }
+    package var pendingRequests: Int { proposer.requests.awaitedCount }
     /// Whether some of them wait to be proposed or forwarded in the next turn.
-    package var hasQueuedRequests: Bool { requests.hasQueued || reads.isCollecting }
+    package var hasQueuedRequests: Bool { proposer.requests.hasQueued || reads.isCollecting }
     /// Commands of peers that wait to be proposed.
-    package var forwardedCount: Int { forwarded.payloads.count }
+    package var forwardedCount: Int { proposer.forwarded.payloads.count }
 
     /// Proposes what waits, if this node leads, else forwards it to the leader, in one batch.
     mutating func sendRequests(at now: Instant, wall: WallTime) {
-        if raft.role == .leader {
-            proposeQueued(at: now, wall: wall)
-        } else {
-            refuseForwarded()
-            forwardQueued(at: now)
+        guard raft.role == .leader else {
+            return proposer.forward(to: connectedLeader, at: now, &counters, into: &output)
         }
-    }
-
-    /// Own commands in one proposal, at most, so that a backlog does not make one huge batch.
-    static var maxBatch: Int { 4096 }
-    /// Their cost, at most, but at least one request: what is refused while too much waits to be
-    /// committed is asked between two proposals, so one must be a small part of that.
-    static var maxBatchBytes: Int { 1024 * 1024 }
-    /// Cost of the commands in one forward, at most, but at least one request: far below what a
-    /// frame holds, and a small part of what a leader takes from its peers.
-    static var maxForwardBytes: Int { 256 * 1024 }
-
-    /// Requests are left that did not fit into this turn's proposal.
-    @inline(__always)
-    var canProposeMore: Bool {
-        raft.role == .leader && requests.hasQueued && raft.proposalRefusal == nil
-            && !isQueueHeld
-    }
-
-    private mutating func proposeQueued(at now: Instant, wall: WallTime) {
-        isQueueHeld = false
-        guard !forwarded.isEmpty || requests.hasQueued else { return }
-        switch raft.proposalRefusal {
-        case nil: break
-        case .overloaded, .noRoom:
-            // What peers forwarded is kept, up to its bound, until there is room.
-            return
-        case .notLeader, .transferring:
-            refuseForwarded()
-            return
-        }
-        guard let time = agreedTime(at: now, wall: wall) else {
-            isQueueHeld = true
-            return
-        }
-        var (payloads, stored) = forwarded.propose(after: raft.lastIndex, room: raft.room)
-        // However much the peers forward, the own clients have their share.
-        let limit = payloads.count + ReplicaNode.maxBatch
-        let room = raft.room
-        var bytes = 0
-        requests.sendQueued(as: .proposed) { request in
-            let more = ReplicaNode.cost(of: request)
-            let moreStored = ReplicaNode.storedBytes(of: request)
-            guard payloads.count < limit,
-                bytes == 0 || bytes + more <= ReplicaNode.maxBatchBytes
-            else { return false }
-            guard stored + moreStored <= room else {
-                isQueueHeld = true
-                return false
-            }
-            bytes += more
-            stored += moreStored
-            if let definition = request.definition { payloads.append(definition) }
-            payloads.append(request.command)
-            return true
-        }
-        guard !payloads.isEmpty else { return }
-        counters.proposed += UInt64(payloads.count)
-        let refusal = raft.propose(
-            payloads,
-            wall: time,
-            at: now,
-            into: &actions
-        )
+        let time = proposer.isIdle ? nil : agreedTime(at: now, wall: wall)
+        let batch = proposer.takeBatch(raft, isTimeKnown: time != nil, &counters, into: &output)
+        guard let time, !batch.isEmpty else { return }
+        let refusal = raft.propose(batch, wall: time, at: now, into: &actions)
         invariant(
             refusal == nil,
             "proposal refused after it was asked for: \(String(describing: refusal))"
         )
     }
 
-    private mutating func forwardQueued(at now: Instant) {
-        guard let leader = raft.leader, leader != node, requests.hasQueued,
-            peers.isConnected(leader)
-        else { return }
-        while requests.hasQueued {
-            lastForward += 1
-            var forward = Forward(
-                number: lastForward,
-                incarnation: configuration.incarnation,
-                requests: []
-            )
-            var bytes = 0
-            requests.sendQueued(as: .forwarded(at: now, number: lastForward)) { request in
-                let more = ReplicaNode.cost(of: request)
-                guard forward.requests.isEmpty || bytes + more <= ReplicaNode.maxForwardBytes
-                else { return false }
-                bytes += more
-                counters.forwardedOut += request.definition == nil ? 1 : 2
-                forward.requests.append(
-                    ForwardedRequest(
-                        sequence: request.sequence,
-                        definition: request.definition,
-                        command: request.command
-                    )
-                )
-                return true
-            }
-            output.send(.forward(forward), to: leader)
-        }
-    }
-
-    private static func cost(of request: borrowing RequestTable.Request) -> Int {
-        ForwardQueue.cost(of: request.command)
-            + (request.definition.map { ForwardQueue.cost(of: $0) } ?? 0)
-    }
-
-    /// Bytes on disk of what is proposed for a request, at most.
-    private static func storedBytes(of request: borrowing RequestTable.Request) -> Int {
-        Entry.storedBytes(of: request.command.count)
-            + (request.definition.map { Entry.storedBytes(of: $0.count) } ?? 0)
-    }
-
-    /// Tells the peers whose commands wait here that they will not be proposed.
-    private mutating func refuseForwarded() { tell(forwarded.refuse()) }
-
-    /// The same where the role has changed; forgets which commands were proposed, too.
-    mutating func forgetForwarded() { tell(forwarded.removeAll()) }
-
-    private mutating func tell(_ refused: [ForwardQueue.Origin]) {
-        for origin in refused {
-            counters.forwardsRefused += 1
-            output.send(.forwardRefused(number: origin.number), to: origin.peer)
-        }
-    }
-
-    /// Takes commands that a peer asks this node to propose.
-    mutating func receiveForward(_ forward: Forward, from peer: NodeID) {
-        guard raft.role == .leader,
-            let taken = forwarded.take(
-                forward,
-                from: peer,
-                limit: configuration.maxForwardedBytes
-            )
-        else {
-            counters.forwardsRefused += 1
-            output.send(.forwardRefused(number: forward.number), to: peer)
-            return
-        }
-        counters.forwardedIn += UInt64(taken)
-    }
+    /// The leader, if it is another node and the link to it is up.
+    var connectedLeader: NodeID? { raft.leader.flatMap { peers.isConnected($0) ? $0 : nil } }
 
     /// An entry that carries only its time, when a deadline of the state machine has passed.
     mutating func proposeTickIfDue(at now: Instant, wall: WallTime) {
-        guard raft.role == .leader, tickIndex <= appliedIndex,
-            let due = machine.nextDeadline, let time = logTime(at: now, wall: wall), due <= time,
-            raft.proposalRefusal == nil
+        guard proposer.canTick(raft, applied: appliedIndex), let due = machine.nextDeadline,
+            let time = logTime(at: now, wall: wall), due <= time
         else { return }
-        var bytes: [UInt8] = []
-        Command.tick.encode(into: &bytes)
-        forwarded.append(bytes)
-        tickIndex = raft.lastIndex.advanced(by: 1)
+        proposer.proposeTick(after: raft.lastIndex)
     }
 
     /// How long attempts are kept, where the state has something else than this leader's
     /// configuration.
     mutating func proposeSettingsIfDue() {
         guard let wanted = configuration.state.retention, raft.role == .leader,
-            settingsIndex <= appliedIndex, machine.retention.settings != wanted,
-            raft.proposalRefusal == nil, raft.term(at: raft.commitIndex) == raft.currentTerm,
-            isTimeKnown,
-            appliedIndex == raft.commitIndex
+            machine.retention.settings != wanted, isTimeKnown
         else { return }
-        var bytes: [UInt8] = []
-        Command.settings(wanted).encode(into: &bytes)
-        forwarded.append(bytes)
-        settingsIndex = raft.lastIndex.advanced(by: 1)
+        proposer.propose(wanted, raft, applied: appliedIndex)
     }
 
     /// Reports the repeats counted so far at once rather than in time; for an orderly stop.
-    package mutating func reportRepeats(at now: Instant) { makeReport(at: now) }
+    package mutating func reportRepeats(at now: Instant) { proposer.reportRepeats(at: now) }
 
     /// Whether repeats counted here are not known to be in the log yet.
-    package var hasUnreportedRepeats: Bool { report != nil || !ledger.isEmpty }
-
-    /// Starts the next report of repeats unless one is under way.
-    mutating func makeReport(at now: Instant) {
-        guard report == nil, !ledger.isEmpty else { return }
-        let id = makeRequestID()
-        let batch = RepeatBatch(
-            request: RequestID(
-                node: id.node,
-                incarnation: id.incarnation,
-                sequence: nextReportNumber
-            ),
-            items: ledger.takeReport()
-        )
-        nextReportNumber += 1
-        report = batch
-        var bytes: [UInt8] = []
-        Command.repeats(batch).encode(into: &bytes)
-        requests.append(
-            RequestTable.Request(
-                sequence: id.sequence,
-                command: bytes,
-                definition: nil,
-                context: nil,
-                submittedAt: now,
-                deadline: .distantFuture
-            )
-        )
-        reportSequence = id.sequence
-    }
+    package var hasUnreportedRepeats: Bool { proposer.hasUnreportedRepeats }
 }
 
 extension Command {

@@ -109,6 +109,12 @@ package struct RequestTable {
         return request
     }
 
+    /// Finishes a request; returns its completion if somebody waits for it.
+    mutating func complete(_ sequence: UInt64, _ result: Completion.Result) -> Completion? {
+        guard let request = finish(sequence), let context = request.context else { return nil }
+        return Completion(context: context, submittedAt: request.submittedAt, result: result)
+    }
+
     /// Puts one request back, to be sent in the next turn.
     package mutating func requeue(_ sequence: UInt64) {
         guard let slot = slot(of: sequence), !slots[slot].isFinished else { return }
@@ -195,15 +201,7 @@ package struct RequestTable {
         var completions: [Completion] = []
         for slot in head..<slots.count where !slots[slot].isFinished {
             if slots[slot].deadline <= now {
-                guard let request = finish(slots[slot].sequence), let context = request.context
-                else { continue }
-                completions.append(
-                    Completion(
-                        context: context,
-                        submittedAt: request.submittedAt,
-                        result: .timedOut
-                    )
-                )
+                if let done = complete(slots[slot].sequence, .timedOut) { completions.append(done) }
                 continue
             }
             switch slots[slot].state {
@@ -235,17 +233,8 @@ package struct RequestTable {
     /// Takes out all requests that somebody waits for.
     package mutating func giveUpAll() -> [Completion] {
         var completions: [Completion] = []
-        for slot in head..<slots.count where !slots[slot].isFinished {
-            guard let context = slots[slot].context,
-                let request = finish(slots[slot].sequence)
-            else { continue }
-            completions.append(
-                Completion(
-                    context: context,
-                    submittedAt: request.submittedAt,
-                    result: .timedOut
-                )
-            )
+        for slot in head..<slots.count where !slots[slot].isFinished && slots[slot].context != nil {
+            if let done = complete(slots[slot].sequence, .timedOut) { completions.append(done) }
         }
         compact()
         return completions
