@@ -53,13 +53,7 @@ package struct ReplicaNode: ~Copyable {
     var nextDigestAt: Instant
     var comparison: WantedComparison
     var pulling = Pulling()
-    var installing: Installing?
-    /// What was fetched last was damaged where it came from: it is not asked for again before.
-    var nextFetchAt: Instant?
-    /// Copies that were refused, since they are damaged or cannot be read where they come from.
-    var damagedFetches = 0
-    /// Above the numbers of all runs that were fetched, for good or not.
-    var nextFetchedRun: UInt64 = 0
+    var installer: SnapshotInstaller
 
     var store: StateStore
     var checkpointing = Checkpointing()
@@ -151,6 +145,7 @@ package struct ReplicaNode: ~Copyable {
             at: now
         )
         self.store = start.store
+        self.installer = SnapshotInstaller(configuration, resuming: start.store.fetched, at: now)
         self.counters = start.counters
         self.checkpointing.appliedBytes = start.appliedBytes
         self.journal = start.journal
@@ -185,7 +180,6 @@ package struct ReplicaNode: ~Copyable {
                 start.stateFault == nil ? .zero : store.manifest?.entry.index ?? .zero
             )
         )
-        resumeFetch(at: now)
         for damage in store.mended { output.notices.append(.runDamaged(damage, .madeAgain)) }
         let steps = health.recovered(
             fault: start.stateFault,
@@ -243,8 +237,10 @@ package struct ReplicaNode: ~Copyable {
         prefetch()
         var hasCheckpointWork = driveCheckpoint(at: now)
         if driveMerge(at: now) { hasCheckpointWork = true }
-        if output.background == nil { output.background = nextInstallBatch() }
-        if output.background == nil, installing?.isWriting != true, !isRetired {
+        if output.background == nil, installer.isActive, registry?.isFencePending != true {
+            perform(installer.nextBatch(raft, &journal, store, health), at: now)
+        }
+        if output.background == nil, !installer.isWriting, !isRetired {
             output.background = nextBackground()
         }
         // What a blocked entry waits for must be there all at once.

@@ -45,7 +45,7 @@ extension ReplicaNode {
         facts.isLogComplete = journal.reachesBack
         facts.isLogScrubbed = journal.scrub.rounds > 0 && journal.postponedDamage == nil
         facts.isBetweenEntries = machine.isBetweenEntries
-        facts.acceptsCorruptSource = damagedFetches < ReplicaNode.maxRefusedCopies
+        facts.acceptsCorruptSource = installer.acceptsCorruptSource
         facts.hasDisagreeingVoter = voters.filter(\.condition.serves)
             .flatMap { peers[$0.node]?.marks ?? [] }
             .contains { machine.digest.mark(at: $0.index) ?? $0 != $0 }
@@ -100,21 +100,11 @@ extension ReplicaNode {
 
     /// Part of the house-keeping: see `StateHealth.tick`.
     mutating func startAnewWithoutHelp(at now: Instant) {
-        guard health.mayFallBack, !isPublishingInstall else { return }
+        guard health.mayFallBack, !installer.isPublishing else { return }
         let facts = healthFacts(at: now)
-        let isWithheld = isStateWithheld(at: now)
+        let isQuorum = facts.serving >= raft.membership.quorum
+        let isWithheld = installer.isWithheld(by: raft.leader, othersAreQuorum: isQuorum, at: now)
         perform(health.tick(isWithheld: isWithheld, facts, at: now), at: now)
-    }
-
-    private mutating func isStateWithheld(at now: Instant) -> Bool {
-        guard let withheld = pulling.withheld, withheld.by == raft.leader else { return false }
-        guard peers.voters(at: now).count(where: \.condition.serves) >= raft.membership.quorum
-        else {
-            // They could not agree yet, though their states may be the same.
-            pulling.withheld = (withheld.by, now)
-            return false
-        }
-        return withheld.since.advanced(by: StateHealth.snapshotTimeout) <= now
     }
 
     /// Has this replica's state built anew, after which whoever owns it starts anew from the disk.

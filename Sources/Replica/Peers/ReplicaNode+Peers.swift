@@ -51,7 +51,7 @@ extension ReplicaNode {
     /// ended.
     package mutating func peerDisconnected(_ peer: NodeID, broken: Bool, at now: Instant) {
         guard peers.disconnect(peer) else { return }
-        if pulling.withheld?.by == peer { pulling.withheld = nil }
+        installer.disconnected(peer)
         // It may come back with less than it has now.
         registry?.keepNotes()
         raft.peerDisconnected(peer, broken: broken, at: now, into: &actions)

@@ -8,8 +8,6 @@ struct Pulling {
     var asked: (peer: NodeID, from: LogIndex, at: Instant)?
     /// Who did not answer in time.
     var late: NodeID?
-    /// Who is asked for a checkpoint and says nothing, and since when.
-    var withheld: (by: NodeID, since: Instant)?
     /// Positions in the list of peers, tried in turn.
     var turn = 0
     /// Nobody had what was wanted when it was asked last.
@@ -21,14 +19,6 @@ struct Pulling {
     /// The first entry that each peer says it has from the one on that it was asked for, and has not got.
     var oldest: [NodeID: LogIndex] = [:]
     var oldestFrom = LogIndex.zero
-    /// What is here of checkpoints that were fetched in vain, and for how long.
-    var fetched: [FetchedRun] = []
-    var fetchedUntil = Instant(nanoseconds: 0)
-    /// The disk has a file that says what that is.
-    var hasFetchFile = false
-    /// The piece that the source of a checkpoint said last that it has not got.
-    var missing: (file: String, offset: Int)?
-
 }
 
 extension ReplicaNode {
@@ -97,7 +87,16 @@ extension ReplicaNode {
         case .fileWanted(let file, let offset, let count):
             serveFile(file, offset: offset, count: count, to: peer, at: now)
         case .file(let file, let offset, let bytes):
-            receiveFile(file, offset: offset, bytes, from: peer, at: now)
+            let facts = installFacts(at: now)
+            let steps = installer.receive(
+                bytes,
+                of: file,
+                offset: offset,
+                from: peer,
+                facts,
+                at: now
+            )
+            perform(steps, at: now)
         case .recordWanted(let trace): serveRecord(trace, to: peer)
         case .record(let trace, let payload): receiveRecord(trace, payload, from: peer, at: now)
         case .comparisonWanted(let index): comparisonAsked(index, at: now)

@@ -126,7 +126,7 @@ extension ReplicaNode {
         allowsGap: Bool = false,
         at now: Instant
     ) -> BackupRefusal? {
-        guard isServing, installing == nil, !isRetired else { return .notServing }
+        guard isServing, !installer.isActive, !isRetired else { return .notServing }
         guard backups.count < ReplicaNode.maxBackups else { return .tooMany }
         guard appliedIndex > .zero else { return .nothingThere }
         guard missingEntries == 0 || allowsGap else { return .logIncomplete }

@@ -57,7 +57,7 @@ extension ReplicaNode {
     }
 
     private func isCheckpointDue(at now: Instant) -> Bool {
-        guard isServing, installing == nil, !isRetired, appliedIndex > checkpointedIndex,
+        guard isServing, !installer.isActive, !isRetired, appliedIndex > checkpointedIndex,
             now >= checkpointing.retryAt ?? now, !machine.isBetweenEntries,
             !isCheckpointHeld(at: now)
         else { return false }
@@ -156,7 +156,9 @@ extension ReplicaNode {
         _ result: Result<Void, DiskError>,
         at now: Instant
     ) {
-        if installCompleted(number, result, at: now) { return }
+        guard number != SnapshotDownload.batchNumber else {
+            return perform(installer.written(result, &journal, &store, at: now), at: now)
+        }
         switch store.completed(number, result) {
         case .wrote: break
         case .checkpoint(let manifest):

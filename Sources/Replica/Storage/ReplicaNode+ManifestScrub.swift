@@ -49,6 +49,6 @@ extension ReplicaNode {
 
     /// The file is what is in memory, unless it is damaged.
     private var isManifestAtRest: Bool {
-        !store.isBatchUnderWay && !store.mayHaveOtherManifest && installing == nil && !isRetired
+        !store.isBatchUnderWay && !store.mayHaveOtherManifest && !installer.isActive && !isRetired
     }
 }

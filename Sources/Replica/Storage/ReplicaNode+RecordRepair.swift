@@ -54,7 +54,9 @@ extension ReplicaNode {
 
     /// Part of the house-keeping: takes the steps that are due.
     mutating func keepRepairing(at now: Instant) {
-        if health.isRepaired, !isPublishingInstall, repairs.allSatisfy({ $0.awaitedUntil <= now }) {
+        if health.isRepaired, !installer.isPublishing,
+            repairs.allSatisfy({ $0.awaitedUntil <= now })
+        {
             restart()
         }
         for i in repairs.indices.reversed() where repairs[i].dueAt <= now {

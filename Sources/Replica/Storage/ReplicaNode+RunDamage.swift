@@ -101,7 +101,7 @@ extension ReplicaNode {
     /// Somebody has to take its own for whole: where all have the same record damaged nobody has it any more, and a
     /// state with all others is worth more than none. Enough others have to serve to confirm what it fetches. And of
     /// several that are damaged one at a time does without, in the order of their numbers: what it fetches is looked
-    /// through on the way, so damage of a leader that has not found it yet does not spread (`damage(in:at:of:_:at:)`).
+    /// through on the way, so damage of a leader that has not found it yet does not spread (`SnapshotInstaller.receive`).
     func mayGiveUp(at now: Instant) -> Bool {
         let others = peers.voters(at: now)
         let serving = others.count {
