@@ -43,31 +43,22 @@ extension ReplicaNode {
         return appliedIndex < raft.commitIndex && !isApplyBlocked
     }
 
-    mutating func apply(_ entry: Entry, at now: Instant) {
-        counters.applied += 1
+    private mutating func apply(_ entry: Entry, at now: Instant) {
         checkpointing.appliedBytes += entry.cost
         let changedBefore = mayHaveChangedAt
         mayHaveChangedAt = entry.index
         if let level = entry.activatedLevel, level > machine.level {
             output.notices.append(.levelActivated(level, at: entry.index))
         }
-        let index = EntryIndex(entry.index.number)
-        let time = LogTime(milliseconds: entry.time.milliseconds)
-        guard entry.kind == .command else {
-            machine.applyControl(entry, at: index, time: time)
-            return
-        }
-        let command: Command
-        do {
-            command = try Command(decoding: entry.payload, upTo: machine.level)
-        } catch {
-            counters.undecodable += 1
-            machine.applyUndecodable(at: index, time: time)
-            output.notices.append(.undecodableEntry(entry.index, "\(error)"))
-            return
-        }
         let kept = machine.retention.settings
-        var result = machine.apply(command, at: index, time: time)
+        let command: Command
+        var result: Applied
+        do {
+            guard let applied = try machine.apply(entry, &counters) else { return }
+            (command, result) = applied
+        } catch {
+            return output.notices.append(.undecodableEntry(entry.index, "\(error)"))
+        }
         switch command {
         case .settings(let settings):
             if settings != kept {
@@ -77,7 +68,7 @@ extension ReplicaNode {
             }
         case .repeats(let batch): proposer.reportApplied(batch.request)
         case .readmit(let readmission):
-            let isAdmitted = machine.readmissions.contains { $0.index == index }
+            let isAdmitted = machine.readmissions.contains { $0.index.number == entry.index.number }
             applyReadmission(readmission, isAdmitted: isAdmitted, at: entry.index, now)
         case .checkDigest:
             // It changes nothing, but that time passes; a deadline has a tick of its own.
@@ -101,31 +92,42 @@ extension ReplicaNode {
         _ counters: inout ReplicaCounters,
         _ intake: inout Intake
     ) {
-        counters.applied += 1
-        let index = EntryIndex(entry.index.number)
-        let time = LogTime(milliseconds: entry.time.milliseconds)
-        guard entry.kind == .command else {
-            machine.applyControl(entry, at: index, time: time)
-            return
-        }
-        guard let command = try? Command(decoding: entry.payload, upTo: machine.level) else {
-            counters.undecodable += 1
-            machine.applyUndecodable(at: index, time: time)
-            return
-        }
-        let applied = machine.apply(command, at: index, time: time)
-        if case .callback(let callback) = command, intake.count > 0 {
-            let request = callback.origin.request
-            if applied == .refused(.unknownAttempt) {
-                _ = intake.refused(request)
-            } else {
-                _ = intake.applied(request, at: entry.index)
-            }
+        guard case (.callback(let callback), let result)? = try? machine.apply(entry, &counters),
+            intake.count > 0
+        else { return }
+        if result == .refused(.unknownAttempt) {
+            _ = intake.refused(callback.origin.request)
+        } else {
+            _ = intake.applied(callback.origin.request, at: entry.index)
         }
     }
 }
 
 extension StateMachine {
+    /// Decodes and applies an entry; returns its command and result, if it has a command.
+    ///
+    /// An undecodable entry is applied as such before its error is thrown.
+    @inline(__always)
+    fileprivate mutating func apply(_ entry: Entry, _ counters: inout ReplicaCounters) throws -> (
+        Command, Applied
+    )? {
+        counters.applied += 1
+        let index = EntryIndex(entry.index.number)
+        let time = LogTime(milliseconds: entry.time.milliseconds)
+        guard entry.kind == .command else {
+            applyControl(entry, at: index, time: time)
+            return nil
+        }
+        do {
+            let command = try Command(decoding: entry.payload, upTo: level)
+            return (command, apply(command, at: index, time: time))
+        } catch {
+            counters.undecodable += 1
+            applyUndecodable(at: index, time: time)
+            throw error
+        }
+    }
+
     /// Applies an entry that carries no command.
     package mutating func applyControl(_ entry: Entry, at index: EntryIndex, time: LogTime) {
         guard let level = entry.activatedLevel else { return applyNothing(at: index, time: time) }
