@@ -1,3 +1,4 @@
+import Journal
 package import Raft
 
 /// What a node tells the others of its ways to all of them.
@@ -30,11 +31,11 @@ extension RoundTripReport {
     private static let mostItems = 255
 
     func encode(into out: inout [UInt8]) {
-        out.append(little: UInt32(items.count))
+        out.append(littleEndian: UInt32(items.count))
         for item in items {
-            out.append(little: item.node.number)
-            out.append(little: item.roundTrip ?? 0)
-            out.append(little: item.silence)
+            out.append(littleEndian: item.node.number)
+            out.append(littleEndian: item.roundTrip ?? 0)
+            out.append(littleEndian: item.silence)
         }
     }
 

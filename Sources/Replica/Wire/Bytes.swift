@@ -1,3 +1,5 @@
+import Journal
+
 /// Reads little-endian fields from a frame; every read is checked against its end.
 struct ByteReader {
     private let bytes: [UInt8]
@@ -84,20 +86,8 @@ package enum WireError: Error, Equatable, CustomStringConvertible {
 }
 
 extension [UInt8] {
-    @inline(__always)
-    mutating func append(little value: UInt32) {
-        append(UInt8(truncatingIfNeeded: value))
-        append(UInt8(truncatingIfNeeded: value >> 8))
-        append(UInt8(truncatingIfNeeded: value >> 16))
-        append(UInt8(truncatingIfNeeded: value >> 24))
-    }
-    @inline(__always)
-    mutating func append(little value: UInt64) {
-        append(little: UInt32(truncatingIfNeeded: value))
-        append(little: UInt32(truncatingIfNeeded: value >> 32))
-    }
     mutating func append(block: [UInt8]) {
-        append(little: UInt32(block.count))
+        append(littleEndian: UInt32(block.count))
         append(contentsOf: block)
     }
     mutating func append(flag: Bool) { append(flag ? 1 : 0) }

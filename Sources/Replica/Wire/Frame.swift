@@ -1,4 +1,5 @@
 private import Digest
+import Journal
 
 /// Frames on a peer link: a 20-byte header, then the body.
 ///
@@ -36,7 +37,7 @@ package enum Frame {
         out.append(kind.rawValue)
         out.append(0)
         out.append(0)
-        for _ in 0..<3 { out.append(little: UInt32(0)) }
+        for _ in 0..<3 { out.append(littleEndian: UInt32(0)) }
         body(&out)
         let length = UInt32(out.count - start - headerLength)
         patch(&out, at: start + 8, length)

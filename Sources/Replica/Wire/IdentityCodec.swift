@@ -3,16 +3,16 @@ internal import Raft
 
 extension [UInt8] {
     mutating func append(_ directory: DirectoryID) {
-        append(little: directory.high)
-        append(little: directory.low)
+        append(littleEndian: directory.high)
+        append(littleEndian: directory.low)
     }
 
     mutating func append(_ tags: [MemberTag]) {
-        append(little: UInt32(tags.count))
+        append(littleEndian: UInt32(tags.count))
         for tag in tags {
-            append(little: tag.node.number)
+            append(littleEndian: tag.node.number)
             append(tag.directory)
-            append(little: tag.admittedAt.number)
+            append(littleEndian: tag.admittedAt.number)
         }
     }
 
@@ -20,13 +20,13 @@ extension [UInt8] {
         append(flag: identity != nil)
         guard let identity else { return }
         append(identity.directory)
-        append(little: identity.starts)
-        append(little: identity.term.number)
+        append(littleEndian: identity.starts)
+        append(littleEndian: identity.term.number)
         identity.lastEntry.encode(into: &self)
         append(flag: identity.isFormed)
         append(flag: identity.isRepairing)
         append(identity.members)
-        append(little: identity.digestKeyMark)
+        append(littleEndian: identity.digestKeyMark)
     }
 }
 

@@ -1,3 +1,4 @@
+import Journal
 internal import Raft
 internal import Verification
 
@@ -13,9 +14,9 @@ extension PeerFrame {
         case .hello(let hello):
             Frame.append(.hello, to: &out) { out in
                 out.append(block: Array(hello.cluster.utf8))
-                out.append(little: hello.from.number)
-                out.append(little: hello.to.number)
-                out.append(little: hello.incarnation)
+                out.append(littleEndian: hello.from.number)
+                out.append(littleEndian: hello.to.number)
+                out.append(littleEndian: hello.incarnation)
                 out.append(hello.identity)
             }
         case .helloReply(let reply):
@@ -23,7 +24,7 @@ extension PeerFrame {
                 switch reply {
                 case .welcome(let incarnation, let identity):
                     out.append(1)
-                    out.append(little: incarnation)
+                    out.append(littleEndian: incarnation)
                     out.append(identity)
                 case .refused(let reason, let kind):
                     out.append(2)
@@ -95,23 +96,23 @@ extension PeerMessage {
             forward.encode(into: &out)
         case .forwardRefused(let number):
             out.append(Tag.forwardRefused)
-            out.append(little: number)
+            out.append(littleEndian: number)
         case .readIndex(let round):
             out.append(Tag.readIndex)
-            out.append(little: round)
+            out.append(littleEndian: round)
         case .readIndexReply(let round, let index):
             out.append(Tag.readIndexReply)
-            out.append(little: round)
+            out.append(littleEndian: round)
             out.append(flag: index != nil)
-            out.append(little: index?.number ?? 0)
+            out.append(littleEndian: index?.number ?? 0)
         case .ping(let sentAt, let status):
             out.append(Tag.ping)
-            out.append(little: sentAt.nanoseconds)
+            out.append(littleEndian: sentAt.nanoseconds)
             status.encode(into: &out)
         case .pong(let sentAt, let wall, let status):
             out.append(Tag.pong)
-            out.append(little: sentAt.nanoseconds)
-            out.append(little: wall.milliseconds)
+            out.append(littleEndian: sentAt.nanoseconds)
+            out.append(littleEndian: wall.milliseconds)
             status.encode(into: &out)
         case .members(let tags, let isFormed):
             out.append(Tag.members)
@@ -163,11 +164,11 @@ extension Forward {
     private static let requestHeaderLength = 8 + 1 + 4
 
     func encode(into out: inout [UInt8]) {
-        out.append(little: number)
-        out.append(little: incarnation)
-        out.append(little: UInt32(requests.count))
+        out.append(littleEndian: number)
+        out.append(littleEndian: incarnation)
+        out.append(littleEndian: UInt32(requests.count))
         for request in requests {
-            out.append(little: request.sequence)
+            out.append(littleEndian: request.sequence)
             out.append(flag: request.definition != nil)
             if let definition = request.definition { out.append(block: definition) }
             out.append(block: request.command)
@@ -209,16 +210,16 @@ extension NodeStatus {
 
     func encode(into out: inout [UInt8]) {
         out.append(UInt8(NodeStatus.roles.firstIndex(of: role) ?? 0))
-        out.append(little: term.number)
-        out.append(little: commitIndex.number)
-        out.append(little: appliedIndex.number)
+        out.append(littleEndian: term.number)
+        out.append(littleEndian: commitIndex.number)
+        out.append(littleEndian: appliedIndex.number)
         out.append(room.rawValue)
         out.append(flag: isDiskStalled)
         promised.encode(into: &out)
         out.append(condition.rawValue)
         out.append(flag: mark != nil)
         if let mark {
-            out.append(little: mark.index.number)
+            out.append(littleEndian: mark.index.number)
             out.append(block: mark.digest)
         }
     }

@@ -1,3 +1,4 @@
+import Journal
 package import Raft
 package import Store
 
@@ -29,9 +30,9 @@ package enum PullMessage: Hashable, Sendable {
 
 extension RecordTrace {
     fileprivate func encode(into out: inout [UInt8]) {
-        out.append(little: ordinal)
-        out.append(little: stored)
-        out.append(little: computed)
+        out.append(littleEndian: ordinal)
+        out.append(littleEndian: stored)
+        out.append(littleEndian: computed)
     }
 
     fileprivate init(from reader: inout ByteReader) throws(WireError) {
@@ -62,12 +63,12 @@ extension PullMessage {
         switch self {
         case .entriesWanted(let from, let maxBytes):
             out.append(Tag.entriesWanted)
-            out.append(little: from.number)
-            out.append(little: maxBytes)
+            out.append(littleEndian: from.number)
+            out.append(littleEndian: maxBytes)
         case .entries(let from, let first, let entries):
             out.append(Tag.entries)
-            out.append(little: first.number)
-            out.append(little: from.number)
+            out.append(littleEndian: first.number)
+            out.append(littleEndian: from.number)
             Entry.encode(entries, into: &out)
         case .checkpointOffered(let entry):
             out.append(Tag.checkpointOffered)
@@ -75,17 +76,17 @@ extension PullMessage {
         case .fileWanted(let file, let offset, let count):
             out.append(Tag.fileWanted)
             out.append(block: Array(file.utf8))
-            out.append(little: offset)
-            out.append(little: count)
+            out.append(littleEndian: offset)
+            out.append(littleEndian: count)
         case .file(let file, let offset, let bytes):
             out.append(Tag.file)
             out.append(block: Array(file.utf8))
-            out.append(little: offset)
+            out.append(littleEndian: offset)
             out.append(flag: bytes != nil)
             out.append(block: bytes ?? [])
         case .comparisonWanted(let index):
             out.append(Tag.comparisonWanted)
-            out.append(little: index.number)
+            out.append(littleEndian: index.number)
         case .recordWanted(let trace):
             out.append(Tag.recordWanted)
             trace.encode(into: &out)

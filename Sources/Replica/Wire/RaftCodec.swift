@@ -1,3 +1,4 @@
+import Journal
 internal import Raft
 
 extension Message {
@@ -12,9 +13,9 @@ extension Message {
     }
 
     func encode(into out: inout [UInt8]) {
-        out.append(little: from.number)
-        out.append(little: to.number)
-        out.append(little: term.number)
+        out.append(littleEndian: from.number)
+        out.append(littleEndian: to.number)
+        out.append(littleEndian: term.number)
         switch body {
         case .preVote(let request):
             out.append(Tag.preVote)
@@ -66,8 +67,8 @@ extension Message {
 
 extension EntryID {
     func encode(into out: inout [UInt8]) {
-        out.append(little: term.number)
-        out.append(little: index.number)
+        out.append(littleEndian: term.number)
+        out.append(littleEndian: index.number)
     }
     init(from reader: inout ByteReader) throws(WireError) {
         self.init(term: Term(try reader.uint64()), index: LogIndex(try reader.uint64()))
@@ -87,11 +88,11 @@ extension VoteRequest {
 extension AppendEntries {
     func encode(into out: inout [UInt8]) {
         previous.encode(into: &out)
-        out.append(little: leaderCommit.number)
-        out.append(little: leaderDurable.number)
+        out.append(littleEndian: leaderCommit.number)
+        out.append(littleEndian: leaderDurable.number)
         out.append(flag: allowsInference)
-        out.append(little: readRound)
-        out.append(little: repair)
+        out.append(littleEndian: readRound)
+        out.append(littleEndian: repair)
         Entry.encode(entries, into: &out)
     }
 
@@ -121,10 +122,10 @@ extension Entry {
 
     /// Appends contiguous entries.
     static func encode(_ entries: [Entry], into out: inout [UInt8]) {
-        out.append(little: UInt32(entries.count))
+        out.append(littleEndian: UInt32(entries.count))
         for entry in entries {
-            out.append(little: entry.term.number)
-            out.append(little: entry.time.milliseconds)
+            out.append(littleEndian: entry.term.number)
+            out.append(littleEndian: entry.time.milliseconds)
             out.append(entry.kind.rawValue)
             out.append(block: entry.payload)
         }
@@ -171,17 +172,17 @@ extension Entry {
 
 extension AppendEntriesReply {
     func encode(into out: inout [UInt8]) {
-        out.append(little: readRound)
+        out.append(littleEndian: readRound)
         out.append(flag: hasRoom)
-        out.append(little: repair)
+        out.append(littleEndian: repair)
         switch result {
         case .accepted(let durable, let matched):
             out.append(1)
-            out.append(little: durable.number)
-            out.append(little: matched.number)
+            out.append(littleEndian: durable.number)
+            out.append(littleEndian: matched.number)
         case .rejected(let index, let hint):
             out.append(2)
-            out.append(little: index.number)
+            out.append(littleEndian: index.number)
             hint.encode(into: &out)
         }
     }
