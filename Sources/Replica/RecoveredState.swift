@@ -1,7 +1,7 @@
-package import Journal
-package import Raft
+import Journal
+import Raft
 import Store
-package import Verification
+import Verification
 
 /// What a start finds on the disk: the newest checkpoint, and the log after it.
 struct RecoveredState: ~Copyable {
@@ -228,7 +228,7 @@ extension RecoveredState {
         )
     }
 
-    fileprivate static func restore(
+    static func restore(
         _ store: inout StateStore,
         from disk: inout some Disk,
         _ configuration: ReplicaConfiguration
@@ -308,48 +308,6 @@ extension RecoveredState {
         } catch {
             throw JournalError(error, in: read.file, at: read.offset)
         }
-    }
-}
-
-extension ReplicaNode {
-    /// A number for the state as the newest checkpoint on a disk has it, for checkers.
-    ///
-    /// With `forgetsAdmissions` it is that of the state that another cluster begins with.
-    ///
-    /// - Returns: the entry that it stands for, and the number; `nil` if there is no checkpoint.
-    /// - Throws: `JournalError` if it cannot be used.
-    package static func canonicalFingerprint(
-        ofCheckpointOn disk: inout some Disk,
-        version: (_ file: String) -> UInt64,
-        configuration: ReplicaConfiguration,
-        forgetsAdmissions: Bool = false,
-        remembering known: inout CanonicalRecords
-    ) throws(JournalError) -> (entry: EntryID, fingerprint: UInt64)? {
-        var store = try StateStore.open(
-            on: &disk,
-            cluster: configuration.journal.cluster,
-            node: configuration.raft.node
-        )
-        guard let manifest = store.manifest else { return nil }
-        var machine = try RecoveredState.restore(&store, from: &disk, configuration)
-        if forgetsAdmissions { machine.forgetAdmissions() }
-        var records: [RecordPlace: [UInt8]] = [:]
-        for place in machine.unloadedPlaces {
-            let file = store.file(of: place.location)
-            if known.holds(place, version: version(file)) { continue }
-            let read = store.read(place.location, number: 0)
-            let bytes: [UInt8]
-            do {
-                bytes = try disk.read(read.file, at: read.offset, count: read.count)
-            } catch { throw .disk(error) }
-            records[place] = Array(try StateStore.record(in: bytes, of: read))
-        }
-        let fingerprint = machine.canonicalFingerprint(
-            version: { version(store.file(of: $0.location)) },
-            reading: { records[$0] ?? [] },
-            remembering: &known
-        )
-        return (manifest.entry, fingerprint)
     }
 }
 

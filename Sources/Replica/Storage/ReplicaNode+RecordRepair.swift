@@ -203,10 +203,4 @@ extension ReplicaNode {
         endRunScrub()
     }
 
-    // MARK: For checkers
-
-    /// Where the record lies that was repaired last.
-    package var lastRepaired: (file: String, offset: Int)? {
-        repaired.last.map { (RunName.file($0.run), $0.offset) }
-    }
 }

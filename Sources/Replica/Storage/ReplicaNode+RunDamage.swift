@@ -169,16 +169,4 @@ extension ReplicaNode {
         endRunScrub()
     }
 
-    // MARK: For checkers
-
-    /// Places of runs that are known to be damaged, and those of them that are kept so.
-    package var knownDamages: (all: Int, kept: Int) {
-        let known = scrubbing.state.known.values
-        return (known.count, known.count { $0 == .kept })
-    }
-
-    /// Whether the newest durable checkpoint has a file.
-    package func hasRun(_ file: String) -> Bool {
-        store.manifest?.runs.contains { $0.file == file } ?? false
-    }
 }
