@@ -6,6 +6,12 @@ extension ReplicaNode {
     /// Entries applied in one turn, at most, so that a backlog does not hold the loop.
     static var maxAppliedPerTurn: Int { 2048 }
 
+    /// See `StateMachine.newlyDecided`; it is no part of the replicated state.
+    package var newlyDecided: [AttemptID]? {
+        get { machine.newlyDecided }
+        set { machine.newlyDecided = newValue }
+    }
+
     /// Applies committed entries and completes the requests of this node that they carry.
     ///
     /// - Returns: whether some are left.

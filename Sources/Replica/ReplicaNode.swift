@@ -13,8 +13,7 @@ package struct ReplicaNode: ~Copyable {
     package var output = ReplicaOutput()
     package internal(set) var raft: RaftNode
     package internal(set) var journal: LogJournal
-    /// Only this room changes it; the simulator may, to see that a changed state is found.
-    package var machine: StateMachine
+    package internal(set) var machine: StateMachine
 
     /// Actions of the core not carried out yet; empty between calls.
     var actions: [Action] = []

@@ -258,13 +258,12 @@ extension World {
         let candidates = (marked..<applied).filter { checker.committed[Int($0)].changesState }
         guard !candidates.isEmpty else { return }
         let skipped = candidates[host.directories.below(candidates.count)]
-        var machine = StateMachine(
-            limits: process.replica.configuration.limits,
-            hash: process.replica.machine.hash
-        )
+        let limits = process.replica.configuration.limits
         let (committed, book) = (checker.committed, checker.book)
-        ReferenceState.apply(&machine, through: applied, committed, book, without: skipped + 1)
-        process.replica.machine = machine
+        process.replica.corruptState { machine in
+            machine = StateMachine(limits: limits, hash: machine.hash)
+            ReferenceState.apply(&machine, through: applied, committed, book, without: skipped + 1)
+        }
         host.isCorrupt = true
         host.soundCheckpoint = process.replica.checkpoint
         host.newestSound = process.replica.checkpoint

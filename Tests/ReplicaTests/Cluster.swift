@@ -654,12 +654,12 @@ extension Cluster {
     /// Behind a node's back its state becomes another one.
     func spoilState(_ node: Int) {
         with(node) { replica in
-            var machine = StateMachine(limits: replica.configuration.limits)
-            machine.applyNothing(
-                at: EntryIndex(replica.appliedIndex.number),
-                time: replica.machine.time
-            )
-            replica.machine = machine
+            let limits = replica.configuration.limits
+            replica.corruptState { machine in
+                let (index, time) = (machine.appliedIndex, machine.time)
+                machine = StateMachine(limits: limits)
+                machine.applyNothing(at: index, time: time)
+            }
         }
     }
 
@@ -680,20 +680,19 @@ extension Cluster {
                 entry.kind == .command ? try? Command(decoding: entry.payload) : nil
             }
             let last = commands.lastIndex { $0.map(isOfKind) ?? false }
-            var machine = StateMachine(
-                limits: replica.configuration.limits,
-                hash: replica.machine.hash
-            )
-            for (at, entry) in entries.enumerated() {
-                let index = EntryIndex(entry.index.number)
-                let time = LogTime(milliseconds: entry.time.milliseconds)
-                if let command = commands[at], at != last {
-                    _ = machine.apply(command, at: index, time: time)
-                } else {
-                    machine.applyNothing(at: index, time: time)
+            let limits = replica.configuration.limits
+            replica.corruptState { machine in
+                machine = StateMachine(limits: limits, hash: machine.hash)
+                for (at, entry) in entries.enumerated() {
+                    let index = EntryIndex(entry.index.number)
+                    let time = LogTime(milliseconds: entry.time.milliseconds)
+                    if let command = commands[at], at != last {
+                        _ = machine.apply(command, at: index, time: time)
+                    } else {
+                        machine.applyNothing(at: index, time: time)
+                    }
                 }
             }
-            replica.machine = machine
         }
     }
 }

@@ -84,7 +84,7 @@ struct DiskTroubleTests {
             at: 0
         )
         cluster.run(for: .seconds(2))
-        try #require(cluster.with(0) { $0.machine.presence(of: Example.id("a")) } == .unloaded)
+        try #require(cluster.with(0) { $0.presence(of: Example.id("a")) } == .unloaded)
         return cluster
     }
 

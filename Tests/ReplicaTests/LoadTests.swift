@@ -20,7 +20,7 @@ struct LoadTests {
         try cluster.perform(.callback(right), at: 0)
         let id = Example.id("old")
         cluster.run(for: .seconds(2))
-        try #require(cluster.with(0) { $0.machine.presence(of: id) } == .unloaded)
+        try #require(cluster.with(0) { $0.presence(of: id) } == .unloaded)
         cluster.members[0].holdsLoads = true
         #expect(cluster.with(0) { $0.makeAvailable(id, context: 7, at: cluster.now) } == .loading)
         cluster.run(for: .milliseconds(1))
@@ -28,11 +28,11 @@ struct LoadTests {
         let read = cluster.members[0].heldReads.removeFirst()
         cluster.releaseReads(0)
         // Time passes, and a merge drops the record.
-        for number in 0..<40 where cluster.with(0, { $0.machine.presence(of: id) }) == .unloaded {
+        for number in 0..<40 where cluster.with(0, { $0.presence(of: id) }) == .unloaded {
             try cluster.open("a\(number)", at: 0)
             cluster.run(for: .seconds(1))
         }
-        try #require(cluster.with(0) { $0.machine.presence(of: id) } == .absent)
+        try #require(cluster.with(0) { $0.presence(of: id) } == .absent)
         #expect(cluster.loaded.isEmpty)
         let error = DiskError(operation: "read \(read.file)", code: 5)
         cluster.with(0) { $0.readCompleted(read.number, .failure(error), at: cluster.now) }
@@ -110,7 +110,7 @@ extension LoadTests {
         )
         cluster.run(for: .seconds(3))
         let id = Example.id("bad")
-        try #require(cluster.with(2) { $0.machine.presence(of: id) } == .unloaded)
+        try #require(cluster.with(2) { $0.presence(of: id) } == .unloaded)
         cluster.members[2].holdsLoads = true
         cluster.with(2) { _ = $0.makeAvailable(id, context: 7, at: cluster.now) }
         cluster.intercept = { from, to, message in

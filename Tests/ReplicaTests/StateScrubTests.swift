@@ -217,7 +217,7 @@ struct StateScrubTests {
         let place = RecordPlace(hash: entry.hash, location: location)
         try #require(cluster.look(0) { $0.machine.isNewest(place) } == true)
         // No entry touches the attempt, so no digest will differ.
-        _ = cluster.with(0) { $0.machine.dropped(place) }
+        cluster.with(0) { $0.corruptState { _ = $0.dropped(place) } }
         _ = try rot(cluster, 0, at: 20)
         cluster.run(for: .seconds(15))
         #expect(hasGivenUp(cluster, 0))

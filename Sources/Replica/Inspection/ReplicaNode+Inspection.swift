@@ -5,6 +5,11 @@ package import Verification
 
 /// Access for checkers and tests; the server uses none of it.
 extension ReplicaNode {
+    /// Fault injection: changes the state outside the log.
+    package mutating func corruptState(_ change: (inout StateMachine) -> Void) { change(&machine) }
+
+    package mutating func presence(of id: AttemptID) -> Presence { machine.presence(of: id) }
+
     /// An attempt as the state has it, wherever its record is; reads the disk at once.
     package borrowing func attempt(
         _ id: AttemptID,

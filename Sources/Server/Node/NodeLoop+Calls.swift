@@ -26,15 +26,15 @@ extension NodeLoop {
             by: min(provider.maxHold, configuration.timers.requestHold)
         )
         heldPolls.hold(exchange.context, for: step.attempt, until: deadline)
-        if replica.machine.newlyDecided == nil { replica.machine.newlyDecided = [] }
+        if replica.newlyDecided == nil { replica.newlyDecided = [] }
         exchange.step = .awaitingOutcome(step)
     }
 
     /// Answers the held polls of attempts that were decided in this iteration.
     func releaseDecidedPolls() {
-        guard let decided = replica.machine.newlyDecided, !decided.isEmpty else { return }
+        guard let decided = replica.newlyDecided, !decided.isEmpty else { return }
         let released = replica.isServing ? heldPolls.take(decided: decided) : []
-        replica.machine.newlyDecided = heldPolls.isEmpty ? nil : []
+        replica.newlyDecided = heldPolls.isEmpty ? nil : []
         for context in released {
             guard let exchange = exchanges[context], case .awaitingOutcome = exchange.step.take()
             else { continue }
