@@ -82,7 +82,7 @@ extension ReplicaNode {
             noteMismatch(at: now)
         case .callback(let callback):
             let isRepeat = intake.meets(callback)
-            noteIntake(command, result, at: entry.index)
+            noteIntake(callback, result, at: entry.index)
             if isRepeat { result.becomeRepeat() }
         case .open, .defineFlow, .tick: break
         }

@@ -39,8 +39,8 @@ extension ReplicaNode {
     /// The core confirmed a read round, or refused it (`index` is `nil`).
     mutating func readAnswered(_ number: UInt64, index: LogIndex?) {
         if PeerReads.isPeers(number) {
-            if let envelope = peerReads.answer(number, index: index) {
-                output.messages.append(envelope)
+            if let (peer, round) = peerReads.finish(number) {
+                output.send(.readIndexReply(round: round, index: index), to: peer)
             }
         } else if let index {
             reads.resolved(round: number, index: index)
@@ -89,13 +89,10 @@ struct PeerReads {
         return next
     }
 
-    /// The answer to send, if the question is known.
-    mutating func answer(_ number: UInt64, index: LogIndex?) -> ReplicaOutput.Envelope? {
+    /// Who asked, if the question is known.
+    mutating func finish(_ number: UInt64) -> (peer: NodeID, round: UInt64)? {
         guard let i = questions.firstIndex(where: { $0.number == number }) else { return nil }
         let question = questions.remove(at: i)
-        return ReplicaOutput.Envelope(
-            to: question.peer,
-            message: .readIndexReply(round: question.round, index: index)
-        )
+        return (question.peer, question.round)
     }
 }

@@ -166,19 +166,11 @@ package struct ReplicaNode: ~Copyable {
         self.lastTurnAt = now
         self.nextHousekeepingAt = now
         self.nextNotesAt = now.advanced(by: ReplicaNode.notesInterval)
-        self.comparison = WantedComparison(
-            wantedSince: now,
-            wantedUntil: now,
-            holdsUntil: now
-        )
+        self.comparison = WantedComparison(wantedSince: now, wantedUntil: now, holdsUntil: now)
         self.nextDigestAt = configuration.digestInterval.map { now.advanced(by: $0) } ?? now
         noteMismatch(isFromLogAlone: start.isFromLogAlone, at: now)
-        raft.applied(
-            through: max(
-                LogIndex(self.machine.appliedIndex.number),
-                start.stateFault == nil ? .zero : store.manifest?.entry.index ?? .zero
-            )
-        )
+        let skipped = start.stateFault == nil ? nil : store.manifest?.entry.index
+        raft.applied(through: max(appliedIndex, skipped ?? .zero))
         for damage in store.mended { output.notices.append(.runDamaged(damage, .madeAgain)) }
         let steps = health.recovered(
             fault: start.stateFault,

@@ -83,17 +83,13 @@ extension ReplicaNode {
     mutating func noteMismatch(isFromLogAlone: Bool = false, at now: Instant) {
         guard let mismatch = machine.mismatch else { return }
         let saved = store.keptEntry?.index ?? .zero
-        perform(
-            health.diverged(mismatch, isFromLogAlone: isFromLogAlone, evidenceAt: saved),
-            at: now
-        )
+        let steps = health.diverged(mismatch, isFromLogAlone: isFromLogAlone, evidenceAt: saved)
+        perform(steps, at: now)
     }
 
     mutating func giveUpState(_ reason: String) {
-        perform(
-            health.stateLost(reason, healthFacts(at: lastTurnAt), at: lastTurnAt),
-            at: lastTurnAt
-        )
+        let now = lastTurnAt
+        perform(health.stateLost(reason, healthFacts(at: now), at: now), at: now)
     }
 
     mutating func restart() { perform(health.restart(), at: lastTurnAt) }
@@ -131,5 +127,4 @@ extension ReplicaNode {
             _ = rebuild(at: now)
         }
     }
-
 }

@@ -186,10 +186,8 @@ extension ReplicaNode {
     }
 
     /// An entry was applied: if it is a record of the intake, that is done.
-    mutating func noteIntake(_ command: Command, _ result: Applied, at index: LogIndex) {
-        guard case .callback(let callback) = command, callback.origin.node == node.number else {
-            return
-        }
+    mutating func noteIntake(_ callback: Callback, _ result: Applied, at index: LogIndex) {
+        guard callback.origin.node == node.number else { return }
         if result == .refused(.unknownAttempt) {
             if let sequence = intake.refused(callback.origin.request) { proposer.finish(sequence) }
             return

@@ -14,7 +14,6 @@ struct Placement {
     var committedAtLastLook = LogIndex.zero
     /// The leader that was last known: its turn does not come when it is lost.
     var lastLeader: NodeID?
-
 }
 
 /// Where leadership should be, as one node sees it.
@@ -44,7 +43,6 @@ extension ReplicaNode {
 
     /// Round trips between all voters, from own measurements and the others' reports.
     package var roundTrips: RoundTrips {
-        let voters = voters
         var trips = RoundTrips(count: voters.count)
         for (place, voter) in voters.enumerated() {
             for (other, peer) in voters.enumerated() where other != place {
@@ -60,7 +58,6 @@ extension ReplicaNode {
     private var infers: Bool { raft.configuration.commitInference }
 
     package var placementView: PlacementView {
-        let voters = voters
         let trips = roundTrips
         func mean(_ leader: Int?) -> UInt64? {
             leader.flatMap { trips.meanDecision(leader: $0, infers: infers) }
@@ -117,7 +114,6 @@ extension ReplicaNode {
         if moveToReach(at: now) { return }
         guard isTimeToLook else { return }
         defer { placement.committedAtLastLook = raft.commitIndex }
-        let voters = voters
         guard let own = voters.firstIndex(of: node), isAllWell(at: now) else {
             return placement.policy.interrupt()
         }
@@ -247,7 +243,6 @@ extension ReplicaNode {
     private mutating func followRoundTrips(at now: Instant) {
         guard let settings = configuration.timing else { return }
         let trips = roundTrips
-        let voters = voters
         guard trips.isComplete, voters.count > 1, let own = voters.firstIndex(of: node) else {
             return
         }

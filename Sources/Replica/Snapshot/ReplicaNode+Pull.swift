@@ -199,5 +199,4 @@ extension ReplicaNode {
         let first = journal.nextEntry(from: from)
         output.send(.pull(.entries(from: from, first: first, entries)), to: peer)
     }
-
 }

@@ -237,9 +237,7 @@ extension ReplicaNode {
         }
         if !diskWatch.hasAskedSuccessor, let successor = successor(at: now) {
             diskWatch.hasAskedSuccessor = true
-            let refusal = raft.transferLeadership(to: successor, at: now, into: &actions)
-            settle(at: now)
-            if refusal == nil { return }
+            if transferLeadership(to: successor, at: now) == nil { return }
         }
         raft.stepDown(at: now, into: &actions)
         settle(at: now)
@@ -259,8 +257,7 @@ extension ReplicaNode {
         guard let successor else { return }
         // Proposals wait while it is tried, so it is not tried all the time.
         diskWatch.asksSuccessorAt = now.advanced(by: configuration.raft.electionTimeout * 5)
-        _ = raft.transferLeadership(to: successor, at: now, into: &actions)
-        settle(at: now)
+        _ = transferLeadership(to: successor, at: now)
     }
 
     /// The voter with the longest log among those that answer, serve, and whose disks are well; one whose state is

@@ -174,5 +174,4 @@ extension ReplicaNode {
             self.load(load.place, failures: load.failures, load.waiters)
         }
     }
-
 }

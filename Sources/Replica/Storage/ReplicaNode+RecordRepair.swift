@@ -202,5 +202,4 @@ extension ReplicaNode {
         scrubbing.state.read = nil
         endRunScrub()
     }
-
 }

@@ -168,5 +168,4 @@ extension ReplicaNode {
         if case .resting = scrubbing.state.phase { return }
         endRunScrub()
     }
-
 }
