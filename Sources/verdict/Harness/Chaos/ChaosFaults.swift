@@ -4,10 +4,10 @@ import Reactor
 
 /// Brings about the faults of a schedule, and ends them.
 final class ChaosFaults {
-    private let loop: ChaosLoop
+    private let loop: HarnessLoop
     private let nodes: ChaosNodes
     private let load: ChaosLoad
-    private let monitor: ChaosMonitor
+    private let monitor: ClusterMonitor
     private var random: ChaosRandom
     private(set) var injected: [InjectedFault] = []
     /// Those that are under way, with what ends each.
@@ -19,10 +19,10 @@ final class ChaosFaults {
     private var isOver = false
 
     init(
-        _ loop: ChaosLoop,
+        _ loop: HarnessLoop,
         _ nodes: ChaosNodes,
         _ load: ChaosLoad,
-        _ monitor: ChaosMonitor,
+        _ monitor: ClusterMonitor,
         seed: UInt64
     ) {
         self.loop = loop
@@ -98,7 +98,7 @@ final class ChaosFaults {
             heal = { for relay in some { relay.setDelay(milliseconds: 0) } }
         case .cutPlatform, .loseAnswers:
             let client = load.platforms[fault.node]
-            let kind: ChaosClient.Fault = fault.kind == .cutPlatform ? .cut : .deaf
+            let kind: HarnessClient.Fault = fault.kind == .cutPlatform ? .cut : .deaf
             hit = [fault.node + 1]
             client.begin(kind, to: fault.node)
             heal = { client.end(kind, to: fault.node) }

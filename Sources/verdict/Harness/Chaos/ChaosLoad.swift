@@ -17,15 +17,15 @@ final class ChaosLoad {
         var patience: UInt64
     }
 
-    private let loop: ChaosLoop
+    private let loop: HarnessLoop
     private let settings: Settings
-    private let requests: ChaosRequests
+    private let requests: HarnessRequests
     private let nodes: Int
     private(set) var history = History()
     /// The platforms of each region, in the order of the nodes: their nearest is the node of theirs.
-    private(set) var platforms: [ChaosClient] = []
-    private var channels: [ChaosClient] = []
-    private var readers: [ChaosClient] = []
+    private(set) var platforms: [HarnessClient] = []
+    private var channels: [HarnessClient] = []
+    private var readers: [HarnessClient] = []
     private var random: ChaosRandom
     private var isOpening = false
     /// Attempts that were opened for certain, in that order.
@@ -51,9 +51,9 @@ final class ChaosLoad {
     private(set) var decisions = 0
 
     init(
-        _ loop: ChaosLoop,
+        _ loop: HarnessLoop,
         _ settings: Settings,
-        _ requests: ChaosRequests,
+        _ requests: HarnessRequests,
         addresses: [ResolvedAddress],
         regions: [String]
     ) {
@@ -63,9 +63,9 @@ final class ChaosLoad {
         nodes = addresses.count
         random = ChaosRandom(seed: settings.seed, stream: "load")
         let share = max(2, settings.connections / (nodes * (2 * nodes + 1)))
-        func client(_ name: String, _ limit: Int) -> ChaosClient {
+        func client(_ name: String, _ limit: Int) -> HarnessClient {
             history.clients.append(name)
-            return ChaosClient(
+            return HarnessClient(
                 loop,
                 name: name,
                 number: history.clients.count - 1,
@@ -163,7 +163,7 @@ final class ChaosLoad {
     private func deliver(_ delivery: Delivery) {
         underWay += 1
         let script = history.scripts[delivery.attempt]
-        let client: ChaosClient
+        let client: HarnessClient
         let bytes: [UInt8]
         switch delivery.kind {
         case .post(let post):
@@ -175,7 +175,7 @@ final class ChaosLoad {
             bytes = requests.open(script, node: delivery.node)
         }
         client.send(
-            ChaosClient.Request(
+            HarnessClient.Request(
                 node: delivery.node,
                 bytes: bytes,
                 patience: settings.patience
@@ -187,8 +187,8 @@ final class ChaosLoad {
 
     private func ended(
         _ delivery: Delivery,
-        _ client: ChaosClient,
-        _ end: ChaosClient.End,
+        _ client: HarnessClient,
+        _ end: HarnessClient.End,
         _ sent: UInt64,
         _ ended: UInt64
     ) {
@@ -239,7 +239,7 @@ final class ChaosLoad {
         _ attempt: Int,
         _ node: Int,
         _ kind: Exchange.Kind,
-        _ end: ChaosClient.End,
+        _ end: HarnessClient.End,
         _ sent: UInt64,
         _ ended: UInt64,
         isReplay: Bool = false
@@ -323,7 +323,7 @@ final class ChaosLoad {
             let query = isLocal ? "?consistency=local" : ""
             let reader = readers[0]
             reader.send(
-                ChaosClient.Request(
+                HarnessClient.Request(
                     node: node,
                     bytes: requests.get("/v1/attempts/\(name)\(query)", node: node),
                     patience: settings.patience

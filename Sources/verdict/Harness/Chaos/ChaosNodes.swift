@@ -8,7 +8,7 @@ final class ChaosNodes {
     final class Node {
         let number: Int
         let faults: FaultPage
-        var process: ChaosProcess?
+        var process: HarnessProcess?
         /// How many want it to be down.
         var downs = 0
         /// Faults under way of which it may end.
@@ -35,7 +35,7 @@ final class ChaosNodes {
     /// The library that stands between a node and the C library.
     private(set) var preload: String?
     private(set) var unexpectedEnds: [String] = []
-    private let loop: ChaosLoop
+    private let loop: HarnessLoop
     private let cluster: LocalCluster
     private let binary: String
 
@@ -43,7 +43,7 @@ final class ChaosNodes {
 
     /// Writes all files; starts nothing.
     init(
-        _ loop: ChaosLoop,
+        _ loop: HarnessLoop,
         directory: String,
         count: Int,
         binary: String
@@ -110,7 +110,8 @@ final class ChaosNodes {
         for compiler in ["cc", "clang", "gcc"] {
             let words = [compiler, "-shared", "-fPIC", "-O2", "-o", library, source]
             // A name that is in no directory of PATH shows as a failure to start, or as 127.
-            guard let process = try? ChaosProcess(words, output: "\(directory)/compiler.log") else {
+            guard let process = try? HarnessProcess(words, output: "\(directory)/compiler.log")
+            else {
                 continue
             }
             if process.wait() == 0 {
@@ -197,7 +198,7 @@ final class ChaosNodes {
         if let preload {
             environment += ["LD_PRELOAD=\(preload)", "VERDICT_FAULTS=\(node.faults.path)"]
         }
-        node.process = try ChaosProcess(
+        node.process = try HarnessProcess(
             [binary, "serve", "--config", cluster.configuration(of: node.number)],
             environment: environment,
             output: log(of: node.number)

@@ -29,10 +29,10 @@ final class ChaosRun {
     struct Aborted: Error {}
 
     private let settings: Settings
-    private let loop: ChaosLoop
+    private let loop: HarnessLoop
     private let signals: SignalSource
     private let nodes: ChaosNodes
-    private let requests: ChaosRequests
+    private let requests: HarnessRequests
     private let addresses: [ResolvedAddress]
     private let schedule: FaultSchedule
     private let progress = ChaosProgress()
@@ -50,7 +50,7 @@ final class ChaosRun {
         do throws(SystemError) {
             signals = try SignalSource([SignalSource.interrupt, SignalSource.terminate])
             _ = try DescriptorLimit.raise()
-            loop = try ChaosLoop()
+            loop = try HarnessLoop()
         } catch {
             throw CommandFailure(.no, "\(error)")
         }
@@ -60,7 +60,7 @@ final class ChaosRun {
             count: settings.nodes,
             binary: settings.binary
         )
-        requests = try ChaosRequests(nodes.file)
+        requests = try HarnessRequests(nodes.file)
         addresses = nodes.file.nodes.compactMap { node in
             node.origin.flatMap {
                 ResolvedAddress.numeric(HostPort(host: $0.host, port: $0.port ?? 80))
@@ -88,7 +88,7 @@ final class ChaosRun {
                 + schedule.text
         )
         for node in nodes.nodes { try nodes.start(node) }
-        let monitor = ChaosMonitor(loop, requests, addresses: addresses)
+        let monitor = ClusterMonitor(loop, requests, addresses: addresses)
         guard try run(seconds: 30, { monitor.allReady }) else {
             let ends = nodes.nodes.map { nodes.lastLines(of: $0.number) }
             throw CommandFailure(.no, "the nodes are not ready: \(ends.joined(separator: "\n"))")
@@ -151,7 +151,7 @@ final class ChaosRun {
     private func chaos(
         _ load: ChaosLoad,
         _ director: ChaosFaults,
-        _ monitor: ChaosMonitor,
+        _ monitor: ClusterMonitor,
         until end: UInt64
     ) throws {
         tellProgress(load, director, monitor)
@@ -166,7 +166,7 @@ final class ChaosRun {
     private func heal(
         _ load: ChaosLoad,
         _ director: ChaosFaults,
-        _ monitor: ChaosMonitor
+        _ monitor: ClusterMonitor
     ) throws -> UInt64 {
         isLoaded = false
         progress.say("all faults are over; waiting for recovery")
@@ -198,7 +198,7 @@ final class ChaosRun {
     private func settle(
         _ load: ChaosLoad,
         _ director: ChaosFaults,
-        _ monitor: ChaosMonitor
+        _ monitor: ClusterMonitor
     ) throws -> ChaosSweep {
         let sweep = ChaosSweep(loop, load, requests, addresses: addresses)
         let isOver = { self.isOver }
@@ -230,7 +230,7 @@ final class ChaosRun {
     private func judge(
         _ load: ChaosLoad,
         _ director: ChaosFaults,
-        _ monitor: ChaosMonitor,
+        _ monitor: ClusterMonitor,
         _ sweep: ChaosSweep,
         end: UInt64
     ) -> (report: ChaosReport, history: History) {
@@ -303,7 +303,7 @@ final class ChaosRun {
     private func tellProgress(
         _ load: ChaosLoad,
         _ director: ChaosFaults,
-        _ monitor: ChaosMonitor,
+        _ monitor: ClusterMonitor,
         since earlier: Int = 0
     ) {
         guard isLoaded else { return }

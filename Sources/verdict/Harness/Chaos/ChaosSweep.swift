@@ -4,10 +4,10 @@ import Reactor
 
 /// When all is over: hears every answer again from every node, and reads what the nodes hold.
 final class ChaosSweep {
-    private let loop: ChaosLoop
+    private let loop: HarnessLoop
     private let load: ChaosLoad
-    private let requests: ChaosRequests
-    private let client: ChaosClient
+    private let requests: HarnessRequests
+    private let client: HarnessClient
     private let number: Int
     private let nodes: Int
     private var waiting = 0
@@ -20,9 +20,9 @@ final class ChaosSweep {
     private static let width = 8
 
     init(
-        _ loop: ChaosLoop,
+        _ loop: HarnessLoop,
         _ load: ChaosLoad,
-        _ requests: ChaosRequests,
+        _ requests: HarnessRequests,
         addresses: [ResolvedAddress]
     ) {
         self.loop = loop
@@ -30,7 +30,7 @@ final class ChaosSweep {
         self.requests = requests
         nodes = addresses.count
         number = load.addClient("sweep")
-        client = ChaosClient(
+        client = HarnessClient(
             loop,
             name: "sweep",
             number: number,
@@ -82,7 +82,7 @@ final class ChaosSweep {
             bytes = requests.open(script, node: node)
         }
         client.send(
-            ChaosClient.Request(node: node, bytes: bytes, patience: ChaosSweep.patience) {
+            HarnessClient.Request(node: node, bytes: bytes, patience: ChaosSweep.patience) {
                 [weak self] end, sent, ended in
                 guard let self else { return }
                 self.load.note(
@@ -171,7 +171,7 @@ final class ChaosSweep {
 
     private func get(_ path: String, _ node: Int, _ then: @escaping (Response?) -> Void) {
         client.send(
-            ChaosClient.Request(
+            HarnessClient.Request(
                 node: node,
                 bytes: requests.get(path + "?consistency=local", node: node),
                 patience: ChaosSweep.patience

@@ -23,9 +23,9 @@ final class RegionLoad {
         var what: String
     }
 
-    private let loop: ChaosLoop
+    private let loop: HarnessLoop
     private var workload: BenchWorkload
-    private var clients: [ChaosClient] = []
+    private var clients: [HarnessClient] = []
     /// Between two attempts of a region, in nanoseconds.
     private let interval: UInt64
     private let patience: UInt64
@@ -48,7 +48,7 @@ final class RegionLoad {
     ///
     /// - Throws: if the cluster has nothing to sign with.
     init(
-        _ loop: ChaosLoop,
+        _ loop: HarnessLoop,
         _ file: ClusterFile,
         addresses: [ResolvedAddress],
         regions: [String],
@@ -73,7 +73,7 @@ final class RegionLoad {
         )
         for (number, region) in regions.enumerated() {
             clients.append(
-                ChaosClient(
+                HarnessClient(
                     loop,
                     name: region,
                     number: number,
@@ -194,7 +194,7 @@ final class RegionLoad {
         let asked = loop.now
         underWay += 1
         clients[region].send(
-            ChaosClient.Request(node: region, bytes: bytes, patience: patience) {
+            HarnessClient.Request(node: region, bytes: bytes, patience: patience) {
                 [weak self] end, sent, ended in
                 guard let self else { return }
                 self.underWay -= 1

@@ -5,16 +5,16 @@ import Reactor
 final class RegionNodes {
     let directory: String
     let file: ClusterFile
-    private let loop: ChaosLoop
+    private let loop: HarnessLoop
     private let cluster: LocalCluster
     private let binary: String
     private let matrix: RegionMatrix
     private(set) var relays: [Relay] = []
-    private var processes: [ChaosProcess?]
+    private var processes: [HarnessProcess?]
 
     /// Writes all files; starts nothing.
     init(
-        _ loop: ChaosLoop,
+        _ loop: HarnessLoop,
         directory: String,
         matrix: RegionMatrix,
         binary: String
@@ -108,7 +108,7 @@ final class RegionNodes {
 
     func start(_ node: Int) throws(CommandFailure) {
         guard !(processes[node - 1]?.isRunning ?? false) else { return }
-        processes[node - 1] = try ChaosProcess(
+        processes[node - 1] = try HarnessProcess(
             [binary, "serve", "--config", cluster.configuration(of: node)],
             environment: ["SWIFT_BACKTRACE=enable=no"],
             output: log(of: node)

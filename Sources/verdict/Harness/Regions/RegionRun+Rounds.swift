@@ -28,8 +28,8 @@ extension RegionRun {
         guard settings.rounds > 0 else { return nil }
         let cluster = try start("rounds", infers: true)
         Terminal.error("\(settings.rounds) rounds of a region that is cut off and healed")
-        let requests = try ChaosRequests(cluster.nodes.file)
-        let client = ChaosClient(
+        let requests = try HarnessRequests(cluster.nodes.file)
+        let client = HarnessClient(
             loop,
             name: "platforms",
             number: -3,
@@ -53,8 +53,8 @@ extension RegionRun {
     private func round(
         _ round: Int,
         _ cluster: Cluster,
-        _ client: ChaosClient,
-        _ requests: ChaosRequests,
+        _ client: HarnessClient,
+        _ requests: HarnessRequests,
         _ result: inout RegionRounds
     ) throws -> [Call] {
         let node = (round - 1) % settings.matrix.count
@@ -77,7 +77,7 @@ extension RegionRun {
         for place in calls.indices {
             let bytes = requests.ended(calls[place].name, of: attempt, node: node)
             client.send(
-                ChaosClient.Request(node: node, bytes: bytes, patience: RegionRun.patience) {
+                HarnessClient.Request(node: node, bytes: bytes, patience: RegionRun.patience) {
                     end,
                     _,
                     _ in
@@ -113,14 +113,14 @@ extension RegionRun {
     }
 
     private func ask(
-        _ client: ChaosClient,
+        _ client: HarnessClient,
         _ node: Int,
         _ bytes: [UInt8]
     ) throws -> Response? {
         var answer: Response?
         var isOver = false
         client.send(
-            ChaosClient.Request(node: node, bytes: bytes, patience: RegionRun.patience) {
+            HarnessClient.Request(node: node, bytes: bytes, patience: RegionRun.patience) {
                 end,
                 _,
                 _ in
@@ -136,8 +136,8 @@ extension RegionRun {
     private func look(
         for calls: [Call],
         at node: Int,
-        _ client: ChaosClient,
-        _ requests: ChaosRequests,
+        _ client: HarnessClient,
+        _ requests: HarnessRequests,
         _ result: inout RegionRounds
     ) throws {
         let until = loop.now + 30_000_000_000

@@ -29,7 +29,7 @@ final class RegionRun {
     struct Stopped: Error {}
 
     let settings: Settings
-    let loop: ChaosLoop
+    let loop: HarnessLoop
     private let signals: SignalSource
     private var current: RegionNodes?
     private var isStopped = false
@@ -42,7 +42,7 @@ final class RegionRun {
         do throws(SystemError) {
             signals = try SignalSource([SignalSource.interrupt, SignalSource.terminate])
             _ = try DescriptorLimit.raise()
-            loop = try ChaosLoop()
+            loop = try HarnessLoop()
         } catch {
             throw CommandFailure(.no, "\(error)")
         }
@@ -73,7 +73,7 @@ final class RegionRun {
 
     struct Cluster {
         var nodes: RegionNodes
-        var monitor: ChaosMonitor
+        var monitor: ClusterMonitor
         var load: RegionLoad
         var addresses: [ResolvedAddress]
     }
@@ -103,8 +103,8 @@ final class RegionRun {
                 ResolvedAddress.numeric(HostPort(host: $0.host, port: $0.port ?? 80))
             }
         }
-        let requests = try ChaosRequests(nodes.file)
-        let monitor = ChaosMonitor(loop, requests, addresses: addresses)
+        let requests = try HarnessRequests(nodes.file)
+        let monitor = ClusterMonitor(loop, requests, addresses: addresses)
         guard try run(seconds: 30, { monitor.allReady && monitor.leader != nil }) else {
             let ends = (1...nodes.count).map { nodes.lastLines(of: $0) }
             throw CommandFailure(.no, "the nodes are not ready:\n\(ends.joined(separator: "\n"))")
@@ -137,14 +137,14 @@ final class RegionRun {
     }
 
     /// Waits until leadership is where it is to be, or has it handed over.
-    func place(_ nodes: RegionNodes, _ monitor: ChaosMonitor, infers: Bool) throws {
+    func place(_ nodes: RegionNodes, _ monitor: ClusterMonitor, infers: Bool) throws {
         guard let wanted = wantedLeader(infers: infers) else { return }
         let addresses = nodes.file.nodes.compactMap { node in
             node.origin.flatMap {
                 ResolvedAddress.numeric(HostPort(host: $0.host, port: $0.port ?? 80))
             }
         }
-        let client = ChaosClient(
+        let client = HarnessClient(
             loop,
             name: "operator",
             number: -2,
@@ -184,7 +184,7 @@ final class RegionRun {
         return here > there + max(here / 10, 5_000_000)
     }
 
-    private func handOver(_ nodes: RegionNodes, _ client: ChaosClient, from: Int, to: Int) {
+    private func handOver(_ nodes: RegionNodes, _ client: HarnessClient, from: Int, to: Int) {
         let host = nodes.file.nodes[from - 1].http.dropFirst("http://".count)
         let body = "{\"node\":\(to)}"
         let text =
@@ -194,7 +194,7 @@ final class RegionRun {
             + "Content-Length: \(body.utf8.count)\r\n\r\n\(body)"
         // Whether it worked shows in who leads.
         client.send(
-            ChaosClient.Request(
+            HarnessClient.Request(
                 node: from - 1,
                 bytes: Array(text.utf8),
                 patience: 5_000_000_000

@@ -3,7 +3,7 @@ import HTTP
 import Reactor
 
 /// Asks each node again and again who leads, as it sees it.
-final class ChaosMonitor {
+final class ClusterMonitor {
     private struct View {
         var at: UInt64
         var term: UInt64
@@ -11,9 +11,9 @@ final class ChaosMonitor {
         var applied: UInt64
     }
 
-    private let loop: ChaosLoop
-    private let client: ChaosClient
-    private let requests: ChaosRequests
+    private let loop: HarnessLoop
+    private let client: HarnessClient
+    private let requests: HarnessRequests
     private let nodes: Int
     private var views: [View?]
     private var ready: [Bool]
@@ -26,8 +26,8 @@ final class ChaosMonitor {
     private static let patience: UInt64 = 800_000_000
 
     init(
-        _ loop: ChaosLoop,
-        _ requests: ChaosRequests,
+        _ loop: HarnessLoop,
+        _ requests: HarnessRequests,
         addresses: [ResolvedAddress]
     ) {
         self.loop = loop
@@ -36,7 +36,7 @@ final class ChaosMonitor {
         views = Array(repeating: nil, count: nodes)
         ready = Array(repeating: false, count: nodes)
         generations = Array(repeating: 0, count: nodes)
-        client = ChaosClient(loop, name: "monitor", number: -1, addresses: addresses, limit: 4)
+        client = HarnessClient(loop, name: "monitor", number: -1, addresses: addresses, limit: 4)
         for node in 0..<nodes {
             look(node)
             askReady(node)
@@ -114,13 +114,13 @@ final class ChaosMonitor {
         then: @escaping () -> Void
     ) {
         client.send(
-            ChaosClient.Request(
+            HarnessClient.Request(
                 node: node,
                 bytes: requests.get(target, node: node),
-                patience: ChaosMonitor.patience
+                patience: ClusterMonitor.patience
             ) { [weak self] end, _, at in
                 if case .answered(let response) = end { answered(response, at) }
-                self?.loop.after(milliseconds: ChaosMonitor.interval, then)
+                self?.loop.after(milliseconds: ClusterMonitor.interval, then)
             }
         )
     }

@@ -2,7 +2,7 @@ import HTTP
 import Reactor
 
 /// Somebody who asks the nodes over connections of their own: a region's platforms, a reader.
-final class ChaosClient {
+final class HarnessClient {
     enum End {
         /// Nothing of the request left.
         case notSent
@@ -26,8 +26,8 @@ final class ChaosClient {
         case deaf
     }
 
-    private final class Connection: ChaosWatcher {
-        unowned let client: ChaosClient
+    private final class Connection: HarnessWatcher {
+        unowned let client: HarnessClient
         let node: Int
         let descriptor: FileDescriptorBox
         var token: UInt64?
@@ -40,7 +40,7 @@ final class ChaosClient {
         var deadline: UInt64 = 0
         var place = 0
 
-        init(_ client: ChaosClient, _ node: Int, _ descriptor: FileDescriptorBox) {
+        init(_ client: HarnessClient, _ node: Int, _ descriptor: FileDescriptorBox) {
             self.client = client
             self.node = node
             self.descriptor = descriptor
@@ -50,7 +50,7 @@ final class ChaosClient {
 
     let name: String
     let number: Int
-    private let loop: ChaosLoop
+    private let loop: HarnessLoop
     private let addresses: [ResolvedAddress]
     /// Connections to a node, at most.
     private let limit: Int
@@ -64,7 +64,7 @@ final class ChaosClient {
     private var buffer = [UInt8](repeating: 0, count: 64 * 1024)
 
     init(
-        _ loop: ChaosLoop,
+        _ loop: HarnessLoop,
         name: String,
         number: Int,
         addresses: [ResolvedAddress],

@@ -1,12 +1,12 @@
 import Reactor
 
-/// Something that waits for its descriptor in a `ChaosLoop`.
-protocol ChaosWatcher: AnyObject {
+/// Something that waits for its descriptor in a `HarnessLoop`.
+protocol HarnessWatcher: AnyObject {
     func isReady(_ event: Poller.Event)
 }
 
 /// One thread for all of a run: load, relays, faults and timers.
-final class ChaosLoop {
+final class HarnessLoop {
     private struct Timer {
         var at: UInt64
         var number: UInt64
@@ -16,7 +16,7 @@ final class ChaosLoop {
     private var poller: Poller
     private var events: [Poller.Event] = []
     /// Who waits, by token; a token is never used twice.
-    private var watchers: [UInt64: any ChaosWatcher] = [:]
+    private var watchers: [UInt64: any HarnessWatcher] = [:]
     private var nextToken: UInt64 = 1
     /// A binary heap by time, then by number.
     private var timers: [Timer] = []
@@ -38,7 +38,7 @@ final class ChaosLoop {
     func watch(
         _ descriptor: borrowing FileDescriptor,
         _ interest: Poller.Interest,
-        _ watcher: any ChaosWatcher
+        _ watcher: any HarnessWatcher
     ) -> UInt64 {
         let token = nextToken
         nextToken += 1

@@ -1,7 +1,7 @@
 import Glibc
 
 /// A process that a run has started; nothing of it is left when this value goes.
-final class ChaosProcess {
+final class HarnessProcess {
     let pid: pid_t
     /// How it ended: its exit status, or 128 and the signal; `nil` while it runs.
     private(set) var status: Int32?

@@ -2,7 +2,7 @@ import Chaos
 import Digest
 
 /// The bytes of a run's requests.
-struct ChaosRequests {
+struct HarnessRequests {
     private let hosts: [String]
     private let origins: [String]
     private let tokens: ClusterFile.Tokens
@@ -79,7 +79,7 @@ struct ChaosRequests {
         var query = ""
         // In the order of their names, as they are signed.
         var form = [
-            ("AccountSid", ChaosRequests.account), ("CallSid", script.callName(post.call)),
+            ("AccountSid", HarnessRequests.account), ("CallSid", script.callName(post.call)),
         ]
         func progress(_ status: String, _ sequence: Int) {
             form.append(("CallStatus", status))
@@ -112,7 +112,7 @@ struct ChaosRequests {
     /// Twilio says that a call has ended, which any 2xx answers.
     func ended(_ call: String, of attempt: String, node: Int) -> [UInt8] {
         let form = [
-            ("AccountSid", ChaosRequests.account), ("CallSid", call),
+            ("AccountSid", HarnessRequests.account), ("CallSid", call),
             ("CallStatus", "completed"), ("CallbackSource", "call-progress-events"),
             ("SequenceNumber", "3"),
         ]

@@ -6,11 +6,11 @@ import Reactor
 /// What a node has to say to a peer goes over its own connection, and each node is configured to
 /// reach each peer through a relay of the pair; so a relay carries one direction. A cut is silence:
 /// nothing is read, nothing is written, and no end of a connection is passed on.
-final class Relay: ChaosWatcher {
+final class Relay: HarnessWatcher {
     let from: Int
     let to: Int
     let port: UInt16
-    private let loop: ChaosLoop
+    private let loop: HarnessLoop
     private let listener: Listener
     private let target: ResolvedAddress
     private var token: UInt64?
@@ -21,7 +21,7 @@ final class Relay: ChaosWatcher {
     private(set) var delay: UInt64 = 0
 
     /// Listens at a port that the kernel picks; `target` is the peer's own.
-    init(loop: ChaosLoop, from: Int, to: Int, target: HostPort) throws(SystemError) {
+    init(loop: HarnessLoop, from: Int, to: Int, target: HostPort) throws(SystemError) {
         self.loop = loop
         self.from = from
         self.to = to
@@ -83,7 +83,7 @@ final class Relay: ChaosWatcher {
 /// A node's connection to a relay and the relay's to the peer.
 final class RelayedConnection {
     /// One end, and what waits to be written to it.
-    private final class Side: ChaosWatcher {
+    private final class Side: HarnessWatcher {
         let descriptor: FileDescriptorBox
         unowned let connection: RelayedConnection
         var token: UInt64?
@@ -110,7 +110,7 @@ final class RelayedConnection {
         func isReady(_ event: Poller.Event) { connection.isReady(self, event) }
     }
 
-    private let loop: ChaosLoop
+    private let loop: HarnessLoop
     private let relay: Relay
     // Both are made with this value, and do not outlive it.
     private var node: Side?
@@ -122,7 +122,7 @@ final class RelayedConnection {
     private static let window = 4 << 20
 
     init(
-        _ loop: ChaosLoop,
+        _ loop: HarnessLoop,
         _ relay: Relay,
         _ node: FileDescriptorBox,
         _ peer: FileDescriptorBox
