@@ -133,6 +133,8 @@ package struct ClusterFile: Codable, Sendable {
 
 extension ClusterFile.Node {
     var origin: WebOrigin? { WebOrigin(http) }
+    /// The host and port of a plain HTTP origin.
+    var host: String { String(http.dropFirst("http://".count)) }
 
     // Written out so that a stopped node's `pid` is there as null rather than absent.
     package func encode(to encoder: any Encoder) throws {

@@ -56,15 +56,17 @@ struct LocalCluster {
                 data: "node-\(number)"
             )
         }
+        let flows = """
+              flows: {
+                login: { kind: "code", digits: 6, tries: 3 },
+                app: { kind: "confirm" },
+              },
+            """
         try makeDirectory(directory)
         try write(secrets.document, to: secretsFile, mode: 0o600)
         for node in nodes {
             try makeDirectory(data(of: node.node))
-            try write(
-                document(for: node, of: nodes, cluster: name),
-                to: configuration(of: node.node),
-                mode: 0o644
-            )
+            try configure(node, of: nodes, cluster: name, writer: "cluster/up", settings: flows)
         }
         try save(
             ClusterFile(
@@ -113,17 +115,20 @@ struct LocalCluster {
         return words.dropFirst().elementsEqual(expected) ? pid : nil
     }
 
-    private func document(
-        for node: ClusterFile.Node,
+    /// Writes a node's configuration file; `settings` are its last lines and define the flows.
+    func configure(
+        _ node: ClusterFile.Node,
         of nodes: [ClusterFile.Node],
-        cluster: String
-    ) -> String {
+        cluster: String,
+        writer: String,
+        settings: String
+    ) throws(CommandFailure) {
         let peers = nodes.map { peer in
             "    { node: \(peer.node), region: \"\(peer.region)\", peer: \"\(peer.peer)\", "
-                + "http: \"\(peer.http.dropFirst("http://".count))\" },"
+                + "http: \"\(peer.host)\" },"
         }
-        return """
-            // Node \(node.node) of a cluster on one machine, written by cluster/up.
+        let text = """
+            // Node \(node.node) of a cluster on one machine, written by \(writer).
             {
               cluster: "\(cluster)",
               node: \(node.node),
@@ -131,7 +136,7 @@ struct LocalCluster {
               data: "\(node.data)", // relative to this file
               secrets: "secrets.json5",
 
-              http: "\(node.http.dropFirst("http://".count))",
+              http: "\(node.host)",
               public: "\(node.public)", // what platforms call and sign
               peer: "\(node.peer)",
               peers: [
@@ -139,13 +144,11 @@ struct LocalCluster {
               ],
 
               allowed_targets: ["https://bank.example/"],
-              flows: {
-                login: { kind: "code", digits: 6, tries: 3 },
-                app: { kind: "confirm" },
-              },
+            \(settings)
             }
 
             """
+        try write(text, to: configuration(of: node.node), mode: 0o644)
     }
 }
 

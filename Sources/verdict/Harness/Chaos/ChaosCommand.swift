@@ -121,7 +121,7 @@ enum ChaosCommand {
         }
         do throws(CommandFailure) {
             try take("--seconds", 1...86_400, \.seconds)
-            try take("--nodes", 3...ChaosNodes.regions.count, \.nodes)
+            try take("--nodes", 3...5, \.nodes)
             try take("--rate", 1...5000, \.rate)
             try take("--reads", 0...1000, \.readRate)
             try take("--connections", 12...4000, \.connections)

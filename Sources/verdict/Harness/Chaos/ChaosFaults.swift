@@ -74,26 +74,18 @@ final class ChaosFaults {
             hit = Array(1...nodes.count)
             restart(from: target, left: nodes.count)
         case .isolate:
-            heal = cut(nodes.relays.filter { $0.from == target || $0.to == target })
+            heal = cut(nodes.cluster.relays(of: target))
         case .oneWay:
             hit = [target, peer]
-            heal = cut(nodes.relays.filter { $0.from == target && $0.to == peer })
+            heal = cut(nodes.cluster.relays.filter { $0.from == target && $0.to == peer })
         case .cutPair:
             hit = [target, peer]
-            heal = cut(
-                nodes.relays.filter {
-                    ($0.from == target && $0.to == peer) || ($0.from == peer && $0.to == target)
-                }
-            )
+            heal = cut(nodes.cluster.relays(between: target, and: peer))
         case .resetLinks:
-            for relay in nodes.relays where relay.from == target || relay.to == target {
-                if !relay.isCut { relay.breakAll() }
-            }
+            for relay in nodes.cluster.relays(of: target) where !relay.isCut { relay.breakAll() }
         case .slowLink:
             hit = [target, peer]
-            let some = nodes.relays.filter {
-                ($0.from == target && $0.to == peer) || ($0.from == peer && $0.to == target)
-            }
+            let some = nodes.cluster.relays(between: target, and: peer)
             for relay in some { relay.setDelay(milliseconds: fault.amount) }
             heal = { for relay in some { relay.setDelay(milliseconds: 0) } }
         case .cutPlatform, .loseAnswers:

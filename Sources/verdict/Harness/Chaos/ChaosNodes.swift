@@ -3,12 +3,13 @@ import FoundationEssentials
 import Glibc
 import Reactor
 
-/// The nodes of a run: their files, processes and disks, and the relays between them.
+/// The nodes of a run: their supervision, fault pages and disks.
 final class ChaosNodes {
     final class Node {
         let number: Int
         let faults: FaultPage
-        var process: HarnessProcess?
+        private let cluster: RelayedCluster
+        var process: HarnessProcess? { cluster.process(of: number) }
         /// How many want it to be down.
         var downs = 0
         /// Faults under way of which it may end.
@@ -18,58 +19,27 @@ final class ChaosNodes {
         /// Failures that the library had given to its processes when this one began.
         var failuresBefore: Int64 = 0
         var startsAgainAt: UInt64?
-        /// How often it was started.
-        var starts = 0
-        init(_ number: Int, _ faults: FaultPage) {
+        init(_ number: Int, _ faults: FaultPage, _ cluster: RelayedCluster) {
+            self.cluster = cluster
             self.number = number
             self.faults = faults
         }
     }
 
-    let directory: String
-    let file: ClusterFile
+    let cluster: RelayedCluster
     private(set) var nodes: [Node] = []
-    private(set) var relays: [Relay] = []
     /// The node with a small file system of its own, and where that is.
     private(set) var smallDisk: (node: Int, path: String)?
     /// The library that stands between a node and the C library.
-    private(set) var preload: String?
+    private var preload: String?
     private(set) var unexpectedEnds: [String] = []
     private let loop: HarnessLoop
-    private let cluster: LocalCluster
-    private let binary: String
 
-    static let regions = ["us-east", "eu-west", "ap-south", "us-west", "eu-north"]
-
-    /// Writes all files; starts nothing.
-    init(
-        _ loop: HarnessLoop,
-        directory: String,
-        count: Int,
-        binary: String
-    ) throws(CommandFailure) {
+    init(_ loop: HarnessLoop, _ cluster: RelayedCluster) throws(CommandFailure) {
         self.loop = loop
-        self.directory = directory
-        self.binary = binary
-        cluster = LocalCluster(directory: directory)
-        let base = try ChaosNodes.freeBasePort(nodes: count)
-        try cluster.create(nodes: count, basePort: base)
-        file = try cluster.load()
-        do throws(SystemError) {
-            for from in 1...count {
-                for to in 1...count where to != from {
-                    let target = HostPort(
-                        host: "127.0.0.1",
-                        port: UInt16(base + LocalCluster.peerPortOffset + to)
-                    )
-                    relays.append(try Relay(loop: loop, from: from, to: to, target: target))
-                }
-            }
-        } catch {
-            throw CommandFailure(.no, "\(error)")
-        }
-        for number in 1...count {
-            nodes.append(Node(number, try FaultPage("\(directory)/faults-\(number)")))
+        self.cluster = cluster
+        for number in 1...cluster.count {
+            nodes.append(Node(number, try FaultPage("\(directory)/faults-\(number)"), cluster))
         }
     }
 
@@ -77,26 +47,11 @@ final class ChaosNodes {
 
     var count: Int { nodes.count }
     func node(_ number: Int) -> Node { nodes[number - 1] }
-    func relay(from: Int, to: Int) -> Relay? { relays.first { $0.from == from && $0.to == to } }
-    func log(of number: Int) -> String { "\(directory)/node-\(number).log" }
-    func data(of number: Int) -> String {
-        smallDisk.map { $0.node == number ? $0.path + "/data" : nil }
-            .flatMap { $0 } ?? cluster.data(of: number)
-    }
+    private var directory: String { cluster.directory }
 
-    /// Below the range that the system hands out by itself, where nothing listens.
-    static func freeBasePort(nodes: Int) throws(CommandFailure) -> Int {
-        for _ in 0..<200 {
-            let base = Int.random(in: 1024...3000) * 10
-            let ports = (1...nodes).flatMap {
-                [base + $0, base + LocalCluster.peerPortOffset + $0]
-            }
-            let isFree = ports.allSatisfy { port in
-                (try? Listener(on: HostPort(host: "127.0.0.1", port: UInt16(port)))) != nil
-            }
-            if isFree { return base }
-        }
-        throw CommandFailure(.no, "no ports are free")
+    /// A node's data directory, relative to the cluster's.
+    private func data(of number: Int) -> String {
+        smallDisk?.node == number ? "disk-\(number)/data" : cluster.file.nodes[number - 1].data
     }
 
     // MARK: Preparation
@@ -143,47 +98,16 @@ final class ChaosNodes {
     }
 
     func writeConfigurations() throws(CommandFailure) {
-        for node in nodes {
-            try write(
-                document(for: file.nodes[node.number - 1]),
-                to: cluster.configuration(of: node.number),
-                mode: 0o644
-            )
-        }
-    }
-
-    private func document(for node: ClusterFile.Node) -> String {
-        let name = "chaos-\(directory.split(separator: "/").last ?? "run")"
-        let peers = file.nodes.map { peer in
-            let port = relay(from: node.node, to: peer.node)?.port
-            let address = port.map { "127.0.0.1:\($0)" } ?? peer.peer
-            return "    { node: \(peer.node), region: \"\(peer.region)\", peer: \"\(address)\", "
-                + "http: \"\(peer.http.dropFirst("http://".count))\" },"
-        }
-        return """
-            // Node \(node.node) of a chaos run; it reaches the others through relays.
-            {
-              cluster: "\(name.prefix(60))",
-              node: \(node.node),
-              region: "\(node.region)",
-              data: "\(data(of: node.node))",
-              secrets: "secrets.json5",
-              http: "\(node.http.dropFirst("http://".count))",
-              public: "\(node.public)",
-              peer: "\(node.peer)",
-              peers: [
-            \(peers.joined(separator: "\n"))
-              ],
+        let settings = """
               journal: { segment_mib: 1, reserve_mib: 0 },
               // So often that a node is killed in the middle of one now and then.
               state: { checkpoint_mib: 1, checkpoint_attempts: 100 },
-              allowed_targets: ["https://bank.example/"],
               flows: {
                 chaos: { kind: "code", digits: 6, tries: 3, grace: \(AttemptScript.grace) },
               },
-            }
-
             """
+        let name = "chaos-\(directory.split(separator: "/").last ?? "run")"
+        try cluster.configure(name: name, settings: settings) { $0.data = data(of: $0.node) }
     }
 
     // MARK: Processes
@@ -193,16 +117,10 @@ final class ChaosNodes {
         node.faults.forgetProcess()
         node.failuresBefore = node.faults[.faultsDone]
         node.startsAgainAt = nil
-        node.starts += 1
-        var environment = ["SWIFT_BACKTRACE=enable=no"]
-        if let preload {
-            environment += ["LD_PRELOAD=\(preload)", "VERDICT_FAULTS=\(node.faults.path)"]
+        let environment = preload.map {
+            ["LD_PRELOAD=\($0)", "VERDICT_FAULTS=\(node.faults.path)"]
         }
-        node.process = try HarnessProcess(
-            [binary, "serve", "--config", cluster.configuration(of: node.number)],
-            environment: environment,
-            output: log(of: node.number)
-        )
+        try cluster.start(node.number, environment: environment ?? [])
     }
 
     func kill(_ node: Node) {
@@ -224,7 +142,7 @@ final class ChaosNodes {
             if node.endingFaults == 0, now > node.mayEndUntil, !wasGivenFailure {
                 unexpectedEnds.append(
                     "node \(node.number) ended at \(now / 1_000_000) ms with status "
-                        + "\(process.status ?? 0): \(lastLines(of: node.number))"
+                        + "\(process.status ?? 0): \(cluster.lastLines(of: node.number))"
                 )
             }
             // As whoever looks after processes would, after a moment.
@@ -233,12 +151,6 @@ final class ChaosNodes {
                 throw CommandFailure(.no, "nodes end again and again: \(unexpectedEnds[0])")
             }
         }
-    }
-
-    func lastLines(of number: Int) -> String {
-        guard let data = FileManager.default.contents(atPath: log(of: number)) else { return "" }
-        let text = String(decoding: data.suffix(4000), as: UTF8.self)
-        return text.split(separator: "\n").suffix(3).joined(separator: " | ")
     }
 
     // MARK: Disks
@@ -274,7 +186,7 @@ final class ChaosNodes {
     ///
     /// - Returns: where, for people; `nil` if there is too little to damage.
     func corrupt(_ number: Int, _ random: inout ChaosRandom) throws(CommandFailure) -> String? {
-        let directory = data(of: number)
+        let directory = "\(directory)/\(data(of: number))"
         let names: [String]
         do {
             names = try FileManager.default.contentsOfDirectory(atPath: directory).sorted()
@@ -315,7 +227,7 @@ final class ChaosNodes {
 
     /// Ends all processes and takes all that was mounted away; safe to call twice.
     func tearDown() {
-        for node in nodes { node.process?.end() }
+        cluster.tearDown()
         if let smallDisk {
             unsafe _ = umount2(smallDisk.path, Int32(MNT_DETACH))
             self.smallDisk = nil

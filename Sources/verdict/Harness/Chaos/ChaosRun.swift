@@ -54,18 +54,15 @@ final class ChaosRun {
         } catch {
             throw CommandFailure(.no, "\(error)")
         }
-        nodes = try ChaosNodes(
+        let cluster = try RelayedCluster(
             loop,
             directory: settings.directory,
             count: settings.nodes,
             binary: settings.binary
         )
-        requests = try HarnessRequests(nodes.file)
-        addresses = nodes.file.nodes.compactMap { node in
-            node.origin.flatMap {
-                ResolvedAddress.numeric(HostPort(host: $0.host, port: $0.port ?? 80))
-            }
-        }
+        nodes = try ChaosNodes(loop, cluster)
+        requests = try HarnessRequests(cluster.file)
+        addresses = cluster.addresses
         var random = ChaosRandom(seed: settings.seed, stream: "disk")
         schedule = FaultSchedule(
             seed: settings.seed,
@@ -90,8 +87,7 @@ final class ChaosRun {
         for node in nodes.nodes { try nodes.start(node) }
         let monitor = ClusterMonitor(loop, requests, addresses: addresses)
         guard try run(seconds: 30, { monitor.allReady }) else {
-            let ends = nodes.nodes.map { nodes.lastLines(of: $0.number) }
-            throw CommandFailure(.no, "the nodes are not ready: \(ends.joined(separator: "\n"))")
+            throw CommandFailure(.no, "the nodes are not ready: \(nodes.cluster.lastLines)")
         }
         let load = ChaosLoad(
             loop,
@@ -104,7 +100,7 @@ final class ChaosRun {
             ),
             requests,
             addresses: addresses,
-            regions: nodes.file.nodes.map(\.region)
+            regions: nodes.cluster.file.nodes.map(\.region)
         )
         load.begin()
         isLoaded = true
@@ -250,7 +246,7 @@ final class ChaosRun {
                 seed: settings.seed,
                 seconds: settings.seconds,
                 nodes: settings.nodes,
-                regions: nodes.file.nodes.map(\.region),
+                regions: nodes.cluster.file.nodes.map(\.region),
                 rate: settings.rate,
                 connections: settings.connections
             ),

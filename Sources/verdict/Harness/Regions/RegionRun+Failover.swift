@@ -25,7 +25,7 @@ extension RegionRun {
         lostNode = leader
         let lostAt = loop.now
         cluster.load.lose(leader - 1)
-        lose(leader, kind, cluster.nodes, trips)
+        lose(leader, kind, cluster.nodes)
         try run(seconds: RegionRun.after) { false }
         defer { lostNode = nil }
         let samples = cluster.load.samples
@@ -61,27 +61,17 @@ extension RegionRun {
         )
     }
 
-    private func lose(
-        _ leader: Int,
-        _ kind: RegionLoss,
-        _ nodes: RegionNodes,
-        _ trips: RoundTrips
-    ) {
+    private func lose(_ leader: Int, _ kind: RegionLoss, _ nodes: RelayedCluster) {
         switch kind {
-        case .killed: nodes.send(SIGKILL, to: leader)
-        case .paused: nodes.send(SIGSTOP, to: leader)
+        case .killed: nodes.process(of: leader)?.send(SIGKILL)
+        case .paused: nodes.process(of: leader)?.send(SIGSTOP)
         case .cut, .deaf, .mute, .cutFromOne:
-            for relay in relays(of: leader, kind, nodes, trips) { relay.cut() }
+            for relay in relays(of: leader, kind, nodes) { relay.cut() }
         }
     }
 
     /// What has to be cut for a region to be lost in this way; nothing where its node itself is lost.
-    func relays(
-        of node: Int,
-        _ kind: RegionLoss,
-        _ nodes: RegionNodes,
-        _ trips: RoundTrips
-    ) -> [Relay] {
+    func relays(of node: Int, _ kind: RegionLoss, _ nodes: RelayedCluster) -> [Relay] {
         switch kind {
         case .killed, .paused: return []
         case .cut: return nodes.relays(of: node)
@@ -89,12 +79,11 @@ extension RegionRun {
         case .mute: return nodes.relays(of: node, incoming: false)
         case .cutFromOne:
             // The farthest one.
+            let trips = settings.matrix.roundTrips
             let other = (1...nodes.count).filter { $0 != node }.max {
                 (trips.between(node - 1, $0 - 1) ?? 0) < (trips.between(node - 1, $1 - 1) ?? 0)
             }
-            guard let other else { return [] }
-            return [nodes.relay(from: node, to: other), nodes.relay(from: other, to: node)]
-                .compactMap { $0 }
+            return other.map { nodes.relays(between: node, and: $0) } ?? []
         }
     }
 }

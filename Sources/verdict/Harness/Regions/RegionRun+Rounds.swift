@@ -33,7 +33,7 @@ extension RegionRun {
             loop,
             name: "platforms",
             number: -3,
-            addresses: cluster.addresses,
+            addresses: cluster.nodes.addresses,
             limit: 8
         )
         defer { client.abandon() }
@@ -65,7 +65,7 @@ extension RegionRun {
         else { throw CommandFailure(.no, "\(attempt) cannot be opened at node \(node + 1)") }
         let ways = RegionLoss.allCases.filter(\.runs)
         let way = ways[(round - 1) / settings.matrix.count % ways.count]
-        let relays = relays(of: node + 1, way, cluster.nodes, settings.matrix.roundTrips)
+        let relays = relays(of: node + 1, way, cluster.nodes)
         for relay in relays { relay.cut() }
         var calls = (1...RegionRun.callsPerRound).map { call in
             let digits = String(round * 100 + call)

@@ -31,7 +31,7 @@ final class RegionRun {
     let settings: Settings
     let loop: HarnessLoop
     private let signals: SignalSource
-    private var current: RegionNodes?
+    private var current: RelayedCluster?
     private var isStopped = false
     private var failure: CommandFailure?
     /// The node whose end is part of the run.
@@ -72,55 +72,52 @@ final class RegionRun {
     // MARK: A cluster
 
     struct Cluster {
-        var nodes: RegionNodes
+        var nodes: RelayedCluster
         var monitor: ClusterMonitor
         var load: RegionLoad
-        var addresses: [ResolvedAddress]
     }
 
     /// Starts a cluster with its leader where it is to be.
     func start(_ name: String, infers: Bool) throws -> Cluster {
         let matrix = settings.matrix
         tearDown()
-        let nodes = try RegionNodes(
+        let nodes = try RelayedCluster(
             loop,
             directory: "\(settings.directory)/\(name)",
-            matrix: matrix,
+            count: matrix.count,
             binary: settings.binary
         )
         current = nodes
-        // To the best place leadership moves by itself; it need not take its time.
-        let moves = settings.leader == .best
-        try nodes.writeConfigurations(
-            """
-              timers: { commit_inference: \(infers) },
-              placement: { move_leader: \(moves), stable_seconds: 2 },
-            """
-        )
-        try nodes.startAll()
-        let addresses = nodes.file.nodes.compactMap { node in
-            node.origin.flatMap {
-                ResolvedAddress.numeric(HostPort(host: $0.host, port: $0.port ?? 80))
-            }
+        for relay in nodes.relays {
+            // Half of the round trip each way.
+            let milliseconds = matrix.milliseconds[relay.from - 1][relay.to - 1]
+            relay.setDelay(nanoseconds: UInt64((milliseconds * 500_000).rounded()))
         }
+        // To the best place leadership moves by itself; it need not take its time.
+        let lines = """
+              flows: { login: { kind: "code", digits: 6, tries: 3 } },
+              timers: { commit_inference: \(infers) },
+              placement: { move_leader: \(settings.leader == .best), stable_seconds: 2 },
+            """
+        try nodes.configure(name: name, settings: lines) { $0.region = matrix.regions[$0.node - 1] }
+        for node in 1...nodes.count { try nodes.start(node) }
         let requests = try HarnessRequests(nodes.file)
-        let monitor = ClusterMonitor(loop, requests, addresses: addresses)
+        let monitor = ClusterMonitor(loop, requests, addresses: nodes.addresses)
         guard try run(seconds: 30, { monitor.allReady && monitor.leader != nil }) else {
-            let ends = (1...nodes.count).map { nodes.lastLines(of: $0) }
-            throw CommandFailure(.no, "the nodes are not ready:\n\(ends.joined(separator: "\n"))")
+            throw CommandFailure(.no, "the nodes are not ready:\n\(nodes.lastLines)")
         }
         try place(nodes, monitor, infers: infers)
         let longest = matrix.milliseconds.flatMap { $0 }.max() ?? 0
         let load = try RegionLoad(
             loop,
             nodes.file,
-            addresses: addresses,
+            addresses: nodes.addresses,
             regions: matrix.regions,
             rate: settings.rate,
             patience: 15_000_000_000,
             settling: Int(longest) * 2 + 300
         )
-        return Cluster(nodes: nodes, monitor: monitor, load: load, addresses: addresses)
+        return Cluster(nodes: nodes, monitor: monitor, load: load)
     }
 
     private func wantedLeader(infers: Bool) -> Int? {
@@ -137,18 +134,13 @@ final class RegionRun {
     }
 
     /// Waits until leadership is where it is to be, or has it handed over.
-    func place(_ nodes: RegionNodes, _ monitor: ClusterMonitor, infers: Bool) throws {
+    func place(_ nodes: RelayedCluster, _ monitor: ClusterMonitor, infers: Bool) throws {
         guard let wanted = wantedLeader(infers: infers) else { return }
-        let addresses = nodes.file.nodes.compactMap { node in
-            node.origin.flatMap {
-                ResolvedAddress.numeric(HostPort(host: $0.host, port: $0.port ?? 80))
-            }
-        }
         let client = HarnessClient(
             loop,
             name: "operator",
             number: -2,
-            addresses: addresses,
+            addresses: nodes.addresses,
             limit: 2
         )
         // To the best place it moves by itself if that is worth it; then nobody asks for a while.
@@ -184,8 +176,8 @@ final class RegionRun {
         return here > there + max(here / 10, 5_000_000)
     }
 
-    private func handOver(_ nodes: RegionNodes, _ client: HarnessClient, from: Int, to: Int) {
-        let host = nodes.file.nodes[from - 1].http.dropFirst("http://".count)
+    private func handOver(_ nodes: RelayedCluster, _ client: HarnessClient, from: Int, to: Int) {
+        let host = nodes.file.nodes[from - 1].host
         let body = "{\"node\":\(to)}"
         let text =
             "POST /v1/cluster/leader HTTP/1.1\r\nHost: \(host)\r\n"
@@ -227,7 +219,7 @@ final class RegionRun {
         cluster.load.stop()
         try run(seconds: 10) { cluster.load.underWay == 0 }
         let stayed = cluster.monitor.term == term && cluster.monitor.leader == leader
-        if let end = cluster.nodes.unexpectedEnd(besides: nil) { throw CommandFailure(.no, end) }
+        if let end = unexpectedEnd { throw end }
         let samples = cluster.load.samples.filter { $0.sent >= began && $0.sent < ended }
         let regions = settings.matrix.regions.indices.map { region in
             func latencies(_ kind: RegionLoad.Kind) -> Latencies {
@@ -257,11 +249,23 @@ final class RegionRun {
 
     // MARK: Turning the loop
 
+    /// The failure for a node that should be running and has exited.
+    private var unexpectedEnd: CommandFailure? {
+        guard let current else { return nil }
+        for node in 1...current.count where node != lostNode {
+            guard let process = current.process(of: node), !process.isRunning else { continue }
+            let log = current.lastLines(of: node)
+            return CommandFailure(
+                .no,
+                "node \(node) ended with status \(process.status ?? 0): \(log)"
+            )
+        }
+        return nil
+    }
+
     private var isOver: Bool {
         while signals.next() != nil { isStopped = true }
-        if failure == nil, let end = current?.unexpectedEnd(besides: lostNode) {
-            failure = CommandFailure(.no, end)
-        }
+        failure = failure ?? unexpectedEnd
         return isStopped || failure != nil
     }
 

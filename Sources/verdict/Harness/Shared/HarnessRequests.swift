@@ -13,7 +13,7 @@ struct HarnessRequests {
         guard let secret = file.providers.twilio?.secret else {
             throw CommandFailure(.usage, "the cluster file has no Twilio secret to sign with")
         }
-        hosts = file.nodes.map { String($0.http.dropFirst("http://".count)) }
+        hosts = file.nodes.map(\.host)
         origins = file.nodes.map(\.public)
         tokens = file.tokens
         key = HMACKey(algorithm: .sha1, key: Array(secret.utf8))

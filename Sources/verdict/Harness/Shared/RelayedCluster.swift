@@ -1,0 +1,113 @@
+import FoundationEssentials
+import Reactor
+
+/// A cluster of real node processes on loopback, with a relay for each direction between two nodes.
+final class RelayedCluster {
+    let file: ClusterFile
+    /// The nodes' HTTP addresses, in node order.
+    let addresses: [ResolvedAddress]
+    private(set) var relays: [Relay] = []
+    private let local: LocalCluster
+    private let binary: String
+    private var processes: [Int: HarnessProcess] = [:]
+
+    /// Writes the cluster's files and opens the relays; starts no node.
+    init(_ loop: HarnessLoop, directory: String, count: Int, binary: String) throws(CommandFailure)
+    {
+        self.binary = binary
+        local = LocalCluster(directory: directory)
+        let base = try RelayedCluster.freeBasePort(nodes: count)
+        try local.create(nodes: count, basePort: base)
+        file = try local.load()
+        addresses = (1...count).compactMap { ResolvedAddress.numeric(loopback(base + $0)) }
+        do throws(SystemError) {
+            for from in 1...count {
+                for to in 1...count where to != from {
+                    let target = loopback(base + LocalCluster.peerPortOffset + to)
+                    relays.append(try Relay(loop: loop, from: from, to: to, target: target))
+                }
+            }
+        } catch {
+            throw CommandFailure(.no, "\(error)")
+        }
+    }
+
+    deinit { tearDown() }
+
+    var directory: String { local.directory }
+    var count: Int { file.nodes.count }
+
+    /// A base port below the ephemeral range whose HTTP and peer ports are all unused.
+    private static func freeBasePort(nodes: Int) throws(CommandFailure) -> Int {
+        for _ in 0..<200 {
+            let base = Int.random(in: 1024...3000) * 10
+            let ports = (1...nodes).flatMap {
+                [base + $0, base + LocalCluster.peerPortOffset + $0]
+            }
+            if ports.allSatisfy({ (try? Listener(on: loopback($0))) != nil }) { return base }
+        }
+        throw CommandFailure(.no, "no ports are free")
+    }
+
+    /// The relays that carry a node's traffic, in both directions or in one.
+    func relays(of node: Int, incoming: Bool = true, outgoing: Bool = true) -> [Relay] {
+        relays.filter { (incoming && $0.to == node) || (outgoing && $0.from == node) }
+    }
+
+    func relays(between one: Int, and other: Int) -> [Relay] {
+        relays(of: one).filter { $0.from == other || $0.to == other }
+    }
+
+    /// Configures each node to reach its peers through the relays.
+    ///
+    /// `settings` are extra configuration lines. `adjust` may change a node's region or data directory.
+    func configure(name: String, settings: String, adjust: (inout ClusterFile.Node) -> Void)
+        throws(CommandFailure)
+    {
+        for number in 1...count {
+            var nodes = file.nodes
+            for index in nodes.indices { adjust(&nodes[index]) }
+            for relay in relays(of: number, incoming: false) {
+                nodes[relay.to - 1].peer = "127.0.0.1:\(relay.port)"
+            }
+            try local.configure(
+                nodes[number - 1],
+                of: nodes,
+                cluster: String(name.prefix(60)),
+                writer: "a harness",
+                settings: settings
+            )
+        }
+    }
+
+    /// The node's latest process, which may have exited.
+    func process(of node: Int) -> HarnessProcess? { processes[node] }
+
+    func start(_ node: Int, environment: [String] = []) throws(CommandFailure) {
+        processes[node] = try HarnessProcess(
+            [binary, "serve", "--config", local.configuration(of: node)],
+            environment: ["SWIFT_BACKTRACE=enable=no"] + environment,
+            output: log(of: node)
+        )
+    }
+
+    private func log(of node: Int) -> String { "\(directory)/node-\(node).log" }
+
+    /// The end of a node's log, on one line.
+    func lastLines(of node: Int) -> String {
+        guard let data = FileManager.default.contents(atPath: log(of: node)) else { return "" }
+        let text = String(decoding: data.suffix(4000), as: UTF8.self)
+        return text.split(separator: "\n").suffix(3).joined(separator: " | ")
+    }
+
+    /// The end of every node's log, one line per node.
+    var lastLines: String { (1...count).map { lastLines(of: $0) }.joined(separator: "\n") }
+
+    /// Kills all processes and closes the relays; safe to call twice.
+    func tearDown() {
+        for node in 1...count { processes[node]?.end() }
+        for relay in relays { relay.close() }
+    }
+}
+
+private func loopback(_ port: Int) -> HostPort { HostPort(host: "127.0.0.1", port: UInt16(port)) }
