@@ -68,6 +68,22 @@ package struct Arguments: Sendable {
         guard let value = value(name) else { throw failure("\(name) is missing") }
         return value
     }
+    /// The option's value as an absolute path.
+    func path(_ name: String) throws(CommandFailure) -> String? {
+        guard let given = value(name) else { return nil }
+        guard !given.isEmpty else { throw failure("\(name) must be a path") }
+        return given.hasPrefix("/") ? given : "\(currentDirectory())/\(given)"
+    }
+    /// The option's value as a comma-separated list of an enum's cases.
+    func cases<Case: CaseIterable & RawRepresentable<String>>(_ name: String) throws(CommandFailure)
+        -> [Case]?
+    {
+        try value(name)?.split(separator: ",").map { word throws(CommandFailure) in
+            if let found = Case(rawValue: String(word)) { return found }
+            let all = Case.allCases.map(\.rawValue).joined(separator: ", ")
+            throw failure("\(name): \"\(word)\" is none of \(all)")
+        }
+    }
     package func integer(_ name: String, _ range: ClosedRange<Int>) throws(CommandFailure) -> Int? {
         guard let text = value(name) else { return nil }
         guard let number = Int(text), range.contains(number) else {

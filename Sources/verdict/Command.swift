@@ -16,6 +16,10 @@ package struct CommandFailure: Error {
         self.status = status
         self.message = message
     }
+    /// Keeps an error that is already a `CommandFailure`; any other becomes exit status 1.
+    init(wrapping error: any Error, prefix: String = "") {
+        self = error as? CommandFailure ?? CommandFailure(.no, "\(prefix)\(error)")
+    }
 }
 
 /// One command: what it takes, how it is explained, and what it does.
@@ -45,6 +49,7 @@ package struct Command: Sendable {
             value: "FILE",
             help: "the cluster to talk to (default .verdict/cluster.json)"
         )
+        static let report = Option(name: "--report", value: "FILE", help: "write a page of HTML")
         static let json = Option(name: "--json", help: "print JSON")
     }
     /// One word or more, such as `attempt open`.

@@ -23,9 +23,7 @@ struct LocalCluster {
     ]
 
     init(_ arguments: Arguments) throws(CommandFailure) {
-        let given = arguments.value("--dir") ?? ".verdict"
-        guard !given.isEmpty else { throw arguments.failure("--dir must be a path") }
-        directory = given.hasPrefix("/") ? given : "\(currentDirectory())/\(given)"
+        directory = try arguments.path("--dir") ?? "\(currentDirectory())/.verdict"
     }
 
     /// The cluster of a directory, given as an absolute path.
@@ -182,4 +180,4 @@ private struct LocalSecrets {
 }
 
 /// Bytes that nobody can guess, in hex.
-private func randomHex(bytes count: Int) -> String { Hex.string(SecureRandom.bytes(count)) }
+func randomHex(bytes count: Int) -> String { Hex.string(SecureRandom.bytes(count)) }

@@ -1,5 +1,3 @@
-import FoundationEssentials
-
 /// `verdict bench`: loads a running cluster and says what it gave.
 enum BenchCommand {
     static let command = Command(
@@ -25,7 +23,7 @@ enum BenchCommand {
                 value: "N",
                 help: "decided attempts that dup uses (default 2000)"
             ),
-            .init(name: "--report", value: "FILE", help: "write a page of HTML"),
+            .report,
             .init(
                 name: "--disk",
                 value: "DIR",
@@ -75,13 +73,7 @@ enum BenchCommand {
         Terminal.print(
             arguments.has("--json") ? BenchReport.json(result) : BenchReport.text(result)
         )
-        if let path = arguments.value("--report") {
-            do {
-                try Data(BenchReport.page(result).utf8).write(to: URL(filePath: path))
-            } catch {
-                throw CommandFailure(.no, "cannot write \(path): \(error)")
-            }
-        }
+        if let path = arguments.value("--report") { try save(BenchReport.page(result), to: path) }
         return result.isRight ? .done : .no
     }
 }

@@ -1,7 +1,4 @@
 import Chaos
-import Digest
-import FoundationEssentials
-import Glibc
 
 /// `verdict chaos`: real nodes under load and faults, judged afterwards.
 enum ChaosCommand {
@@ -50,40 +47,24 @@ enum ChaosCommand {
                 help: "only these kinds, separated by commas; \"none\" for none"
             ),
             .init(name: "--history", value: "FILE", help: "write the history as JSON lines"),
-            .init(name: "--report", value: "FILE", help: "write a page of HTML"),
+            .report,
             .json,
-            .init(name: "--binary", value: "FILE", help: "the nodes run this build"),
             .init(name: "--faults-source", value: "FILE", help: "cluster/faults.c"),
-            .init(
-                name: "--data",
-                value: "DIR",
-                help: "where the nodes' files are, in a new directory (default: temporary)"
-            ),
-            .init(name: "--keep", help: "leave the files there"),
-        ]
+        ] + RunDirectory.options
     ) { arguments throws(CommandFailure) in
-        let settings = try settings(arguments)
-        var isKept = arguments.has("--keep")
-        let run: ChaosRun
-        do throws(CommandFailure) {
-            run = try ChaosRun(settings)
-        } catch {
-            remove(settings.directory)
-            throw error
-        }
-        defer {
-            run.tearDown()
-            if isKept {
-                Terminal.error("the nodes' files are in \(settings.directory)")
-            } else {
-                remove(settings.directory)
-            }
-        }
+        var settings = try settings(arguments)
+        let directory = try RunDirectory(arguments)
+        settings.directory = directory.path
+        var isKept = false
+        defer { directory.finish(keeping: isKept) }
+        let run = try ChaosRun(settings)
+        defer { run.tearDown() }
+        isKept = arguments.has("--keep")
         do {
             let (report, history) = try run.result()
             // Nothing more is asked of the nodes, and writing takes its time.
             run.tearDown()
-            if let path = arguments.value("--history") { try save(history, to: path) }
+            if let path = arguments.value("--history") { try save(lines(of: history), to: path) }
             if let path = arguments.value("--report") { try save(report.page, to: path) }
             Terminal.print(arguments.has("--json") ? try report.json() : report.text)
             if report.judgement.holds { return .done }
@@ -92,12 +73,9 @@ enum ChaosCommand {
             return .no
         } catch is ChaosRun.Aborted {
             throw CommandFailure(.no, "stopped; nothing was judged")
-        } catch let failure as CommandFailure {
-            isKept = true
-            throw failure
         } catch {
             isKept = true
-            throw CommandFailure(.no, "\(error)")
+            throw CommandFailure(wrapping: error)
         }
     }
 
@@ -111,7 +89,7 @@ enum ChaosCommand {
             }
             seed = number
         }
-        var settings = ChaosRun.Settings(seed: seed, directory: try makeDirectory(arguments))
+        var settings = ChaosRun.Settings(seed: seed)
         func take(
             _ name: String,
             _ range: ClosedRange<Int>,
@@ -119,80 +97,26 @@ enum ChaosCommand {
         ) throws(CommandFailure) {
             if let number = try arguments.integer(name, range) { settings[keyPath: path] = number }
         }
-        do throws(CommandFailure) {
-            try take("--seconds", 1...86_400, \.seconds)
-            try take("--nodes", 3...5, \.nodes)
-            try take("--rate", 1...5000, \.rate)
-            try take("--reads", 0...1000, \.readRate)
-            try take("--connections", 12...4000, \.connections)
-            try take("--patience-ms", 100...60_000, \.patience)
-            try take("--recovery", 1...3600, \.recovery)
-            try take("--replays", 0...10_000_000, \.replays)
-            settings.kinds = try kinds(arguments)
-        } catch {
-            remove(settings.directory)
-            throw error
+        try take("--seconds", 1...86_400, \.seconds)
+        try take("--nodes", 3...5, \.nodes)
+        try take("--rate", 1...5000, \.rate)
+        try take("--reads", 0...1000, \.readRate)
+        try take("--connections", 12...4000, \.connections)
+        try take("--patience-ms", 100...60_000, \.patience)
+        try take("--recovery", 1...3600, \.recovery)
+        try take("--replays", 0...10_000_000, \.replays)
+        if arguments.value("--faults") != "none" {
+            settings.kinds = Set(try arguments.cases("--faults") ?? FaultKind.allCases)
         }
         settings.faultsSource = arguments.value("--faults-source")
         if let binary = arguments.value("--binary") { settings.binary = binary }
         return settings
     }
 
-    private static func kinds(_ arguments: Arguments) throws(CommandFailure) -> Set<FaultKind> {
-        guard let text = arguments.value("--faults") else {
-            return Set(FaultKind.allCases)
-        }
-        if text == "none" { return [] }
-        var kinds: Set<FaultKind> = []
-        for word in text.split(separator: ",") {
-            guard let kind = FaultKind(rawValue: String(word)) else {
-                let all = FaultKind.allCases.map(\.rawValue).joined(separator: ", ")
-                throw arguments.failure("--faults: \"\(word)\" is none of \(all)")
-            }
-            kinds.insert(kind)
-        }
-        return kinds
-    }
-
-    private static func makeDirectory(_ arguments: Arguments) throws(CommandFailure) -> String {
-        let name = "verdict-chaos-\(Hex.string(SecureRandom.bytes(6)))"
-        var parent = FileManager.default.temporaryDirectory.path
-        if let given = arguments.value("--data") {
-            guard !given.isEmpty else { throw arguments.failure("--data must be a path") }
-            parent = given.hasPrefix("/") ? given : "\(currentDirectory())/\(given)"
-        }
-        while parent.count > 1, parent.hasSuffix("/") { parent.removeLast() }
-        try verdict.makeDirectory(parent)
-        try verdict.makeDirectory("\(parent)/\(name)")
-        return "\(parent)/\(name)"
-    }
-
-    private static func remove(_ directory: String) {
-        do {
-            try FileManager.default.removeItem(atPath: directory)
-        } catch {
-            Terminal.error("\(directory) cannot be removed: \(error)")
-        }
-    }
-
-    private static func save(_ text: String, to path: String) throws(CommandFailure) {
-        do {
-            try Data(text.utf8).write(to: URL(filePath: path))
-        } catch {
-            throw CommandFailure(.no, "cannot write \(path): \(error)")
-        }
-    }
-
     /// All operations in the order in which they began, one a line.
-    private static func save(_ history: History, to path: String) throws(CommandFailure) {
+    private static func lines(of history: History) -> String {
         let places = history.byAttempt()
-        var operations: [RegisterOperation] = []
-        for attempt in places.indices {
-            operations += history.registerOperations(of: attempt, places[attempt])
-        }
-        operations.sort { $0.invoked < $1.invoked }
-        var text = ""
-        for operation in operations { text += operation.json + "\n" }
-        try save(text, to: path)
+        return places.indices.flatMap { history.registerOperations(of: $0, places[$0]) }
+            .sorted { $0.invoked < $1.invoked }.map { $0.json + "\n" }.joined()
     }
 }

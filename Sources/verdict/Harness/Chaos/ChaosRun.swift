@@ -6,7 +6,7 @@ import Reactor
 import Server
 
 /// One chaos run: real nodes under load and faults, healed, heard again, read, and judged.
-final class ChaosRun {
+final class ChaosRun: HarnessRun {
     struct Settings {
         var seed: UInt64
         var seconds = 60
@@ -21,16 +21,15 @@ final class ChaosRun {
         /// Requests that are sent again in the end.
         var replays = 60_000
         var kinds: Set<FaultKind> = []
-        var binary = "/proc/self/exe"
+        var binary = ChildProcess.ownProgram
         var faultsSource: String?
-        var directory: String
+        var directory = ""
     }
     /// It was told to stop at once.
     struct Aborted: Error {}
 
     private let settings: Settings
-    private let loop: HarnessLoop
-    private let signals: SignalSource
+    let loop: HarnessLoop
     private let nodes: ChaosNodes
     private let requests: HarnessRequests
     private let addresses: [ResolvedAddress]
@@ -42,14 +41,11 @@ final class ChaosRun {
     private var loadBegan: UInt64 = 0
     private var isLoaded = false
     private var isInterrupted = false
-    private var isAborted = false
-    private var failure: CommandFailure?
+    private var failure: (any Error)?
 
     init(_ settings: Settings) throws(CommandFailure) {
         self.settings = settings
         do throws(SystemError) {
-            signals = try SignalSource([SignalSource.interrupt, SignalSource.terminate])
-            _ = try DescriptorLimit.raise()
             loop = try HarnessLoop()
         } catch {
             throw CommandFailure(.no, "\(error)")
@@ -197,7 +193,7 @@ final class ChaosRun {
         _ monitor: ClusterMonitor
     ) throws -> ChaosSweep {
         let sweep = ChaosSweep(loop, load, requests, addresses: addresses)
-        let isOver = { self.isOver }
+        let isOver = { self.check() != nil }
         progress.say("hearing answers again")
         try sweep.replay(limit: settings.replays, until: isOver)
         // The log's time may be ahead by as much as a clock was, and deadlines with it.
@@ -216,7 +212,7 @@ final class ChaosRun {
         }
         facts.unread = sweep.unread
         facts.unexpectedEnds = nodes.unexpectedEnds
-        if isAborted { throw Aborted() }
+        if failure is Aborted { throw Aborted() }
         monitor.end()
         load.abandon()
         sweep.abandon()
@@ -268,9 +264,9 @@ final class ChaosRun {
 
     // MARK: Turning the loop
 
-    private var isOver: Bool {
-        while let signal = signals.next() {
-            if signal == SignalSource.terminate || isInterrupted { isAborted = true }
+    func check() -> (any Error)? {
+        while let signal = loop.nextSignal() {
+            if signal == SignalSource.terminate || isInterrupted { failure = Aborted() }
             isInterrupted = true
         }
         if failure == nil {
@@ -280,20 +276,7 @@ final class ChaosRun {
                 failure = error
             }
         }
-        return isAborted || failure != nil
-    }
-
-    @discardableResult
-    private func run(seconds: Int, _ condition: () -> Bool) throws -> Bool {
-        try run(until: loop.now + self.seconds(seconds), condition)
-    }
-
-    @discardableResult
-    private func run(until end: UInt64, _ condition: () -> Bool) throws -> Bool {
-        let holds = try loop.run(until: end) { condition() || isOver }
-        if isAborted { throw Aborted() }
-        if let failure { throw failure }
-        return holds && condition()
+        return failure
     }
 
     private func tellProgress(

@@ -1,7 +1,3 @@
-import Digest
-import FoundationEssentials
-import Glibc
-
 /// `verdict regions`: a node in each region, behind relays that take as long as the way does.
 enum RegionCommand {
     static let command = Command(
@@ -48,26 +44,14 @@ enum RegionCommand {
                 value: "N",
                 help: "cut a region off and heal it, so often; is any callback lost?"
             ),
-            .init(name: "--report", value: "FILE", help: "write a page of HTML"),
+            .report,
             .json,
-            .init(name: "--binary", value: "FILE", help: "the nodes run this build"),
-            .init(
-                name: "--data",
-                value: "DIR",
-                help: "where the nodes' files are, in a new directory (default: temporary)"
-            ),
-            .init(name: "--keep", help: "leave the files there"),
-        ]
+        ] + RunDirectory.options
     ) { arguments throws(CommandFailure) in
-        let settings = try settings(arguments)
-        let isKept = arguments.has("--keep")
-        defer {
-            if isKept {
-                Terminal.error("the nodes' files are in \(settings.directory)")
-            } else {
-                remove(settings.directory)
-            }
-        }
+        var settings = try settings(arguments)
+        let directory = try RunDirectory(arguments)
+        settings.directory = directory.path
+        defer { directory.finish(keeping: arguments.has("--keep")) }
         let run = try RegionRun(settings)
         defer { run.tearDown() }
         do {
@@ -76,12 +60,8 @@ enum RegionCommand {
             if let path = arguments.value("--report") { try save(report.page, to: path) }
             Terminal.print(arguments.has("--json") ? try report.json() : report.text)
             return report.isRight && report.meetsTargets ? .done : .no
-        } catch is RegionRun.Stopped {
-            throw CommandFailure(.no, "stopped before it was done")
-        } catch let failure as CommandFailure {
-            throw failure
         } catch {
-            throw CommandFailure(.no, "\(error)")
+            throw CommandFailure(wrapping: error)
         }
     }
 
@@ -93,7 +73,7 @@ enum RegionCommand {
         _ arguments: Arguments
     ) throws(CommandFailure) -> RegionRun.Settings {
         let matrix = try matrix(arguments)
-        var settings = RegionRun.Settings(matrix: matrix, directory: "", command: "")
+        var settings = RegionRun.Settings(matrix: matrix)
         settings.seconds = try arguments.integer("--seconds", 1...3600) ?? settings.seconds
         settings.warmup = try arguments.integer("--warmup", 0...600) ?? settings.warmup
         settings.rate = try arguments.integer("--rate", 1...500) ?? settings.rate
@@ -107,7 +87,9 @@ enum RegionCommand {
             }
             settings.leader = .node(place + 1)
         }
-        settings.losses = try losses(arguments)
+        settings.losses =
+            try arguments.cases("--losses")
+            ?? (arguments.has("--failover") ? RegionLoss.allCases : [])
         settings.rounds = try arguments.integer("--rounds", 1...100_000) ?? 0
         settings.isPlainMeasured = !arguments.has("--no-plain")
         if let binary = arguments.value("--binary") { settings.binary = binary }
@@ -120,23 +102,7 @@ enum RegionCommand {
         for name in ["--no-plain", "--failover"] where arguments.has(name) { command += " \(name)" }
         if let losses = arguments.value("--losses") { command += " --losses \(losses)" }
         settings.command = command
-        settings.directory = try makeDirectory(arguments)
         return settings
-    }
-
-    private static func losses(_ arguments: Arguments) throws(CommandFailure) -> [RegionLoss] {
-        guard let text = arguments.value("--losses") else {
-            return arguments.has("--failover") ? RegionLoss.allCases : []
-        }
-        var losses: [RegionLoss] = []
-        for word in text.split(separator: ",") {
-            guard let loss = RegionLoss(rawValue: String(word)) else {
-                let all = RegionLoss.allCases.map(\.rawValue).joined(separator: ", ")
-                throw arguments.failure("--losses: \"\(word)\" is none of \(all)")
-            }
-            losses.append(loss)
-        }
-        return losses
     }
 
     private static func matrix(_ arguments: Arguments) throws(CommandFailure) -> RegionMatrix {
@@ -154,34 +120,5 @@ enum RegionCommand {
             )
         }
         return matrix
-    }
-
-    private static func makeDirectory(_ arguments: Arguments) throws(CommandFailure) -> String {
-        let name = "verdict-regions-\(Hex.string(SecureRandom.bytes(6)))"
-        var parent = FileManager.default.temporaryDirectory.path
-        if let given = arguments.value("--data") {
-            guard !given.isEmpty else { throw arguments.failure("--data must be a path") }
-            parent = given.hasPrefix("/") ? given : "\(currentDirectory())/\(given)"
-        }
-        while parent.count > 1, parent.hasSuffix("/") { parent.removeLast() }
-        try verdict.makeDirectory(parent)
-        try verdict.makeDirectory("\(parent)/\(name)")
-        return "\(parent)/\(name)"
-    }
-
-    private static func remove(_ directory: String) {
-        do {
-            try FileManager.default.removeItem(atPath: directory)
-        } catch {
-            Terminal.error("\(directory) cannot be removed: \(error)")
-        }
-    }
-
-    private static func save(_ text: String, to path: String) throws(CommandFailure) {
-        do {
-            try Data(text.utf8).write(to: URL(filePath: path))
-        } catch {
-            throw CommandFailure(.no, "cannot write \(path): \(error)")
-        }
     }
 }

@@ -5,7 +5,7 @@ import Server
 
 /// One run across regions: for each way of working a cluster of its own, its leader in place, loaded
 /// in every region.
-final class RegionRun {
+final class RegionRun: HarnessRun {
     /// Where the leader is to be.
     enum Leader: Hashable {
         case best, worst
@@ -21,27 +21,21 @@ final class RegionRun {
         var losses: [RegionLoss] = []
         /// In which a region is cut off and healed.
         var rounds = 0
-        var binary = "/proc/self/exe"
-        var directory: String
-        var command: String
+        var binary = ChildProcess.ownProgram
+        var directory = ""
+        var command = ""
     }
-    /// It was told to stop.
-    struct Stopped: Error {}
 
     let settings: Settings
     let loop: HarnessLoop
-    private let signals: SignalSource
     private var current: RelayedCluster?
-    private var isStopped = false
-    private var failure: CommandFailure?
+    private var failure: (any Error)?
     /// The node whose end is part of the run.
     var lostNode: Int?
 
     init(_ settings: Settings) throws(CommandFailure) {
         self.settings = settings
         do throws(SystemError) {
-            signals = try SignalSource([SignalSource.interrupt, SignalSource.terminate])
-            _ = try DescriptorLimit.raise()
             loop = try HarnessLoop()
         } catch {
             throw CommandFailure(.no, "\(error)")
@@ -263,22 +257,11 @@ final class RegionRun {
         return nil
     }
 
-    private var isOver: Bool {
-        while signals.next() != nil { isStopped = true }
-        failure = failure ?? unexpectedEnd
-        return isStopped || failure != nil
-    }
-
-    @discardableResult
-    func run(seconds: Int, _ condition: () -> Bool) throws -> Bool {
-        try run(until: loop.now + UInt64(seconds) * 1_000_000_000, condition)
-    }
-
-    @discardableResult
-    func run(until end: UInt64, _ condition: () -> Bool) throws -> Bool {
-        let holds = try loop.run(until: end) { condition() || isOver }
-        if isStopped { throw Stopped() }
-        if let failure { throw failure }
-        return holds && condition()
+    func check() -> (any Error)? {
+        while loop.nextSignal() != nil {
+            failure = CommandFailure(.no, "stopped before it was done")
+        }
+        if failure == nil, let end = unexpectedEnd { failure = end }
+        return failure
     }
 }

@@ -14,6 +14,7 @@ final class HarnessLoop {
     }
 
     private var poller: Poller
+    private let signals: SignalSource
     private var events: [Poller.Event] = []
     /// Who waits, by token; a token is never used twice.
     private var watchers: [UInt64: any HarnessWatcher] = [:]
@@ -25,7 +26,14 @@ final class HarnessLoop {
     /// What this process cannot go on without.
     private(set) var failure: SystemError?
 
-    init() throws(SystemError) { poller = try Poller() }
+    /// Also takes over SIGINT and SIGTERM, and raises the descriptor limit.
+    init() throws(SystemError) {
+        signals = try SignalSource([SignalSource.interrupt, SignalSource.terminate])
+        _ = try DescriptorLimit.raise()
+        poller = try Poller()
+    }
+
+    func nextSignal() -> Int32? { signals.next() }
 
     /// Nanoseconds since the run began.
     var now: UInt64 { Clock.monotonic() - start }
