@@ -12,7 +12,7 @@ struct ClusterClient {
     static let options: [Command.Option] = [
         .cluster,
         .init(name: "--node", value: "N", help: "ask this node only"),
-        .init(name: "--timeout", value: "SECONDS", help: "wait so long for each node (default 12)"),
+        .timeout,
     ]
 
     init(_ arguments: Arguments) throws(CommandFailure) {

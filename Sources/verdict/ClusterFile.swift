@@ -1,4 +1,5 @@
 import FoundationEssentials
+import HTTP
 import Server
 
 /// A `cluster.json`: where the nodes of a cluster are, and what its callers need to be let in.
@@ -121,6 +122,19 @@ package struct ClusterFile: Codable, Sendable {
             throw CommandFailure(.usage, "there is no node \(number); there are \(all)")
         }
         return node
+    }
+
+    func twilioSecret() throws(CommandFailure) -> String {
+        if let secret = providers.twilio?.secret { return secret }
+        throw CommandFailure(.usage, "the cluster file has no Twilio secret to sign with")
+    }
+
+    /// Sends a GET request to one node, with the read token.
+    func get(_ target: String, from origin: WebOrigin, within timeout: Duration) throws(HTTPClient
+        .Failure) -> Response
+    {
+        let headers = [("Authorization", "Bearer \(tokens.read)")]
+        return try HTTPClient.send("GET", origin, target, headers: headers, within: timeout)
     }
 
     /// The file's bytes, as `load` reads them; a stopped node has `"pid": null`.

@@ -50,6 +50,11 @@ package struct Command: Sendable {
             help: "the cluster to talk to (default .verdict/cluster.json)"
         )
         static let report = Option(name: "--report", value: "FILE", help: "write a page of HTML")
+        static let timeout = Option(
+            name: "--timeout",
+            value: "SECONDS",
+            help: "wait so long for each node (default 12)"
+        )
         static let json = Option(name: "--json", help: "print JSON")
     }
     /// One word or more, such as `attempt open`.

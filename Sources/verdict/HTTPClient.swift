@@ -51,7 +51,7 @@ enum HTTPClient {
         return limits
     }
 
-    private static func authority(of origin: WebOrigin) -> String {
+    static func authority(of origin: WebOrigin) -> String {
         let text = origin.description
         return String(text.dropFirst("http://".count))
     }

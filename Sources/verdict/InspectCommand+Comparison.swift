@@ -27,10 +27,8 @@ extension InspectCommand {
                 try requireCheckpoint(on: &one, in: directory)
                 comparison = try StateComparison(&one, &two)
             }
-        } catch let failure as CommandFailure {
-            throw failure
         } catch {
-            throw CommandFailure(.no, "\(directory) and \(other): \(error)")
+            throw CommandFailure(wrapping: error, prefix: "\(directory) and \(other): ")
         }
         Terminal.print(asJSON ? document(comparison) : text(comparison, first, other))
         return comparison.count == 0 ? .done : .no

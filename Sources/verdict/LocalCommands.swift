@@ -184,13 +184,7 @@ enum LocalCommands {
         _ origin: WebOrigin,
         _ file: ClusterFile
     ) -> String? {
-        let reply = try? HTTPClient.send(
-            "GET",
-            origin,
-            "/v1/cluster",
-            headers: [("Authorization", "Bearer \(file.tokens.read)")],
-            within: .seconds(1)
-        )
+        let reply = try? file.get("/v1/cluster", from: origin, within: .seconds(1))
         guard let reply, reply.status == 200, let view: ClusterView = JSON.decode(reply.body),
             let own = view.nodes.first(where: { $0.node == node.node }),
             own.condition == "excluded"

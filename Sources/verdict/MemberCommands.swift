@@ -13,14 +13,7 @@ enum MemberCommands {
             leads already goes on. Unless placement.move_leader is false, leadership moves on by itself to where
             decisions take least. Exits 1 if there is no leader, or node N cannot be reached by it.
             """,
-        options: [
-            .cluster, .json,
-            .init(
-                name: "--timeout",
-                value: "SECONDS",
-                help: "wait so long for each node (default 12)"
-            ),
-        ]
+        options: [.cluster, .json, .timeout]
     ) { arguments throws(CommandFailure) in
         let node = try number(arguments)
         let client = try ClusterClient(arguments)

@@ -23,10 +23,7 @@ enum StatusCommand {
         let file = try ClusterFile.load(arguments)
         let timeout = Duration.seconds(try arguments.integer("--timeout", 1...600) ?? 1)
         let summary = ClusterSummary(asking: file, within: timeout)
-        Terminal.print(
-            arguments.has("--json")
-                ? String(decoding: try JSON.encode(summary), as: UTF8.self) : summary.table
-        )
+        Terminal.print(arguments.has("--json") ? try JSON.text(summary) : summary.table)
         return summary.status
     }
 }
@@ -187,13 +184,7 @@ package struct ClusterSummary: Encodable, Sendable {
         for node in file.nodes {
             guard let origin = node.origin else { continue }
             do throws(HTTPClient.Failure) {
-                let reply = try HTTPClient.send(
-                    "GET",
-                    origin,
-                    "/v1/cluster",
-                    headers: [("Authorization", "Bearer \(file.tokens.read)")],
-                    within: timeout
-                )
+                let reply = try file.get("/v1/cluster", from: origin, within: timeout)
                 guard reply.status == 200, let view: ClusterView = JSON.decode(reply.body) else {
                     failures[node.node] = ClusterClient.problem(of: reply)
                     if [401, 403].contains(reply.status) { refusingToken.insert(node.node) }

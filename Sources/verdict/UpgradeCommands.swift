@@ -5,10 +5,7 @@ import HTTP
 enum UpgradeCommands {
     static let all = [status, finish]
 
-    private static let options: [Command.Option] = [
-        .cluster, .json,
-        .init(name: "--timeout", value: "SECONDS", help: "wait so long for each node (default 12)"),
-    ]
+    private static let options: [Command.Option] = [.cluster, .json, .timeout]
 
     private static let status = Command(
         name: "upgrade status",
@@ -18,10 +15,7 @@ enum UpgradeCommands {
     ) { arguments throws(CommandFailure) in
         let client = try ClusterClient(arguments)
         let upgrade = UpgradeSummary(try ask(client))
-        Terminal.print(
-            arguments.has("--json")
-                ? String(decoding: try JSON.encode(upgrade), as: UTF8.self) : upgrade.table
-        )
+        Terminal.print(arguments.has("--json") ? try JSON.text(upgrade) : upgrade.table)
         return .done
     }
 

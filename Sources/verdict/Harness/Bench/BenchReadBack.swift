@@ -31,22 +31,19 @@ struct BenchReadBack {
             while !isRead, !nodes.isEmpty, Clock.monotonic() < end, !isStopped() {
                 let node = turn % nodes.count
                 let name = workload.attemptName(decided[place])
-                isRead = read(name, nodes[node], file.tokens.read)
+                isRead = read(name, nodes[node], file)
                 if !isRead { nodes.remove(at: node) }
             }
             if !isRead { unreadable += 1 }
         }
     }
 
-    private mutating func read(_ name: String, _ node: ClusterFile.Node, _ token: String) -> Bool {
+    private mutating func read(_ name: String, _ node: ClusterFile.Node, _ file: ClusterFile)
+        -> Bool
+    {
         guard let origin = node.origin,
-            let reply = try? HTTPClient.send(
-                "GET",
-                origin,
-                "/v1/attempts/\(name)",
-                headers: [("Authorization", "Bearer \(token)")],
-                within: .seconds(5)
-            ), reply.status != 503
+            let reply = try? file.get("/v1/attempts/\(name)", from: origin, within: .seconds(5)),
+            reply.status != 503
         else { return false }
         let view: View? = JSON.decode(reply.body)
         // The one callback that decided, whose repeats are none of it.

@@ -1,4 +1,3 @@
-import Digest
 import HTTP
 import Reactor
 import Server
@@ -27,16 +26,7 @@ struct BenchRun {
         if let secure = origins.first(where: \.isSecure) {
             throw CommandFailure(.usage, "\(secure): https is not supported here")
         }
-        guard let secret = file.providers.twilio?.secret else {
-            throw CommandFailure(.usage, "the cluster file has no Twilio secret to sign with")
-        }
-        workload = BenchWorkload(
-            hosts: origins.map { String($0.description.dropFirst("http://".count)) },
-            origins: file.nodes.map(\.public),
-            ingestToken: file.tokens.ingest,
-            twilioSecret: secret,
-            prefix: "bench-" + Hex.string(SecureRandom.bytes(4))
-        )
+        workload = try BenchWorkload(file, name: "bench")
         do throws(SystemError) {
             var addresses: [ResolvedAddress] = []
             for origin in origins {

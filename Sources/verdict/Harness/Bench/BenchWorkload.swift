@@ -214,3 +214,16 @@ package struct BenchWorkload {
         return true
     }
 }
+
+extension BenchWorkload {
+    /// A workload for a cluster, whose attempt IDs start with `name` and a random part.
+    init(_ file: ClusterFile, name: String) throws(CommandFailure) {
+        self.init(
+            hosts: file.nodes.compactMap(\.origin).map(HTTPClient.authority),
+            origins: file.nodes.map(\.public),
+            ingestToken: file.tokens.ingest,
+            twilioSecret: try file.twilioSecret(),
+            prefix: "\(name)-\(randomHex(bytes: 4))"
+        )
+    }
+}

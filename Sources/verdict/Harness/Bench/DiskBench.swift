@@ -12,7 +12,7 @@ enum DiskBench {
     ///
     /// - Returns: what was measured, for people.
     static func measure(_ directory: String) throws(CommandFailure) -> String {
-        let file = "bench-" + Hex.string(SecureRandom.bytes(4))
+        let file = "bench-" + randomHex(bytes: 4)
         var latency = LatencyHistogram()
         do {
             var disk = try FileDisk(directory: directory)

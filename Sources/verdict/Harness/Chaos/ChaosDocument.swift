@@ -44,50 +44,47 @@ extension ChaosReport {
 
     func json() throws(CommandFailure) -> String {
         let milliseconds = { (nanoseconds: UInt64) in Double(nanoseconds) / 1e6 }
-        return String(
-            decoding: try JSON.encode(
-                Document(
-                    seed: settings.seed,
-                    seconds: settings.seconds,
-                    nodes: settings.nodes,
-                    rate: settings.rate,
-                    connections: settings.connections,
-                    attempts: attempts,
-                    exchanges: exchanges,
-                    replays: replays,
-                    register_operations: registerOperations,
-                    decisions: series.decisions.count,
-                    p50_ms: milliseconds(series.median),
-                    p99_ms: milliseconds(series.p99),
-                    availability_percent: Double(availability) / 1000,
-                    longest_gap_ms: milliseconds(series.longestGap?.length ?? 0),
-                    longest_gap_from_ms: series.longestGap.map { milliseconds($0.began) },
-                    faults: counts.map {
-                        Document.Fault(
-                            kind: $0.kind.rawValue,
-                            count: $0.count,
-                            longest_gap_ms: milliseconds($0.longestGap)
-                        )
-                    },
-                    decided_after_ms: facts.decidedAfter.map(milliseconds),
-                    ready_after_ms: facts.readyAfter.map(milliseconds),
-                    recovery_bound_ms: milliseconds(facts.recoveryBound),
-                    checks: judgement.checks.map {
-                        Document.Check(
-                            name: $0.name,
-                            promise: $0.promise,
-                            judged: $0.judged,
-                            violations: $0.violations,
-                            examples: $0.examples
-                        )
-                    },
-                    holds: judgement.holds,
-                    interrupted: interrupted,
-                    notes: notes,
-                    command: command
-                )
-            ),
-            as: UTF8.self
+        return try JSON.text(
+            Document(
+                seed: settings.seed,
+                seconds: settings.seconds,
+                nodes: settings.nodes,
+                rate: settings.rate,
+                connections: settings.connections,
+                attempts: attempts,
+                exchanges: exchanges,
+                replays: replays,
+                register_operations: registerOperations,
+                decisions: series.decisions.count,
+                p50_ms: milliseconds(series.median),
+                p99_ms: milliseconds(series.p99),
+                availability_percent: Double(availability) / 1000,
+                longest_gap_ms: milliseconds(series.longestGap?.length ?? 0),
+                longest_gap_from_ms: series.longestGap.map { milliseconds($0.began) },
+                faults: counts.map {
+                    Document.Fault(
+                        kind: $0.kind.rawValue,
+                        count: $0.count,
+                        longest_gap_ms: milliseconds($0.longestGap)
+                    )
+                },
+                decided_after_ms: facts.decidedAfter.map(milliseconds),
+                ready_after_ms: facts.readyAfter.map(milliseconds),
+                recovery_bound_ms: milliseconds(facts.recoveryBound),
+                checks: judgement.checks.map {
+                    Document.Check(
+                        name: $0.name,
+                        promise: $0.promise,
+                        judged: $0.judged,
+                        violations: $0.violations,
+                        examples: $0.examples
+                    )
+                },
+                holds: judgement.holds,
+                interrupted: interrupted,
+                notes: notes,
+                command: command
+            )
         )
     }
 }

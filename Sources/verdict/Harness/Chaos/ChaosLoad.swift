@@ -67,7 +67,6 @@ final class ChaosLoad {
             history.clients.append(name)
             return HarnessClient(
                 loop,
-                name: name,
                 number: history.clients.count - 1,
                 addresses: addresses,
                 limit: limit
@@ -174,15 +173,10 @@ final class ChaosLoad {
             client = channels[delivery.region]
             bytes = requests.open(script, node: delivery.node)
         }
-        client.send(
-            HarnessClient.Request(
-                node: delivery.node,
-                bytes: bytes,
-                patience: settings.patience
-            ) { [weak self] end, sent, ended in
-                self?.ended(delivery, client, end, sent, ended)
-            }
-        )
+        client.send(bytes, to: delivery.node, patience: settings.patience) {
+            [weak self] end, sent, ended in
+            self?.ended(delivery, client, end, sent, ended)
+        }
     }
 
     private func ended(
@@ -323,22 +317,20 @@ final class ChaosLoad {
             let query = isLocal ? "?consistency=local" : ""
             let reader = readers[0]
             reader.send(
-                HarnessClient.Request(
-                    node: node,
-                    bytes: requests.get("/v1/attempts/\(name)\(query)", node: node),
-                    patience: settings.patience
-                ) { [weak self] end, sent, ended in
-                    self?.note(
-                        reader.number,
-                        attempt,
-                        node,
-                        isLocal ? .localRead : .read,
-                        end,
-                        sent,
-                        ended
-                    )
-                }
-            )
+                requests.get("/v1/attempts/\(name)\(query)", node: node),
+                to: node,
+                patience: settings.patience
+            ) { [weak self] end, sent, ended in
+                self?.note(
+                    reader.number,
+                    attempt,
+                    node,
+                    isLocal ? .localRead : .read,
+                    end,
+                    sent,
+                    ended
+                )
+            }
         }
         loop.after(milliseconds: max(1, 1000 / settings.readRate)) { [weak self] in
             self?.readNext()

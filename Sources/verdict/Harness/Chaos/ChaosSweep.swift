@@ -30,13 +30,7 @@ final class ChaosSweep {
         self.requests = requests
         nodes = addresses.count
         number = load.addClient("sweep")
-        client = HarnessClient(
-            loop,
-            name: "sweep",
-            number: number,
-            addresses: addresses,
-            limit: ChaosSweep.width
-        )
+        client = HarnessClient(loop, addresses: addresses, limit: ChaosSweep.width)
     }
 
     func abandon() { client.abandon() }
@@ -81,24 +75,22 @@ final class ChaosSweep {
         } else {
             bytes = requests.open(script, node: node)
         }
-        client.send(
-            HarnessClient.Request(node: node, bytes: bytes, patience: ChaosSweep.patience) {
-                [weak self] end, sent, ended in
-                guard let self else { return }
-                self.load.note(
-                    self.number,
-                    attempt,
-                    node,
-                    kind,
-                    end,
-                    sent,
-                    ended,
-                    isReplay: true
-                )
-                self.replays += 1
-                done()
-            }
-        )
+        client.send(bytes, to: node, patience: ChaosSweep.patience) {
+            [weak self] end, sent, ended in
+            guard let self else { return }
+            self.load.note(
+                self.number,
+                attempt,
+                node,
+                kind,
+                end,
+                sent,
+                ended,
+                isReplay: true
+            )
+            self.replays += 1
+            done()
+        }
     }
 
     /// Does things some at a time, until all are done.
@@ -171,22 +163,20 @@ final class ChaosSweep {
 
     private func get(_ path: String, _ node: Int, _ then: @escaping (Response?) -> Void) {
         client.send(
-            HarnessClient.Request(
-                node: node,
-                bytes: requests.get(path + "?consistency=local", node: node),
-                patience: ChaosSweep.patience
-            ) { [weak self] end, _, _ in
-                if case .answered(let response) = end,
-                    response.status == 200 || response.status == 404
-                {
-                    return then(response)
-                }
-                if let self, self.unread.count < 20 {
-                    self.unread.append("node \(node + 1) does not answer \(path)")
-                }
-                then(nil)
+            requests.get(path + "?consistency=local", node: node),
+            to: node,
+            patience: ChaosSweep.patience
+        ) { [weak self] end, _, _ in
+            if case .answered(let response) = end,
+                response.status == 200 || response.status == 404
+            {
+                return then(response)
             }
-        )
+            if let self, self.unread.count < 20 {
+                self.unread.append("node \(node + 1) does not answer \(path)")
+            }
+            then(nil)
+        }
     }
 
     private struct Shown: Decodable {

@@ -1,11 +1,10 @@
-import Digest
 import HTTP
 import Reactor
 
 /// The platforms of all regions: each opens attempts at the node of its region, decides them there
 /// and repeats the deciding callbacks.
 final class RegionLoad {
-    enum Kind: Int, CaseIterable { case opened, decided, repeated }
+    typealias Kind = BenchWorkload.Kind
     struct Sample {
         var region: Int
         var kind: Kind
@@ -18,14 +17,12 @@ final class RegionLoad {
     struct Failure {
         var region: Int
         var kind: Kind
-        var sent: UInt64
-        var ended: UInt64
         var what: String
     }
 
     private let loop: HarnessLoop
     private var workload: BenchWorkload
-    private var clients: [HarnessClient] = []
+    private let clients: [HarnessClient]
     /// Between two attempts of a region, in nanoseconds.
     private let interval: UInt64
     private let patience: UInt64
@@ -38,7 +35,7 @@ final class RegionLoad {
     private(set) var failures: [Failure] = []
     private(set) var wrong: [String] = []
     /// Attempts that were decided, and their answers; those of a region that is lost are repeated there.
-    private var decided: [[(attempt: Int, at: UInt64, body: [UInt8])]]
+    private var decided: [[(attempt: Int, body: [UInt8])]]
     private var lost: Int?
     /// Requests without an answer yet.
     private(set) var underWay = 0
@@ -56,31 +53,14 @@ final class RegionLoad {
         patience: UInt64,
         settling: Int
     ) throws(CommandFailure) {
-        guard let secret = file.providers.twilio?.secret else {
-            throw CommandFailure(.usage, "the cluster file has no Twilio secret to sign with")
-        }
         self.loop = loop
         self.patience = patience
         self.settling = settling
         interval = 1_000_000_000 / UInt64(rate)
         decided = regions.map { _ in [] }
-        workload = BenchWorkload(
-            hosts: file.nodes.map { String($0.http.dropFirst("http://".count)) },
-            origins: file.nodes.map(\.public),
-            ingestToken: file.tokens.ingest,
-            twilioSecret: secret,
-            prefix: "region-" + Hex.string(SecureRandom.bytes(4))
-        )
-        for (number, region) in regions.enumerated() {
-            clients.append(
-                HarnessClient(
-                    loop,
-                    name: region,
-                    number: number,
-                    addresses: addresses,
-                    limit: max(64, rate * 16)
-                )
-            )
+        workload = try BenchWorkload(file, name: "region")
+        clients = regions.map { _ in
+            HarnessClient(loop, addresses: addresses, limit: max(64, rate * 16))
         }
     }
 
@@ -127,7 +107,7 @@ final class RegionLoad {
                 return "decided with \(response.status), \(disposition)"
             }
             guard let self else { return nil }
-            self.decided[region].append((attempt, self.loop.now, response.body))
+            self.decided[region].append((attempt, response.body))
             self.again(attempt, in: region, as: response.body)
             // The same callback at another node, once it must have heard of the decision.
             let other = (region + 1) % self.clients.count
@@ -144,7 +124,7 @@ final class RegionLoad {
     /// that still reach its node, in turn and again: often enough for a hundredth of them to be several.
     func lose(_ region: Int) {
         lost = region
-        let known = decided[region].map { (attempt: $0.attempt, body: $0.body) }
+        let known = decided[region]
         guard !known.isEmpty else { return }
         repeatNext(0, of: known, in: region, at: loop.now)
     }
@@ -178,57 +158,40 @@ final class RegionLoad {
 
     /// `judge` says what is wrong with an answer; `nil`: nothing.
     private func send(
-        _ kind: BenchWorkload.Kind,
+        _ kind: Kind,
         _ attempt: Int,
         in region: Int,
         _ judge: @escaping (Response) -> String?
     ) {
-        let measured: Kind =
-            switch kind {
-            case .open: .opened
-            case .decide: .decided
-            case .repeated: .repeated
-            }
         var bytes: [UInt8] = []
         workload.append(kind, attempt: attempt, node: region, to: &bytes)
-        let asked = loop.now
         underWay += 1
-        clients[region].send(
-            HarnessClient.Request(node: region, bytes: bytes, patience: patience) {
-                [weak self] end, sent, ended in
-                guard let self else { return }
-                self.underWay -= 1
-                var failure: String?
-                switch end {
-                case .notSent: failure = "not sent"
-                case .unanswered: failure = "unanswered"
-                case .answered(let response) where [503, 408].contains(response.status):
-                    failure = "\(response.status)"
-                case .answered(let response):
-                    if let problem = judge(response) {
-                        if self.wrong.count < 100 {
-                            let name = self.workload.attemptName(attempt)
-                            self.wrong.append("\(name) in region \(region + 1): \(problem)")
-                        }
-                        return
+        clients[region].send(bytes, to: region, patience: patience) {
+            [weak self] end, sent, ended in
+            guard let self else { return }
+            self.underWay -= 1
+            var failure: String?
+            switch end {
+            case .notSent: failure = "not sent"
+            case .unanswered: failure = "unanswered"
+            case .answered(let response) where [503, 408].contains(response.status):
+                failure = "\(response.status)"
+            case .answered(let response):
+                if let problem = judge(response) {
+                    if self.wrong.count < 100 {
+                        let name = self.workload.attemptName(attempt)
+                        self.wrong.append("\(name) in region \(region + 1): \(problem)")
                     }
-                }
-                if let failure {
-                    self.failures.append(
-                        Failure(
-                            region: region,
-                            kind: measured,
-                            sent: asked,
-                            ended: ended,
-                            what: failure
-                        )
-                    )
-                } else {
-                    self.samples.append(
-                        Sample(region: region, kind: measured, sent: sent, ended: ended)
-                    )
+                    return
                 }
             }
-        )
+            if let failure {
+                self.failures.append(Failure(region: region, kind: kind, what: failure))
+            } else {
+                self.samples.append(
+                    Sample(region: region, kind: kind, sent: sent, ended: ended)
+                )
+            }
+        }
     }
 }

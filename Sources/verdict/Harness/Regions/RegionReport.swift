@@ -283,32 +283,29 @@ extension RegionReport {
                 is_met: one.isMet
             )
         }
-        return String(
-            decoding: try JSON.encode(
-                Document(
-                    matrix: matrix.name,
-                    round_trip_ms: matrix.milliseconds,
-                    leader: inferring.leader,
-                    best_leader: bestLeader,
-                    regions: regions,
-                    failed: passes.reduce(0) { $0 + $1.failures.count },
-                    wrong: passes.reduce(0) { $0 + $1.wrong.count },
-                    meets_targets: meetsTargets,
-                    failovers: failovers,
-                    rounds: rounds.map {
-                        Document.Rounds(
-                            rounds: $0.rounds,
-                            acknowledged: $0.acknowledged,
-                            taken_in: $0.takenIn,
-                            posted_again: $0.again,
-                            lost: $0.lost,
-                            twice: $0.twice
-                        )
-                    },
-                    command: command
-                )
-            ),
-            as: UTF8.self
+        return try JSON.text(
+            Document(
+                matrix: matrix.name,
+                round_trip_ms: matrix.milliseconds,
+                leader: inferring.leader,
+                best_leader: bestLeader,
+                regions: regions,
+                failed: passes.reduce(0) { $0 + $1.failures.count },
+                wrong: passes.reduce(0) { $0 + $1.wrong.count },
+                meets_targets: meetsTargets,
+                failovers: failovers,
+                rounds: rounds.map {
+                    Document.Rounds(
+                        rounds: $0.rounds,
+                        acknowledged: $0.acknowledged,
+                        taken_in: $0.takenIn,
+                        posted_again: $0.again,
+                        lost: $0.lost,
+                        twice: $0.twice
+                    )
+                },
+                command: command
+            )
         )
     }
 }

@@ -37,7 +37,7 @@ extension RegionRun {
         for a in survivors {
             for b in survivors { longest = max(longest, trips.between(a, b) ?? 0) }
         }
-        let decided = samples.filter { $0.kind == .decided }
+        let decided = samples.filter { $0.kind == .decide }
         return RegionFailover(
             kind: kind,
             lost: leader - 1,

@@ -29,13 +29,7 @@ extension RegionRun {
         let cluster = try start("rounds", infers: true)
         Terminal.error("\(settings.rounds) rounds of a region that is cut off and healed")
         let requests = try HarnessRequests(cluster.nodes.file)
-        let client = HarnessClient(
-            loop,
-            name: "platforms",
-            number: -3,
-            addresses: cluster.nodes.addresses,
-            limit: 8
-        )
+        let client = HarnessClient(loop, addresses: cluster.nodes.addresses, limit: 8)
         defer { client.abandon() }
         var result = RegionRounds()
         var calls: [Call] = []
@@ -76,15 +70,10 @@ extension RegionRun {
         var waiting = calls.count
         for place in calls.indices {
             let bytes = requests.ended(calls[place].name, of: attempt, node: node)
-            client.send(
-                HarnessClient.Request(node: node, bytes: bytes, patience: RegionRun.patience) {
-                    end,
-                    _,
-                    _ in
-                    if case .answered(let response) = end { answers[place] = response }
-                    waiting -= 1
-                }
-            )
+            client.send(bytes, to: node, patience: RegionRun.patience) { end, _, _ in
+                if case .answered(let response) = end { answers[place] = response }
+                waiting -= 1
+            }
         }
         try run(seconds: 30) { waiting == 0 }
         for relay in relays { relay.heal(breaks: false) }
@@ -119,15 +108,10 @@ extension RegionRun {
     ) throws -> Response? {
         var answer: Response?
         var isOver = false
-        client.send(
-            HarnessClient.Request(node: node, bytes: bytes, patience: RegionRun.patience) {
-                end,
-                _,
-                _ in
-                if case .answered(let response) = end { answer = response }
-                isOver = true
-            }
-        )
+        client.send(bytes, to: node, patience: RegionRun.patience) { end, _, _ in
+            if case .answered(let response) = end { answer = response }
+            isOver = true
+        }
         try run(seconds: 30) { isOver }
         return answer
     }

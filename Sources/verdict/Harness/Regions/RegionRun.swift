@@ -130,13 +130,8 @@ final class RegionRun: HarnessRun {
     /// Waits until leadership is where it is to be, or has it handed over.
     func place(_ nodes: RelayedCluster, _ monitor: ClusterMonitor, infers: Bool) throws {
         guard let wanted = wantedLeader(infers: infers) else { return }
-        let client = HarnessClient(
-            loop,
-            name: "operator",
-            number: -2,
-            addresses: nodes.addresses,
-            limit: 2
-        )
+        let requests = try HarnessRequests(nodes.file)
+        let client = HarnessClient(loop, addresses: nodes.addresses, limit: 2)
         // To the best place it moves by itself if that is worth it; then nobody asks for a while.
         let movesUntil = settings.leader == .best ? loop.now + 10_000_000_000 : 0
         var asksAt: UInt64 = 0
@@ -148,7 +143,9 @@ final class RegionRun: HarnessRun {
                 && self.isWorthMoving(from: leader, to: wanted, infers: infers)
             if !moves, self.loop.now >= asksAt {
                 asksAt = self.loop.now + 2_000_000_000
-                self.handOver(nodes, client, from: leader, to: wanted)
+                // Whether it worked shows in who leads.
+                let bytes = requests.transfer(to: wanted, node: leader - 1)
+                client.send(bytes, to: leader - 1, patience: 5_000_000_000) { _, _, _ in }
             }
             return false
         }
@@ -168,24 +165,6 @@ final class RegionRun: HarnessRun {
             let there = trips.meanDecision(leader: best - 1, infers: infers)
         else { return false }
         return here > there + max(here / 10, 5_000_000)
-    }
-
-    private func handOver(_ nodes: RelayedCluster, _ client: HarnessClient, from: Int, to: Int) {
-        let host = nodes.file.nodes[from - 1].host
-        let body = "{\"node\":\(to)}"
-        let text =
-            "POST /v1/cluster/leader HTTP/1.1\r\nHost: \(host)\r\n"
-            + "Authorization: Bearer \(nodes.file.tokens.operate)\r\n"
-            + "Content-Type: application/json\r\n"
-            + "Content-Length: \(body.utf8.count)\r\n\r\n\(body)"
-        // Whether it worked shows in who leads.
-        client.send(
-            HarnessClient.Request(
-                node: from - 1,
-                bytes: Array(text.utf8),
-                patience: 5_000_000_000
-            ) { _, _, _ in }
-        )
     }
 
     /// Ends a cluster: nothing of it runs any more.
@@ -222,13 +201,13 @@ final class RegionRun: HarnessRun {
                 )
             }
             return RegionPass.Region(
-                opened: latencies(.opened),
-                decided: latencies(.decided),
+                opened: latencies(.open),
+                decided: latencies(.decide),
                 repeated: latencies(.repeated)
             )
         }
         let failures = cluster.load.failures.map { failure in
-            "\(settings.matrix.regions[failure.region]): \(failure.kind): \(failure.what)"
+            "\(settings.matrix.regions[failure.region]): \(failure.kind.name): \(failure.what)"
         }
         let wrong = cluster.load.wrong
         end(cluster)

@@ -36,7 +36,7 @@ final class ClusterMonitor {
         views = Array(repeating: nil, count: nodes)
         ready = Array(repeating: false, count: nodes)
         generations = Array(repeating: 0, count: nodes)
-        client = HarnessClient(loop, name: "monitor", number: -1, addresses: addresses, limit: 4)
+        client = HarnessClient(loop, addresses: addresses, limit: 4)
         for node in 0..<nodes {
             look(node)
             askReady(node)
@@ -113,15 +113,10 @@ final class ClusterMonitor {
         _ answered: @escaping (Response, UInt64) -> Void,
         then: @escaping () -> Void
     ) {
-        client.send(
-            HarnessClient.Request(
-                node: node,
-                bytes: requests.get(target, node: node),
-                patience: ClusterMonitor.patience
-            ) { [weak self] end, _, at in
-                if case .answered(let response) = end { answered(response, at) }
-                self?.loop.after(milliseconds: ClusterMonitor.interval, then)
-            }
-        )
+        client.send(requests.get(target, node: node), to: node, patience: ClusterMonitor.patience) {
+            [weak self] end, _, at in
+            if case .answered(let response) = end { answered(response, at) }
+            self?.loop.after(milliseconds: ClusterMonitor.interval, then)
+        }
     }
 }

@@ -10,12 +10,9 @@ final class HarnessClient {
         case unanswered
         case answered(Response)
     }
-    struct Request {
-        var node: Int
+    private struct Request {
         var bytes: [UInt8]
-        /// Nanoseconds.
         var patience: UInt64
-        /// Called with the times of the run at which it was sent and ended.
         var completion: (End, UInt64, UInt64) -> Void
     }
     /// What is wrong between this client and a node.
@@ -48,7 +45,7 @@ final class HarnessClient {
         func isReady(_ event: Poller.Event) { client.isReady(self, event) }
     }
 
-    let name: String
+    /// Its index among the clients of a chaos history; -1 if it is in none.
     let number: Int
     private let loop: HarnessLoop
     private let addresses: [ResolvedAddress]
@@ -63,15 +60,8 @@ final class HarnessClient {
     private var faults: [[Fault]]
     private var buffer = [UInt8](repeating: 0, count: 64 * 1024)
 
-    init(
-        _ loop: HarnessLoop,
-        name: String,
-        number: Int,
-        addresses: [ResolvedAddress],
-        limit: Int
-    ) {
+    init(_ loop: HarnessLoop, number: Int = -1, addresses: [ResolvedAddress], limit: Int) {
         self.loop = loop
-        self.name = name
         self.number = number
         self.addresses = addresses
         self.limit = limit
@@ -85,12 +75,19 @@ final class HarnessClient {
     }
 
     /// Requests that are under way or wait for a connection.
-    var load: Int { busy.count + queued }
-    var queued: Int { zip(queues, heads).reduce(0) { $0 + $1.0.count - $1.1 } }
+    var load: Int { zip(queues, heads).reduce(busy.count) { $0 + $1.0.count - $1.1 } }
 
-    func send(_ request: Request) {
-        queues[request.node].append(request)
-        serve(request.node)
+    /// Queues a request; `patience` is its timeout in nanoseconds.
+    ///
+    /// `completion` receives the loop times at which the request was sent and ended.
+    func send(
+        _ bytes: [UInt8],
+        to node: Int,
+        patience: UInt64,
+        completion: @escaping (End, UInt64, UInt64) -> Void
+    ) {
+        queues[node].append(Request(bytes: bytes, patience: patience, completion: completion))
+        serve(node)
     }
 
     func begin(_ fault: Fault, to node: Int) {

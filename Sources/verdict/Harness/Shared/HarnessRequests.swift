@@ -10,19 +10,20 @@ struct HarnessRequests {
     private static let account = "AC" + String(repeating: "0", count: 32)
 
     init(_ file: ClusterFile) throws(CommandFailure) {
-        guard let secret = file.providers.twilio?.secret else {
-            throw CommandFailure(.usage, "the cluster file has no Twilio secret to sign with")
-        }
         hosts = file.nodes.map(\.host)
         origins = file.nodes.map(\.public)
         tokens = file.tokens
-        key = HMACKey(algorithm: .sha1, key: Array(secret.utf8))
+        key = HMACKey(algorithm: .sha1, key: Array(try file.twilioSecret().utf8))
     }
 
-    func get(_ target: String, node: Int, isOpen: Bool = false) -> [UInt8] {
-        var text = "GET \(target) HTTP/1.1\r\nHost: \(hosts[node])\r\n"
-        if !isOpen { text += "Authorization: Bearer \(tokens.read)\r\n" }
-        return Array((text + "\r\n").utf8)
+    func get(_ target: String, node: Int) -> [UInt8] {
+        let text = "GET \(target) HTTP/1.1\r\nHost: \(hosts[node])\r\n"
+        return Array((text + "Authorization: Bearer \(tokens.read)\r\n\r\n").utf8)
+    }
+
+    /// Asks the leader at index `node` to transfer leadership to the node numbered `target`.
+    func transfer(to target: Int, node: Int) -> [UInt8] {
+        ownForm("POST", "/v1/cluster/leader", node, "{\"node\":\(target)}", token: tokens.operate)
     }
 
     func open(_ script: AttemptScript, node: Int) -> [UInt8] {
@@ -66,10 +67,12 @@ struct HarnessRequests {
         _ path: String,
         _ node: Int,
         _ body: String,
-        key: String? = nil
+        key: String? = nil,
+        token: String? = nil
     ) -> [UInt8] {
         var text = "\(method) \(path) HTTP/1.1\r\nHost: \(hosts[node])\r\n"
-        text += "Authorization: Bearer \(tokens.ingest)\r\nContent-Type: application/json\r\n"
+        text +=
+            "Authorization: Bearer \(token ?? tokens.ingest)\r\nContent-Type: application/json\r\n"
         if let key { text += "Idempotency-Key: \"\(key)\"\r\n" }
         text += "Content-Length: \(body.utf8.count)\r\n\r\n\(body)"
         return Array(text.utf8)
