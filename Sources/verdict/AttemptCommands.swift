@@ -1,4 +1,5 @@
 import HTTP
+import Verification
 
 /// Open, read and reconstruct attempts.
 enum AttemptCommands {
@@ -115,16 +116,7 @@ enum AttemptCommands {
         _ suffix: String = ""
     ) throws(CommandFailure) -> String {
         let id = arguments.operands[0]
-        let isToken = id.utf8.allSatisfy { byte in
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "."), UInt8(ascii: "_"),
-                UInt8(ascii: ":"), UInt8(ascii: "-"):
-                true
-            default: false
-            }
-        }
-        guard isToken, (1...128).contains(id.utf8.count) else {
+        guard Token.isValid(id.utf8) else {
             throw arguments.failure("ID must be 1–128 characters of A-Z a-z 0-9 . _ : -")
         }
         return "/v1/attempts/\(id)\(suffix)"

@@ -38,9 +38,7 @@ enum InspectCommand {
             .json,
         ]
     ) { arguments throws(CommandFailure) in
-        guard let directory = arguments.operands.first else {
-            throw arguments.failure("DIR is missing")
-        }
+        let directory = arguments.operands[0]
         if let other = arguments.value("--compare") {
             return try compare(directory, with: other, asJSON: arguments.has("--json"))
         }

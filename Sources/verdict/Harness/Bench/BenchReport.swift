@@ -1,3 +1,5 @@
+import Chaos
+
 /// What a run gave.
 struct BenchResult {
     struct Slice {
@@ -178,24 +180,10 @@ enum BenchReport {
             ))
             <h2>Latency by percentile, milliseconds</h2>
             \(chart(curves, along: ["p10", "p25"] + quantiles.map(\.name)))
-            <pre>\(escaped(checks(result)))</pre>
+            <pre>\(ChaosReport.escaped(checks(result)))</pre>
             </html>
 
             """
-    }
-
-    /// What a node said may be anything.
-    private static func escaped(_ text: String) -> String {
-        var escaped = ""
-        for character in text {
-            switch character {
-            case "&": escaped += "&amp;"
-            case "<": escaped += "&lt;"
-            case ">": escaped += "&gt;"
-            default: escaped.append(character)
-            }
-        }
-        return escaped
     }
 
     private struct Line {

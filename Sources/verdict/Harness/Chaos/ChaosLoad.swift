@@ -64,13 +64,7 @@ final class ChaosLoad {
         random = ChaosRandom(seed: settings.seed, stream: "load")
         let share = max(2, settings.connections / (nodes * (2 * nodes + 1)))
         func client(_ name: String, _ limit: Int) -> HarnessClient {
-            history.clients.append(name)
-            return HarnessClient(
-                loop,
-                number: history.clients.count - 1,
-                addresses: addresses,
-                limit: limit
-            )
+            HarnessClient(loop, number: addClient(name), addresses: addresses, limit: limit)
         }
         for region in regions { platforms.append(client("platform \(region)", share + share / 2)) }
         for region in regions { channels.append(client("app \(region)", max(1, share / 2))) }

@@ -206,7 +206,7 @@ final class ChaosRun: HarnessRun {
         let patience = loop.now + seconds(settings.recovery)
         while !isOver(), loop.now < patience {
             // Repeats are counted in batches; they may still be on their way.
-            let wrong = try sweep.readAgain(until: isOver) { _ in false }
+            let wrong = try sweep.readAgain(until: isOver)
             if wrong == 0 { break }
             try run(seconds: 1) { false }
         }

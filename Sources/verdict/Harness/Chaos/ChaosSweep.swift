@@ -121,16 +121,13 @@ final class ChaosSweep {
         try read(load.opened, until: isOver)
     }
 
-    /// Reads those again on which the nodes do not agree, or that `isWrong` names.
+    /// Reads those again on which the nodes do not agree.
     ///
     /// - Returns: how many they were.
-    func readAgain(
-        until isOver: () -> Bool,
-        _ isWrong: ([FinalView]) -> Bool
-    ) throws(SystemError) -> Int {
+    func readAgain(until isOver: () -> Bool) throws(SystemError) -> Int {
         let some = load.opened.filter { attempt in
             let views = views[attempt]
-            return views.count < nodes || isWrong(views)
+            return views.count < nodes
                 || views.contains {
                     $0.timeline != views[0].timeline || $0.state != views[0].state
                         || $0.triesLeft != views[0].triesLeft

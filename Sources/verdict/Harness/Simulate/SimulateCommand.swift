@@ -126,9 +126,9 @@ enum SimulateCommand {
 
     private static func mutant(_ arguments: Arguments) throws(CommandFailure) -> [String] {
         guard let name = arguments.value("--mutant") else { return [] }
-        guard SimulateMutants.names.contains(name) else {
+        guard Mutants.names.contains(name) else {
             throw arguments.failure(
-                SimulateMutants.names.isEmpty
+                Mutants.names.isEmpty
                     ? "this build holds no mutants" : "there is no mutant \"\(name)\""
             )
         }

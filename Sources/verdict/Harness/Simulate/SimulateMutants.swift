@@ -2,20 +2,17 @@ import Simulator
 
 /// Known bugs, planted one at a time: the simulator has to find each.
 enum SimulateMutants {
-    /// Their names; none in a build that holds no mutants.
-    static var names: [String] { Mutants.names }
-
     static func run(
         _ search: SimulateSearch,
         from first: UInt64,
         upTo runs: UInt64
     ) throws(CommandFailure) -> ExitStatus {
-        guard !names.isEmpty else {
+        guard !Mutants.names.isEmpty else {
             throw CommandFailure(.usage, "this build holds no mutants; see docs/testing.md")
         }
         var rows: [[String]] = []
         var missed = 0
-        for name in names {
+        for name in Mutants.names {
             var search = search
             search.extra = ["--mutant", name]
             var found: RunReport?
@@ -43,7 +40,7 @@ enum SimulateMutants {
         Terminal.print(
             Terminal.table(["mutant", "found by", "seeds", "seed"], rows, right: [2, 3])
         )
-        Terminal.print("\(names.count) mutants, \(missed) not found")
+        Terminal.print("\(Mutants.names.count) mutants, \(missed) not found")
         return missed == 0 ? .done : .no
     }
 }
