@@ -68,6 +68,10 @@ package struct Arguments: Sendable {
         guard let value = value(name) else { throw failure("\(name) is missing") }
         return value
     }
+    func required(_ name: String, _ range: ClosedRange<Int>) throws(CommandFailure) -> Int {
+        guard let number = try integer(name, range) else { throw failure("\(name) is missing") }
+        return number
+    }
     /// The option's value as an absolute path.
     func path(_ name: String) throws(CommandFailure) -> String? {
         guard let given = value(name) else { return nil }

@@ -70,6 +70,19 @@ struct ClusterClient {
         throw CommandFailure(.unreachable, failures.joined(separator: "\n         "))
     }
 
+    /// Posts an operator action to one node, and returns the response even if it is an error.
+    func post(_ target: String, to node: ClusterFile.Node, body: [UInt8]? = nil)
+        throws(CommandFailure) -> Response
+    {
+        try only(node).send(
+            "POST",
+            target,
+            token: file.tokens.operate,
+            body: body,
+            takesRefusals: true
+        )
+    }
+
     /// What a reply that is an error says.
     static func problem(of reply: Response) -> String {
         guard let problem: Problem = JSON.decode(reply.body) else { return "\(reply.status)" }

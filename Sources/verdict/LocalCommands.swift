@@ -96,9 +96,7 @@ enum LocalCommands {
     ) { arguments throws(CommandFailure) in
         let cluster = try LocalCluster(arguments)
         let number = try number(arguments)
-        guard let pid = try arguments.integer("--pid", 0...Int(Int32.max)) else {
-            throw arguments.failure("--pid is missing")
-        }
+        let pid = try arguments.required("--pid", 0...Int(Int32.max))
         try cluster.locked { () throws(CommandFailure) in
             var file = try cluster.load()
             _ = try file.node(number)
@@ -251,9 +249,6 @@ enum LocalCommands {
     }
 
     private static func number(_ arguments: Arguments) throws(CommandFailure) -> Int {
-        guard let number = try arguments.integer("--node", 1...LocalCluster.maxNodes) else {
-            throw arguments.failure("--node is missing")
-        }
-        return number
+        try arguments.required("--node", 1...LocalCluster.maxNodes)
     }
 }

@@ -28,12 +28,10 @@ enum MemberCommands {
                 "node \(node) cannot be reached by the leader, node \(leader): start it first"
             )
         }
-        let reply = try client.only(client.file.node(leader)).send(
-            "POST",
+        let reply = try client.post(
             "/v1/cluster/leader",
-            token: client.file.tokens.operate,
-            body: body(node),
-            takesRefusals: true
+            to: client.file.node(leader),
+            body: body(node)
         )
         guard reply.status == 200, let done: HandedOver = JSON.decode(reply.body) else {
             throw CommandFailure(.no, "node \(leader): \(ClusterClient.problem(of: reply))")
@@ -76,13 +74,7 @@ enum MemberCommands {
         for asked in others {
             let reply: Response
             do throws(CommandFailure) {
-                reply = try client.only(asked).send(
-                    "POST",
-                    "/v1/cluster/readmit",
-                    token: client.file.tokens.operate,
-                    body: body(node),
-                    takesRefusals: true
-                )
+                reply = try client.post("/v1/cluster/readmit", to: asked, body: body(node))
             } catch {
                 refusals.append(error.message)
                 continue
@@ -124,12 +116,10 @@ enum MemberCommands {
     ) { arguments throws(CommandFailure) in
         let node = try number(arguments)
         let client = try ClusterClient(arguments)
-        let reply = try client.only(client.file.node(node)).send(
-            "POST",
+        let reply = try client.post(
             "/v1/cluster/rebuild",
-            token: client.file.tokens.operate,
-            body: body(node),
-            takesRefusals: true
+            to: client.file.node(node),
+            body: body(node)
         )
         guard reply.status == 200 else {
             throw CommandFailure(.no, "node \(node): \(ClusterClient.problem(of: reply))")

@@ -34,12 +34,10 @@ enum UpgradeCommands {
         guard let asked = before.nodes.first(where: { $0.supported_level ?? 0 > 1 }) else {
             throw CommandFailure(.no, "nothing was activated: \(before.laggards(below: 2))")
         }
-        let reply = try client.only(client.file.node(asked.node)).send(
-            "POST",
+        let reply = try client.post(
             "/v1/cluster/upgrade",
-            token: client.file.tokens.operate,
-            body: [],
-            takesRefusals: true
+            to: client.file.node(asked.node),
+            body: []
         )
         guard reply.status == 200, let done: Finished = JSON.decode(reply.body) else {
             throw CommandFailure(.no, "node \(asked.node): \(ClusterClient.problem(of: reply))")

@@ -96,16 +96,10 @@ private struct BackupTransfer {
         for target in targets {
             failures = []
             for node in nodes {
-                let client = all.only(node)
                 do throws(CommandFailure) {
-                    let reply = try client.send(
-                        "POST",
-                        target,
-                        token: client.file.tokens.operate,
-                        takesRefusals: true
-                    )
+                    let reply = try all.post(target, to: node)
                     if reply.status == 201, let begun: BackupReply = JSON.decode(reply.body) {
-                        self.client = client
+                        client = all.only(node)
                         self.node = node.node
                         name = begun.backup
                         return

@@ -11,9 +11,7 @@ enum BackupReport {
         var lines = [
             "backup     \(directory), of node \(manifest.node.number) of cluster \(manifest.cluster)",
             "made at    \(RFC3339.string(milliseconds: manifest.madeAt))",
-            "state      as of entry \(manifest.entry), "
-                + "\(RFC3339.string(milliseconds: manifest.time.milliseconds)): "
-                + "\(manifest.attempts) attempts, sum \(Hex.string(manifest.state))",
+            stateLine(manifest),
             "log        "
                 + (backup.entries == 0
                     ? "none" : "\(backup.entries) entries from \(manifest.firstIndex) on"),
@@ -34,9 +32,7 @@ enum BackupReport {
         let manifest = backup.manifest
         var lines = [
             "\(data) is the data directory of node \(node) of cluster \(cluster)",
-            "state      as of entry \(manifest.entry), "
-                + "\(RFC3339.string(milliseconds: manifest.time.milliseconds)): "
-                + "\(manifest.attempts) attempts, sum \(Hex.string(manifest.state))",
+            stateLine(manifest),
             "log        \(backup.entries) entries through \(manifest.entry.index)",
         ]
         if cluster == manifest.cluster {
@@ -45,6 +41,12 @@ enum BackupReport {
             )
         }
         return lines.joined(separator: "\n")
+    }
+
+    private static func stateLine(_ manifest: BackupManifest) -> String {
+        "state      as of entry \(manifest.entry), "
+            + "\(RFC3339.string(milliseconds: manifest.time.milliseconds)): "
+            + "\(manifest.attempts) attempts, sum \(Hex.string(manifest.state))"
     }
 
     private static func bytes(_ manifest: BackupManifest) -> Int {

@@ -38,9 +38,7 @@ enum RestoreCommand {
     ) { arguments throws(CommandFailure) in
         let source = try arguments.required("--from")
         let data = try arguments.required("--data")
-        guard let node = try arguments.integer("--node", 1...65_535) else {
-            throw arguments.failure("--node is missing")
-        }
+        let node = try arguments.required("--node", 1...65_535)
         let cluster = try arguments.required("--cluster-name")
         guard cluster.utf8.count <= 64, Token.isValid(cluster.utf8) else {
             throw arguments.failure("--cluster-name must be 1–64 of A-Z a-z 0-9 . _ : -")
