@@ -184,7 +184,7 @@ extension NodeLoop {
     func readmit(_ node: NodeID, _ exchange: Exchange) throws(Problem) {
         guard let directory = replica.knock(of: node) else { throw .notWaiting(node.number) }
         let there = replica.votersThere(without: node, at: now)
-        let needed = replica.configuration.raft.membership.quorum
+        let needed = replica.raft.membership.quorum
         guard there >= needed else { throw .cannotReadmit(node.number, there, of: needed) }
         let readmission = Readmission(
             node: node.number,
