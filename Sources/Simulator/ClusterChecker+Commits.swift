@@ -282,7 +282,7 @@ extension ClusterChecker {
 
 extension Command {
     /// Without what a node notes of a callback when it takes it in.
-    fileprivate var asSubmitted: Command {
+    var asSubmitted: Command {
         guard case .callback(var callback) = self else { return self }
         callback.notDecidedBefore = nil
         return .callback(callback)

@@ -68,7 +68,7 @@ struct ClusterChecker {
 
     /// A node is asked to commit a command.
     mutating func submitted(_ command: Command, as id: RequestID) {
-        var command = command
+        var command = command.asSubmitted
         command.request = id
         submitted[id] = command
     }

@@ -1,6 +1,7 @@
 internal import Journal
 internal import Raft
 internal import Replica
+internal import Requests
 internal import Store
 internal import Verification
 
@@ -285,9 +286,11 @@ extension World {
             // It cannot be used any more: the process ends, and a restart goes by the log.
             guard host.process === process else { return }
         }
-        for completion in output.completions { completed(completion, process) }
-        for read in output.reads { readCompleted(read, process) }
-        for load in output.loaded { loadCompleted(load, process) }
+        for completion in output.completions {
+            resume(completion.context, .completed(completion.result), process)
+        }
+        for read in output.reads { resume(read.context, .read(isReady: read.isReady), process) }
+        for load in output.loaded { resume(load.context, .loaded(isReady: load.isReady), process) }
         for piece in output.backupPieces { backupPieceIsRead(piece) }
     }
 
