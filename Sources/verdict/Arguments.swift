@@ -85,7 +85,7 @@ package struct Arguments: Sendable {
         try value(name)?.split(separator: ",").map { word throws(CommandFailure) in
             if let found = Case(rawValue: String(word)) { return found }
             let all = Case.allCases.map(\.rawValue).joined(separator: ", ")
-            throw failure("\(name): \"\(word)\" is none of \(all)")
+            throw failure("\(name): \"\(word)\" is not one of \(all)")
         }
     }
     package func integer(_ name: String, _ range: ClosedRange<Int>) throws(CommandFailure) -> Int? {

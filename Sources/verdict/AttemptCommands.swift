@@ -7,7 +7,7 @@ enum AttemptCommands {
 
     private static let local = Command.Option(
         name: "--local",
-        help: "as the node has it, without asking the leader; may be out of date"
+        help: "read the node's local state without asking the leader; may be stale"
     )
 
     private static let open = Command(
@@ -15,23 +15,27 @@ enum AttemptCommands {
         operands: ["ID"],
         summary: "open an attempt",
         details: """
-            The same again changes nothing and exits 0; an attempt of that ID with another meaning
-            exits 1.
+            Repeating the command changes nothing and exits 0. Exits 1 if the attempt exists with
+            different values.
             """,
         options: [
-            .init(name: "--flow", value: "NAME", help: "a flow of the configuration"),
-            .init(name: "--subject", value: "TEXT", help: "who is verified, in the caller's terms"),
+            .init(name: "--flow", value: "NAME", help: "a configured flow"),
+            .init(
+                name: "--subject",
+                value: "TEXT",
+                help: "your identifier for the person being verified"
+            ),
             .init(
                 name: "--digits",
                 value: "DIGITS",
-                help: "the code to be keyed in; - reads it from standard input"
+                help: "the code that the caller must enter; - reads it from standard input"
             ),
-            .init(name: "--max-tries", value: "N", help: "tries, instead of the flow's"),
-            .init(name: "--expires-in", value: "SECONDS", help: "instead of the flow's"),
+            .init(name: "--max-tries", value: "N", help: "override the flow's number of tries"),
+            .init(name: "--expires-in", value: "SECONDS", help: "override the flow's expiry"),
             .init(
                 name: "--target",
                 value: "STATE=URL",
-                help: "where the call goes then; may be repeated",
+                help: "redirect the call to URL in this state; repeatable",
                 isRepeatable: true
             ),
             .json,
@@ -67,7 +71,7 @@ enum AttemptCommands {
             body: try JSON.encode(body)
         )
         return try finish(reply, arguments) { (attempt: Attempt) in
-            (reply.status == 201 ? "opened\n" : "was open already\n") + attempt.table
+            (reply.status == 201 ? "opened\n" : "already open\n") + attempt.table
         }
     }
 
@@ -75,7 +79,7 @@ enum AttemptCommands {
         name: "attempt show",
         operands: ["ID"],
         summary: "show an attempt",
-        details: "Exits 1 if there is none of that ID.",
+        details: "Exits 1 if the attempt does not exist.",
         options: [local, .json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
         let client = try ClusterClient(arguments)
@@ -90,10 +94,10 @@ enum AttemptCommands {
     private static let timeline = Command(
         name: "attempt timeline",
         operands: ["ID"],
-        summary: "everything that is recorded for an attempt, in log order",
+        summary: "show an attempt's recorded events in log order",
         details: """
-            Times are the log's; where a node received a callback more than a second before or after, its time of
-            receipt stands beside. Exits 1 if there is none of that ID.
+            Times are log times. The time of receipt is also shown if it differs by more than 1 s.
+            Exits 1 if the attempt does not exist.
             """,
         options: [local, .json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
@@ -135,7 +139,7 @@ enum AttemptCommands {
         }
         guard isGood else { throw CommandFailure(.no, ClusterClient.problem(of: reply)) }
         guard let body: Body = JSON.decode(reply.body) else {
-            throw CommandFailure(.unreachable, "the cluster's answer cannot be read")
+            throw CommandFailure(.unreachable, "cannot parse the cluster's response")
         }
         Terminal.print(show(body))
         return .done

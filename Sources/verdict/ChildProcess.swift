@@ -33,7 +33,9 @@ package final class ChildProcess {
             guard let base = ends.baseAddress else { return false }
             return unsafe pipe(base) == 0 && pipe(base + 2) == 0
         }
-        guard made else { throw CommandFailure(.no, "no pipe for a child: errno \(errno)") }
+        guard made else {
+            throw CommandFailure(.no, "cannot create a pipe for a child process: errno \(errno)")
+        }
         // Another child must not keep these open.
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
         var actions = unsafe posix_spawn_file_actions_t()
@@ -55,7 +57,7 @@ package final class ChildProcess {
         guard status == 0 else {
             close(ends[0])
             close(ends[2])
-            throw CommandFailure(.no, "no child process: error \(status)")
+            throw CommandFailure(.no, "cannot start a child process: error \(status)")
         }
         return (ends[0], ends[2], pid)
     }
@@ -110,7 +112,7 @@ package final class ChildProcess {
     /// The last words on standard error that tell why it trapped.
     var lastWords: String {
         let lines = String(decoding: errorTail, as: UTF8.self).split(separator: "\n")
-        let reason = lines.last { $0.contains("error:") } ?? lines.last ?? "no word"
+        let reason = lines.last { $0.contains("error:") } ?? lines.last ?? "no error output"
         return String(reason)
     }
 

@@ -56,7 +56,7 @@ package struct ClusterFile: Codable, Sendable {
         guard access(path) else {
             throw CommandFailure(
                 .unreachable,
-                "there is no \(path); start a cluster with cluster/up, or name one with --cluster"
+                "\(path) does not exist; start a cluster with cluster/up, or name one with --cluster"
             )
         }
         return try load(path)
@@ -96,7 +96,7 @@ package struct ClusterFile: Codable, Sendable {
                 switch type {
                 case is String.Type: "a string"
                 case is Int.Type, is Int32.Type: "a number"
-                default: "an object or a list as it has to be there"
+                default: "the expected object or list"
                 }
             return place(context.codingPath) + " is not \(wanted)"
         case .dataCorrupted(let context) where context.codingPath.isEmpty: return "it is not JSON"
@@ -119,7 +119,7 @@ package struct ClusterFile: Codable, Sendable {
     func node(_ number: Int) throws(CommandFailure) -> Node {
         guard let node = nodes.first(where: { $0.node == number }) else {
             let all = nodes.map { "\($0.node)" }.joined(separator: ", ")
-            throw CommandFailure(.usage, "there is no node \(number); there are \(all)")
+            throw CommandFailure(.usage, "there is no node \(number); the nodes are \(all)")
         }
         return node
     }

@@ -47,13 +47,13 @@ package struct Command: Sendable {
         static let cluster = Option(
             name: "--cluster",
             value: "FILE",
-            help: "the cluster to talk to (default .verdict/cluster.json)"
+            help: "the cluster file (default .verdict/cluster.json)"
         )
-        static let report = Option(name: "--report", value: "FILE", help: "write a page of HTML")
+        static let report = Option(name: "--report", value: "FILE", help: "write an HTML report")
         static let timeout = Option(
             name: "--timeout",
             value: "SECONDS",
-            help: "wait so long for each node (default 12)"
+            help: "timeout per node (default 12)"
         )
         static let json = Option(name: "--json", help: "print JSON")
     }
@@ -99,7 +99,7 @@ package struct Command: Sendable {
     package var help: String {
         var text = "\(summary)\n\nUsage: \(usage)\n"
         if !details.isEmpty { text += "\n\(details)\n" }
-        let all = options + [Option(name: "--help", help: "show this")]
+        let all = options + [Option(name: "--help", help: "show this help")]
         let shown = all.map { option in
             option.value.map { "\(option.name) \($0)" } ?? option.name
         }

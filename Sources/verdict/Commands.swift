@@ -76,8 +76,9 @@ package enum Commands {
         }
         text += """
 
-            verdict COMMAND --help says more about each, verdict --version which this is. Exit status: 0 done, 1 the answer is no,
-            2 usage or configuration, 3 the cluster could not be reached.
+            Run verdict COMMAND --help for details, or verdict --version for the version.
+            Exit status: 0 success, 1 refused, not found or check failed, 2 usage or configuration error,
+            3 cluster unreachable.
 
             """
         return text

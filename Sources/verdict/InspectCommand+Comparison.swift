@@ -21,7 +21,7 @@ extension InspectCommand {
             try requireCheckpoint(on: &two, in: other)
             if var kept = try KeptStateView(of: one) {
                 let entry = kept.entry.map { " at entry \($0.index)" } ?? ""
-                first += ", as it was when it differed\(entry)"
+                first += ", as it was when it diverged\(entry)"
                 comparison = try StateComparison(&kept, &two)
             } else {
                 try requireCheckpoint(on: &one, in: directory)
@@ -38,7 +38,7 @@ extension InspectCommand {
         guard try !disk.list().contains(RunName.manifest) else { return }
         throw CommandFailure(
             .no,
-            "\(directory) has no checkpoint to compare; verdict backup --node N has node N make one"
+            "\(directory) has no checkpoint to compare; run verdict backup --node N to create one"
         )
     }
 

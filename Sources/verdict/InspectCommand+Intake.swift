@@ -43,7 +43,7 @@ extension InspectCommand {
 
     static func lines(_ intake: IntakeInspection?) -> [String] {
         guard let intake else {
-            return ["intake     not read: nothing says whose directory this is"]
+            return ["intake     not read: the directory's node and cluster are unknown"]
         }
         let unknown = intake.unknown == 0 ? "" : ", and \(intake.unknown) records of another kind"
         guard !intake.waiting.isEmpty else { return ["intake     no callbacks\(unknown)"] }
@@ -55,12 +55,12 @@ extension InspectCommand {
         }
         var lines = [
             "",
-            "intake     \(intake.waiting.count) callbacks that may not be in the log yet\(unknown): the node sees to it when it "
-                + "runs",
+            "intake     \(intake.waiting.count) callbacks that may not be in the log yet\(unknown): "
+                + "the node submits them when it runs",
             Terminal.table(["attempt", "event", "provider", "received"], rows, right: []),
         ]
         if intake.waiting.count > maxListed {
-            lines.append("and \(intake.waiting.count - maxListed) more: --json has all")
+            lines.append("and \(intake.waiting.count - maxListed) more: --json lists all")
         }
         return lines
     }

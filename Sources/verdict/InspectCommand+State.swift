@@ -13,7 +13,9 @@ extension InspectCommand {
                     + RFC3339.string(milliseconds: manifest.time.milliseconds)
                     + ", \(manifest.attempts) attempts opened by then"
             )
-            if manifest.isFetched { lines.append("           fetched from another node") }
+            if manifest.isFetched {
+                lines.append("           installed from another node's snapshot")
+            }
             if let digest = state.digest {
                 lines.append("state      \(state.attempts) attempts, sum \(Hex.string(digest))")
             }
@@ -24,7 +26,7 @@ extension InspectCommand {
         if let entry = state.keptEntry {
             lines += [
                 "",
-                "kept       the state of entry \(entry), which differed from the other nodes': --compare says in what",
+                "kept       diagnostic copy of the diverged state at entry \(entry); --compare lists the differences",
             ]
         }
         if !state.leftovers.isEmpty {

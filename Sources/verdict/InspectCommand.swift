@@ -11,29 +11,31 @@ enum InspectCommand {
     static let command = Command(
         name: "inspect",
         operands: ["DIR"],
-        summary: "look into a data directory, without a running node",
+        summary: "verify a data directory or a backup offline",
         details: """
-            Reads every byte of the log, of the checkpoint and its runs, the promise, the identity and the intake, and
-            changes nothing. Digits, challenges and other secrets are not shown. Exits 1 if something is not
-            what was written, with file and place; an unfinished write at the end, which a start cuts off, is
-            no damage. Exits 1, too, for a directory that is neither a node's nor a backup. On the directory of a running node the newest write may show as unfinished.
-            Of a backup it says what it is of, and checks all of it.
-            Two states with one sum are the same, whatever files they are in.
-            With --compare it says which attempts DIR2 has otherwise: than the state that differed from the other
-            nodes', where DIR keeps one, else than DIR's own. That may be DIR itself, once it was built anew. Exits 1
-            if any differs.
+            Verifies the log, the checkpoint and its data files, PROMISE (the persisted term and vote), IDENTITY
+            and the intake. If DIR is a backup, describes and verifies the backup. Changes nothing and shows
+            no digits, challenges or other secrets. Two states with the same sum are identical.
+
+            Exits 1 and prints the file and offset if data is corrupt. An unfinished write at the end of the
+            log is not corruption: the node truncates it at startup. On a running node the latest write may
+            appear unfinished. Also exits 1 if DIR is neither a data directory nor a backup.
+
+            --compare lists the attempts that differ between DIR and DIR2, and exits 1 if there are any.
+            If DIR holds a diagnostic copy of a diverged state, that copy is compared. After a rebuild,
+            DIR2 may therefore be DIR itself.
             """,
         options: [
             .init(
                 name: "--entries",
                 value: "A-B",
-                help: "show these entries of the log too; one number for one entry"
+                help: "also show these log entries; a single number shows one entry"
             ),
             .init(
                 name: "--compare",
                 value: "DIR2",
                 help:
-                    "say which attempts differ from those of another data directory of the cluster"
+                    "list the attempts that differ in another data directory of the cluster"
             ),
             .json,
         ]
@@ -85,7 +87,7 @@ enum InspectCommand {
         guard names.contains(where: isOfNode) else {
             throw CommandFailure(
                 .no,
-                "\(directory) is neither a node's data directory nor a backup: it holds no file of either"
+                "\(directory) is neither a node's data directory nor a backup"
             )
         }
         var damage = unreadable + inspection.damage + state.damage + (intake?.damage ?? [])
@@ -133,7 +135,10 @@ enum InspectCommand {
             guard BackupInspection.isBackup(try disk.list()) else { return nil }
             return try BackupInspection(&disk)
         } catch JournalError.missing(let file) {
-            throw CommandFailure(.no, "\(directory): a backup without \(file) is not finished")
+            throw CommandFailure(
+                .no,
+                "\(directory): the backup is incomplete: \(file) is missing; take a new backup"
+            )
         } catch {
             throw CommandFailure(.no, "\(directory): \(described(error))")
         }
@@ -146,7 +151,7 @@ enum InspectCommand {
         let ends = text.split(separator: "-", omittingEmptySubsequences: false).map { UInt64($0) }
         guard (1...2).contains(ends.count), let low = ends[0], let high = ends[ends.count - 1],
             low >= 1, low <= high
-        else { throw arguments.failure("--entries must be such as 10-20, is \"\(text)\"") }
+        else { throw arguments.failure("--entries must be a range such as 10-20, is \"\(text)\"") }
         return low...high
     }
 
@@ -164,7 +169,7 @@ enum InspectCommand {
             lines += [
                 "node       \(identity.node.number) of cluster \(identity.cluster)",
                 "directory  \(identity.directory), \(identity.starts) starts"
-                    + (identity.isFormed ? "" : ", not of a formed cluster"),
+                    + (identity.isFormed ? "" : ", cluster not formed yet"),
             ]
             if let from = identity.copiedFrom { lines.append("copy of    \(from)") }
             if let index = identity.repairingThrough {

@@ -33,7 +33,7 @@ struct LocalCluster {
         guard ClusterFile.access(clusterFile) else {
             throw CommandFailure(
                 .no,
-                "there is no cluster in \(directory); cluster/up starts one"
+                "there is no cluster in \(directory); start one with cluster/up"
             )
         }
         return try ClusterFile.load(clusterFile)

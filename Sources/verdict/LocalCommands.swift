@@ -11,19 +11,18 @@ enum LocalCommands {
         value: "DIR",
         help: "the cluster's directory (default .verdict)"
     )
-    private static let node = Command.Option(name: "--node", value: "N", help: "this node")
+    private static let node = Command.Option(name: "--node", value: "N", help: "the node number")
 
     private static let initialize = Command(
         name: "local init",
         summary: "write the files of a cluster on this machine",
         details: """
-            Writes cluster.json, secrets.json5 and a configuration for each node. Where there is a
-            cluster already, its files stay as they are; asked for another size or other ports, the
-            command exits 2.
+            Writes cluster.json, secrets.json5 and a configuration for each node. An existing cluster is
+            left unchanged. Exits 2 if its size or ports differ from those requested.
             """,
         options: [
             directory,
-            .init(name: "--nodes", value: "N", help: "how many, 1…9 (default 3)"),
+            .init(name: "--nodes", value: "N", help: "number of nodes, 1…9 (default 3)"),
             .init(
                 name: "--base-port",
                 value: "P",
@@ -44,7 +43,7 @@ enum LocalCommands {
                 throw CommandFailure(
                     .usage,
                     "\(cluster.directory) holds a cluster of \(file.nodes.count) nodes, the first "
-                        + "at \(file.nodes[0].http); --fresh makes another"
+                        + "at \(file.nodes[0].http); use --fresh to replace it"
                 )
             }
             return .done
@@ -56,7 +55,8 @@ enum LocalCommands {
     private static let nodes = Command(
         name: "local nodes",
         summary: "list the nodes of a cluster on this machine",
-        details: "One line a node: number, region, HTTP origin, peer address, process or -.",
+        details:
+            "Prints one line per node: number, region, HTTP origin, peer address, process ID or -.",
         options: [directory],
         isForScripts: true
     ) { arguments throws(CommandFailure) in
@@ -70,10 +70,10 @@ enum LocalCommands {
 
     private static let process = Command(
         name: "local pid",
-        summary: "print the process of a node",
+        summary: "print a node's process ID",
         details: """
-            Prints nothing and exits 1 if the node does not run. A process is the node's only if
-            its command line says so: its number may have gone to another program since.
+            Prints nothing and exits 1 if the node is not running. The process's command line is checked,
+            because another program may have reused the process ID.
             """,
         options: [directory, node],
         isForScripts: true
@@ -87,10 +87,14 @@ enum LocalCommands {
 
     private static let setProcess = Command(
         name: "local set-pid",
-        summary: "note the process of a node in cluster.json",
+        summary: "record a node's process ID in cluster.json",
         options: [
             directory, node,
-            .init(name: "--pid", value: "PID", help: "its process; 0 if it does not run"),
+            .init(
+                name: "--pid",
+                value: "PID",
+                help: "the process ID; 0 if the node is not running"
+            ),
         ],
         isForScripts: true
     ) { arguments throws(CommandFailure) in
@@ -112,14 +116,14 @@ enum LocalCommands {
         name: "local wait",
         summary: "wait until the nodes of a cluster on this machine can commit",
         details: """
-            Asks each node until it answers 200. Exits 1 when the time is over, or as soon as a
-            node's process has ended or the cluster does not take a node.
+            Polls each node until it responds with 200. Exits 1 on timeout, or as soon as a node's process
+            exits or the cluster excludes a node.
             """,
         options: [
             directory,
             .init(name: "--node", value: "N", help: "only this node"),
-            .init(name: "--alive", help: "until they answer at all (/livez, not /readyz)"),
-            .init(name: "--timeout", value: "SECONDS", help: "give up after (default 30)"),
+            .init(name: "--alive", help: "wait for /livez instead of /readyz"),
+            .init(name: "--timeout", value: "SECONDS", help: "timeout (default 30)"),
         ],
         isForScripts: true
     ) { arguments throws(CommandFailure) in
@@ -140,7 +144,7 @@ enum LocalCommands {
             for node in members where cluster.process(of: node) == nil {
                 throw CommandFailure(
                     .no,
-                    "node \(node.node) does not run; see \(cluster.data(of: node.node))/log"
+                    "node \(node.node) is not running; see \(cluster.data(of: node.node))/log"
                 )
             }
             for node in waiting {
@@ -161,7 +165,7 @@ enum LocalCommands {
                 excludedSince[node.node] = since
                 // One that was let in lately may hear otherwise from a peer that lags.
                 guard since + .seconds(1) > .now else {
-                    throw CommandFailure(.no, "node \(node.node) takes no part: \(exclusion)")
+                    throw CommandFailure(.no, "node \(node.node) is excluded: \(exclusion)")
                 }
             }
             if left.isEmpty { return .done }
@@ -187,7 +191,7 @@ enum LocalCommands {
             let own = view.nodes.first(where: { $0.node == node.node }),
             own.condition == "excluded"
         else { return nil }
-        return own.refused ?? "the cluster does not count on its data directory"
+        return own.refused ?? "the cluster does not accept its data directory"
     }
 
     private static let token = Command(
@@ -211,7 +215,11 @@ enum LocalCommands {
         summary: "print the addresses of a cluster on this machine and a first request",
         options: [
             directory,
-            .init(name: "--command", value: "PATH", help: "how this command is called there"),
+            .init(
+                name: "--command",
+                value: "PATH",
+                help: "the path of verdict to show in the examples"
+            ),
         ],
         isForScripts: true
     ) { arguments throws(CommandFailure) in

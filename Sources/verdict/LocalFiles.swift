@@ -12,7 +12,7 @@ func currentDirectory() -> String {
 /// Makes a directory; one that is there already is fine.
 func makeDirectory(_ path: String) throws(CommandFailure) {
     guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST else {
-        throw CommandFailure(.no, "\(path): cannot be made: errno \(errno)")
+        throw CommandFailure(.no, "\(path): cannot be created: errno \(errno)")
     }
 }
 
@@ -24,7 +24,7 @@ func write(_ text: String, to path: String, mode: mode_t) throws(CommandFailure)
     // The file is never readable by others, not even for a moment.
     let temporary = "\(path).\(getpid()).new"
     let descriptor = unsafe open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
-    guard descriptor >= 0 else { throw failure("cannot be made") }
+    guard descriptor >= 0 else { throw failure("cannot be created") }
     var bytes = Array(text.utf8)[...]
     while !bytes.isEmpty {
         let count = unsafe bytes.withUnsafeBytes { buffer in
@@ -40,7 +40,7 @@ func write(_ text: String, to path: String, mode: mode_t) throws(CommandFailure)
         bytes = bytes.dropFirst(count)
     }
     close(descriptor)
-    guard unsafe rename(temporary, path) == 0 else { throw failure("cannot be put in place") }
+    guard unsafe rename(temporary, path) == 0 else { throw failure("cannot be replaced") }
 }
 
 /// The words of a running process's command line; none if there is no such process.

@@ -7,11 +7,12 @@ enum MemberCommands {
     private static let lead = Command(
         name: "lead",
         operands: ["N"],
-        summary: "hand leadership over to node N",
+        summary: "transfer leadership to node N",
         details: """
-            Asks all nodes who leads, and has that node hand over; it is done when node N leads. A node that
-            leads already goes on. Unless placement.move_leader is false, leadership moves on by itself to where
-            decisions take least. Exits 1 if there is no leader, or node N cannot be reached by it.
+            Asks the current leader to transfer leadership, and returns when node N leads. Does nothing if
+            node N already leads. Unless placement.move_leader is false, the cluster may later move
+            leadership to the node with the lowest decision latency.
+            Exits 1 if there is no leader or the leader cannot reach node N.
             """,
         options: [.cluster, .json, .timeout]
     ) { arguments throws(CommandFailure) in
@@ -47,12 +48,12 @@ enum MemberCommands {
     private static let readmit = Command(
         name: "readmit",
         operands: ["N"],
-        summary: "let node N in with the data directory that it has now",
+        summary: "readmit node N with its current data directory",
         details: """
-            For a node whose directory was emptied, lost, or put back from an older copy, and which the
-            others therefore refuse (verdict status says so). Start it first. It gets the whole log from
-            the others, and neither votes nor acknowledges anything before it has caught up.
-            Exits 1 if no node refuses it, 3 if none of the others can be reached.
+            Use this when peers refuse a node because its data directory was emptied, lost or replaced with
+            an older copy (see verdict status). Start the node first. It copies the log from its peers, and
+            does not vote or acknowledge entries until it has caught up.
+            Exits 1 if no node refuses it, 3 if no other node is reachable.
             """,
         options: [.json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
@@ -64,8 +65,8 @@ enum MemberCommands {
             throw CommandFailure(
                 .no,
                 client.file.nodes.contains { $0.node != node }
-                    ? "node \(node) cannot let itself in: ask another node, or leave --node out"
-                    : "node \(node) is the only node: there is no other that could let it in"
+                    ? "node \(node) cannot readmit itself: ask another node, or omit --node"
+                    : "node \(node) is the only node: readmission needs another node"
             )
         }
         var refusals: [String] = []
@@ -87,7 +88,7 @@ enum MemberCommands {
             Terminal.print(
                 arguments.has("--json")
                     ? String(decoding: reply.body, as: UTF8.self)
-                    : "node \(node) is let in with data directory \(done.directory); it counts "
+                    : "node \(node) is readmitted with data directory \(done.directory); it votes "
                         + "again when it has caught up"
             )
             return .done
@@ -98,19 +99,19 @@ enum MemberCommands {
     private static let rebuild = Command(
         name: "rebuild",
         operands: ["N"],
-        summary: "build node N's state anew from what the others have",
+        summary: "rebuild node N's state from its peers",
         details: """
-            For a node that found its state to differ from the others' (quarantined in verdict status).
-            It goes on to vote and to acknowledge, and serves again when its state agrees. One node at a time:
-            a node that serves refuses while too few of the others do.
-            If it differs again, only a data directory emptied of all but intake-*.rec, and verdict readmit, mend it.
+            Use this when a node's state has diverged (quarantined in verdict status). The node keeps voting
+            and acknowledging entries, and serves again once its state matches. Rebuild one node at a time:
+            a serving node refuses if too few other nodes are serving. If the state diverges again, empty
+            the data directory except for intake-*.rec and run verdict readmit.
             """,
         options: [
             .cluster, .json,
             .init(
                 name: "--timeout",
                 value: "SECONDS",
-                help: "wait so long for the node (default 12)"
+                help: "timeout (default 12)"
             ),
         ]
     ) { arguments throws(CommandFailure) in
@@ -127,7 +128,7 @@ enum MemberCommands {
         Terminal.print(
             arguments.has("--json")
                 ? String(decoding: reply.body, as: UTF8.self)
-                : "node \(node) builds its state anew; verdict status says so until it is done"
+                : "node \(node) is rebuilding its state; verdict status shows when it is done"
         )
         return .done
     }
@@ -141,7 +142,7 @@ enum MemberCommands {
 
     private static func number(_ arguments: Arguments) throws(CommandFailure) -> Int {
         guard let text = arguments.operands.first, let number = Int(text), number > 0 else {
-            throw arguments.failure("N must be a node's number")
+            throw arguments.failure("N must be a node number")
         }
         return number
     }

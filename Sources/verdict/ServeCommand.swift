@@ -6,8 +6,8 @@ enum ServeCommand {
         name: "serve",
         summary: "run a node",
         details: """
-            Runs until SIGTERM, which hands leadership over, drains and exits. SIGHUP reads the
-            secrets again.
+            Runs until SIGTERM. On SIGTERM the node transfers leadership, drains its requests and exits.
+            SIGHUP reloads the secrets file.
             """,
         options: [.init(name: "--config", value: "FILE", help: "the node's configuration")]
     ) { arguments throws(CommandFailure) in
@@ -21,11 +21,11 @@ enum CheckConfigCommand {
     static let command = Command(
         name: "check-config",
         operands: ["FILE"],
-        summary: "say what is wrong with a configuration, with line and field",
+        summary: "validate a configuration file",
         details: """
-            Checks a node's configuration and the file of secrets that it names. Prints every
-            finding as FILE:LINE: FIELD: PROBLEM and exits 2, or a summary and exits 0.
-            Warnings, such as a prompt without a translation, do not change the exit status.
+            Checks a node's configuration and its secrets file. Prints each error as FILE:LINE: FIELD: PROBLEM
+            and exits 2. If there is no error, prints a summary and exits 0. Warnings, such as a prompt
+            without a translation, do not change the exit status.
             """
     ) { arguments throws(CommandFailure) in
         let configuration: NodeConfiguration

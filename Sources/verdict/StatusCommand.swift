@@ -6,18 +6,16 @@ import Verification
 enum StatusCommand {
     static let command = Command(
         name: "status",
-        summary: "the cluster at a glance",
+        summary: "show the state of the cluster",
         details: """
-            Asks every node. A node's row shows what it says of itself; "reachable" and "rtt" are
-            the leader's view of it. "disk" is good, stalled (a write does not end), reserve (no room
-            for new attempts) or full. Callbacks that a node has acknowledged without a majority, and that
-            wait for one in its intake, are counted below. A clock that is far from most others' and a gap in
-            a node's log have lines there, too. Exits 0 if there is a leader, 1 if there is none or no node takes
-            the token, 3 if no node answers.
+            Queries every node. Each row is the node's own report, except "reachable" and "rtt", which are the
+            leader's. "disk" is good, stalled (a write is not completing), reserve (no space for new attempts)
+            or full. Lines below the table report callbacks queued in an intake, clock skew and log gaps.
+            Exits 0 if there is a leader, 1 if there is none or the token is refused, 3 if no node responds.
             """,
         options: [
             .cluster, .json,
-            .init(name: "--timeout", value: "SECONDS", help: "wait so long for a node (default 1)"),
+            .init(name: "--timeout", value: "SECONDS", help: "timeout per node (default 1)"),
         ]
     ) { arguments throws(CommandFailure) in
         let file = try ClusterFile.load(arguments)
@@ -209,8 +207,8 @@ package struct ClusterSummary: Encodable, Sendable {
         if let leader, let term { return "leader: node \(leader), term \(term)" }
         if nodes.contains(where: \.answers) { return "no leader" }
         return nodes.contains(where: \.refuses_token)
-            ? "the token is refused: tokens.read of the cluster file is not one that the nodes take"
-            : "no node answers"
+            ? "the token is refused: set tokens.read in the cluster file to a read token of the nodes"
+            : "no node responds"
     }
 
     /// Nodes that the leader, or who answers, cannot reach.
@@ -235,12 +233,16 @@ package struct ClusterSummary: Encodable, Sendable {
             text += "\nbest leader: node \(best.node) (\(best.region))"
             if let decision_ms, let best_decision_ms {
                 text += ", a decision takes \(milliseconds(best_decision_ms)) of round trips"
-                text += best_leader == leader ? "" : ", with this one \(milliseconds(decision_ms))"
+                text +=
+                    best_leader == leader
+                    ? "" : ", with the current leader \(milliseconds(decision_ms))"
             }
         } else if leader != nil, !away.isEmpty {
             let numbers = away.map { "\($0.node)" }.joined(separator: ", ")
             text += "\nbest leader: unknown while "
-            text += away.count == 1 ? "node \(numbers) is away" : "nodes \(numbers) are away"
+            text +=
+                away.count == 1
+                ? "node \(numbers) is unreachable" : "nodes \(numbers) are unreachable"
         }
         if let retention {
             let kept = RetentionSettings(
@@ -263,12 +265,12 @@ package struct ClusterSummary: Encodable, Sendable {
             }
             if let correction = node.clock_correction_ms, correction != 0 {
                 text += "\nnode \(node.node): its clock is \(seconds(correction.magnitude)) "
-                text += correction > 0 ? "behind most nodes'" : "ahead of most nodes'"
+                text += correction > 0 ? "behind the majority" : "ahead of the majority"
             }
             if let missing = node.log_missing_entries, missing > 0 {
                 let entries = missing == 1 ? "entry" : "entries"
                 text += "\nnode \(node.node) lacks \(missing) \(entries) of the log, "
-                text += "and fetches what others have"
+                text += "and is fetching from its peers"
             }
             // A node that is shut out says of each other one what its own line says.
             let isEcho =
@@ -292,8 +294,8 @@ package struct ClusterSummary: Encodable, Sendable {
         let needed = nodes.count / 2 + 1
         guard silent > 0, nodes.count - silent < needed else { return nil }
         return
-            "\(silent) of \(nodes.count) nodes may not vote, and a leader needs \(needed) that do: "
-            + "put back the directories that they had, or see \"Most directories are gone\" in "
+            "\(silent) of \(nodes.count) nodes cannot vote, and an election needs \(needed) voters: "
+            + "put back their original data directories, or see \"Most directories are gone\" in "
             + "docs/operations.md"
     }
 

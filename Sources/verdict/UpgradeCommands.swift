@@ -10,7 +10,7 @@ enum UpgradeCommands {
     private static let status = Command(
         name: "upgrade status",
         summary: "show each node's release and the cluster's feature level",
-        details: "Exits 0 if a node answers, 1 if the token is refused, 3 if no node answers.",
+        details: "Exits 0 if a node responds, 1 if the token is refused, 3 if no node responds.",
         options: options
     ) { arguments throws(CommandFailure) in
         let client = try ClusterClient(arguments)
@@ -23,8 +23,8 @@ enum UpgradeCommands {
         name: "upgrade finish",
         summary: "activate the newest feature level; there is no rollback afterwards",
         details: """
-            Run it when every node runs the new release. It waits until every node has applied the level,
-            and may be run again. Exits 1, and names the node, if one runs an older release or cannot be reached.
+            Run this when every node runs the new release. It waits until every node has applied the level,
+            and is safe to repeat. Exits 1 and names the node if one runs an older release or is unreachable.
             """,
         options: options
     ) { arguments throws(CommandFailure) in
@@ -109,7 +109,7 @@ struct UpgradeSummary: Encodable {
 
     func laggards(below level: Int) -> String {
         nodes.filter { $0.supported_level ?? 0 < level }.map { node in
-            "node \(node.node) " + (node.version.map { "runs \($0)" } ?? "does not answer")
+            "node \(node.node) " + (node.version.map { "runs \($0)" } ?? "does not respond")
         }.joined(separator: ", ")
     }
 

@@ -311,7 +311,7 @@ extension ClusterTests {
                     clusterName(of: cluster)
                 )
                 #expect(restored.status == 0, "\(restored.errors)")
-                #expect(restored.output.contains("never let their nodes meet"))
+                #expect(restored.output.contains("never let their nodes connect"))
                 try cluster.start(3)
                 try eventually("the node says that it takes no part") {
                     try cluster.log(3).contains("this node takes no part")
@@ -490,7 +490,7 @@ extension ClusterTests {
                 for words in [["inspect", backup], restore] {
                     let unfinished = try cluster.command(words)
                     #expect(unfinished.status == 1)
-                    #expect(unfinished.errors.contains("not finished"), "\(unfinished.errors)")
+                    #expect(unfinished.errors.contains("complete"), "\(unfinished.errors)")
                 }
                 // Nobody is there to be copied.
                 let nobody = try cluster.command(

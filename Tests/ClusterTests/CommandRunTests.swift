@@ -77,7 +77,7 @@ extension ClusterTests {
             #expect(opened.output.hasPrefix("opened\n"))
             let again = try cluster.command(open)
             #expect(again.status == 0)
-            #expect(again.output.hasPrefix("was open already\n"), "\(again.output)")
+            #expect(again.output.hasPrefix("already open\n"), "\(again.output)")
             let other = try cluster.command(
                 ["attempt", "open", "va_1", "--subject", "somebody else"] + at
             )

@@ -181,7 +181,7 @@ extension ClusterTests {
                 )
                 #expect(
                     try cluster.command("upgrade", "status", "--cluster", cluster.clusterFile)
-                        .output.contains("node 3 does not answer")
+                        .output.contains("node 3 does not respond")
                 )
                 try cluster.start(3)
                 try cluster.awaitReady()

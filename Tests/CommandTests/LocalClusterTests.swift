@@ -117,7 +117,7 @@ struct LocalClusterTests {
             (#"{"nodes": []}"#, "tokens is missing"),
             (#"{"nodes": [{"node": "1"}]}"#, "nodes[0].node is not a number"),
             (#"{"nodes": [], "tokens": {"ingest": 1}}"#, "tokens.ingest is not a string"),
-            (#"{"nodes": 1}"#, "nodes is not an object or a list as it has to be there"),
+            (#"{"nodes": 1}"#, "nodes is not the expected object or list"),
             (#"{"nodes""#, "it is not JSON"),
         ]
     )

@@ -99,11 +99,15 @@ struct StatusTests {
         }
         #expect(
             try table(reachable: true).hasSuffix(
-                "best leader: node 3 (r3), a decision takes 1.00 ms of round trips, with this one 2.00 ms"
+                "best leader: node 3 (r3), a decision takes 1.00 ms of round trips, with the current leader 2.00 ms"
                     + "\ndecided attempts: details for 1 d, forgotten after 90 s"
             )
         )
-        #expect(try table(reachable: false).contains("best leader: unknown while node 3 is away\n"))
+        #expect(
+            try table(reachable: false).contains(
+                "best leader: unknown while node 3 is unreachable\n"
+            )
+        )
     }
 
     @Test("where too few nodes may vote it says that waiting helps nobody, and what does")
@@ -120,11 +124,11 @@ struct StatusTests {
             }
             return ClusterSummary(members, answers: answers, failures: [:]).table
         }
-        let advice = "2 of 3 nodes may not vote, and a leader needs 2 that do: "
+        let advice = "2 of 3 nodes cannot vote, and an election needs 2 voters: "
         #expect(try table(["healthy", "repairing", "excluded"]).contains("\n" + advice))
-        #expect(try !table(["healthy", "repairing", "healthy"]).contains("may not vote"))
+        #expect(try !table(["healthy", "repairing", "healthy"]).contains("cannot vote"))
         #expect(
-            try !table(["healthy", "repairing", "repairing"], leader: "1").contains("may not vote")
+            try !table(["healthy", "repairing", "repairing"], leader: "1").contains("cannot vote")
         )
     }
 
@@ -147,10 +151,10 @@ struct StatusTests {
         #expect(
             table.hasSuffix(
                 """
-                node 1: its clock is 3600.2 s behind most nodes'
-                node 2: its clock is 1.5 s ahead of most nodes'
-                node 2 lacks 1 entry of the log, and fetches what others have
-                node 3 lacks 120 entries of the log, and fetches what others have
+                node 1: its clock is 3600.2 s behind the majority
+                node 2: its clock is 1.5 s ahead of the majority
+                node 2 lacks 1 entry of the log, and is fetching from its peers
+                node 3 lacks 120 entries of the log, and is fetching from its peers
                 """
             ),
             "\(table)"
@@ -187,9 +191,12 @@ struct StatusTests {
             refusingToken: [1, 2]
         )
         #expect(refused.status == .no)
-        #expect(refused.table.hasPrefix("the token is refused: tokens.read"), "\(refused.table)")
+        #expect(
+            refused.table.hasPrefix("the token is refused: set tokens.read"),
+            "\(refused.table)"
+        )
         let away = ClusterSummary(members, answers: [], failures: [1: "no answer in time"])
         #expect(away.status == .unreachable)
-        #expect(away.table.hasPrefix("no node answers\n"))
+        #expect(away.table.hasPrefix("no node responds\n"))
     }
 }

@@ -10,22 +10,24 @@ import Server
 enum BackupCommand {
     static let command = Command(
         name: "backup",
-        summary: "take a checked copy of a running node, without stopping it",
+        summary: "take a verified backup of a running node",
         details: """
-            Copies the state of one node as of one committed entry, and the log up to there, into DIR, which must
-            not exist or be empty. The node makes a checkpoint first, keeps it while it is copied, and goes on
-            serving. Everything is checked on the way and once more on the disk; the file BACKUP is written last,
-            so that a copy without it is unfinished. Needs a token of scope operate.
-            No secrets are in it but what the log has; digest_key has to be kept beside it. Callbacks that
-            wait in a node's intake are not in the log yet, and not in the copy.
-            A node that lacks part of its log gives none. If none has all of it, --allow-gap says that the log
-            behind the gap will do; the state is whole either way.
+            Copies one node's state and log, up to one committed entry, into DIR. DIR must be empty or not
+            exist. The node writes a checkpoint first and keeps serving. The copy is verified in transit and
+            again on disk. The file BACKUP is written last; a copy without it is incomplete.
+            Needs a token with the operate scope.
+
+            The backup holds no secrets beyond those in the log; keep digest_key separately. It does not
+            include callbacks that are still queued in a node's intake.
+
+            A node with a gap in its log refuses. If every node has a gap, --allow-gap copies only the log
+            after the gap. The state is complete either way.
             """,
         options: [
-            .init(name: "--to", value: "DIR", help: "where to write it"),
+            .init(name: "--to", value: "DIR", help: "the backup directory"),
             .init(
                 name: "--allow-gap",
-                help: "if no node has all of its log, take what is behind the gap"
+                help: "if every node's log has a gap, copy the log after the gap"
             ),
             .json,
         ] + ClusterClient.options
@@ -41,13 +43,13 @@ enum BackupCommand {
             transfer.end()
             throw CommandFailure(
                 error.status,
-                "\(error.message)\n\(directory) is no finished backup; remove it and begin again"
+                "\(error.message)\n\(directory) is an incomplete backup; remove it and try again"
             )
         }
         if isCompared == false {
             Terminal.error(
                 """
-                the state was not compared with the other nodes': no majority did so within half a minute, or \
+                the state was not compared with the other nodes': no majority compared it within 30 s, or \
                 digest.check_seconds is 0
                 """
             )
@@ -66,7 +68,7 @@ enum BackupCommand {
             try DataDirectory.make(directory, mode: 0o700)
             var disk = try FileDisk(directory: directory)
             if let name = try disk.list().first {
-                throw CommandFailure(.no, "\(directory) is not empty: \(name) is in it")
+                throw CommandFailure(.no, "\(directory) is not empty: it contains \(name)")
             }
             return disk
         } catch let failure as CommandFailure {
@@ -112,7 +114,7 @@ private struct BackupTransfer {
             }
         }
         if !allowsGap, failures.contains(where: { $0.contains("log=partial") }) {
-            failures.append("--allow-gap takes a copy all the same, of the log behind the gap")
+            failures.append("use --allow-gap to back up the state and the log after the gap")
         }
         throw CommandFailure(status, failures.joined(separator: "\n         "))
     }
@@ -199,16 +201,22 @@ private struct BackupTransfer {
         let deadline = ContinuousClock.now + Self.patience
         while true {
             guard let reply: BackupReply = JSON.decode(try get(path)) else {
-                throw CommandFailure(.no, "node \(node) gives no backup's list of files")
+                throw CommandFailure(.no, "node \(node) returned no valid file list for the backup")
             }
             if reply.state == "ready" {
                 guard let plan = reply.plan else {
-                    throw CommandFailure(.no, "node \(node) gives no backup's list of files")
+                    throw CommandFailure(
+                        .no,
+                        "node \(node) returned no valid file list for the backup"
+                    )
                 }
                 return (plan, reply.compared)
             }
             guard ContinuousClock.now < deadline else {
-                throw CommandFailure(.no, "node \(node) made no checkpoint in \(Self.patience)")
+                throw CommandFailure(
+                    .no,
+                    "node \(node) did not write a checkpoint within \(Self.patience)"
+                )
             }
             usleep(50_000)
         }

@@ -37,7 +37,7 @@ enum BackupReport {
         ]
         if cluster == manifest.cluster {
             lines.append(
-                "It has the name of the cluster that it was copied from: never let their nodes meet."
+                "The new cluster has the same name as the original: never let their nodes connect."
             )
         }
         return lines.joined(separator: "\n")

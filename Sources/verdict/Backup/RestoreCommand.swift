@@ -9,20 +9,20 @@ import Verification
 enum RestoreCommand {
     static let command = Command(
         name: "restore",
-        summary: "make the data directory of a node of a new cluster from a backup",
+        summary: "create a data directory for a new cluster from a backup",
         details: """
-            Checks the backup whole, writes a data directory for node N into DIR2, which must be empty or not
-            exist, and checks that whole. Do it once for each node of the new cluster, all from one backup, then
-            start the nodes: they serve when all have met. The state, its answers and timelines, and the log up
-            to the backup's entry are those of the old cluster; identity, term and votes are new.
-            Give the new cluster a name of its own: a restored cluster must never meet the one that it was
-            copied from, and another name makes their nodes refuse each other. The old name is for where every node
-            of the old cluster is gone for good.
+            Verifies the backup, writes a data directory for node N into DIR2, and verifies the result. DIR2
+            must be empty or not exist. Restore every node of the new cluster from the same backup, then
+            start the nodes. They serve once all have connected. The state, responses, timelines and log
+            come from the backup; identity, term and votes are new.
+
+            Give the new cluster a new name, so that its nodes and the original's refuse each other. The two
+            clusters must never connect. Reuse the old name only if every old node is permanently gone.
             """,
         options: [
             .init(name: "--from", value: "DIR", help: "the backup"),
-            .init(name: "--data", value: "DIR2", help: "the data directory to make"),
-            .init(name: "--node", value: "N", help: "the node whose directory it will be"),
+            .init(name: "--data", value: "DIR2", help: "the data directory to create"),
+            .init(name: "--node", value: "N", help: "the node that will use the directory"),
             .init(
                 name: "--cluster-name",
                 value: "NAME",
@@ -31,7 +31,7 @@ enum RestoreCommand {
             .init(
                 name: "--segment-mib",
                 value: "N",
-                help: "size of the log's files, as journal.segment_mib (default 64)"
+                help: "log segment size, as journal.segment_mib (default 64)"
             ),
             .json,
         ]
@@ -41,7 +41,7 @@ enum RestoreCommand {
         let node = try arguments.required("--node", 1...65_535)
         let cluster = try arguments.required("--cluster-name")
         guard cluster.utf8.count <= 64, Token.isValid(cluster.utf8) else {
-            throw arguments.failure("--cluster-name must be 1–64 of A-Z a-z 0-9 . _ : -")
+            throw arguments.failure("--cluster-name must be 1–64 characters of A-Z a-z 0-9 . _ : -")
         }
         let mebibytes = try arguments.integer("--segment-mib", 1...1024) ?? 64
         let backup: BackupInspection
@@ -56,7 +56,7 @@ enum RestoreCommand {
             if !names.contains(RestoreMark.file), let name = names.first(where: { $0 != "LOCK" }) {
                 // A node that starts there must still find that its own is gone.
                 directory.removeNewLock()
-                throw CommandFailure(.no, "\(data) is not empty: \(name) is in it")
+                throw CommandFailure(.no, "\(data) is not empty: it contains \(name)")
             }
             backup = try Restoration.restore(
                 from: &from,
@@ -72,7 +72,7 @@ enum RestoreCommand {
         } catch let JournalError.missing(file) where file == BackupManifest.name {
             throw CommandFailure(
                 .no,
-                "\(source): \(file) is not there: this is no backup, or one that was not finished"
+                "\(source): \(file) is missing: the directory is not a complete backup"
             )
         } catch let failure as CommandFailure {
             throw failure
