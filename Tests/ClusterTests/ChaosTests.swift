@@ -124,11 +124,11 @@ extension ClusterTests {
                 run.send(signal)
                 if signal == SIGINT {
                     // The first one ends the faults and judges; the second one ends it all.
-                    try eventually("it says so") { run.errors.contains("ended early") }
+                    try eventually("it says so") { run.errors.contains("ending early") }
                     run.send(signal)
                 }
                 #expect(try run.exitStatus(within: .seconds(30)) == 1, "\(run.errors)")
-                #expect(run.errors.contains("nothing was judged"), "\(run.errors)")
+                #expect(run.errors.contains("nothing was checked"), "\(run.errors)")
                 #expect(left(in: directory) == [])
                 #expect(try processes(of: directory) == [])
                 #expect(!mounts(of: directory))

@@ -114,7 +114,7 @@ extension ClusterTests {
                 }
                 run.send(signal)
                 #expect(try run.exitStatus(within: .seconds(30)) == 1, "\(run.errors)")
-                #expect(run.errors.contains("stopped before it was done"), "\(run.errors)")
+                #expect(run.errors.contains("stopped before the run finished"), "\(run.errors)")
                 #expect(left(in: directory) == [])
                 #expect(try processes(of: directory) == [])
             }

@@ -122,7 +122,7 @@ struct RegionTests {
     func wrong() throws {
         let report = try report([80, 80, 150], wrong: ["x-1 in region 2: decided with 200, late"])
         #expect(!report.isRight)
-        #expect(report.text.contains("1 wrong answers"))
+        #expect(report.text.contains("1 wrong responses"))
         #expect(report.text.contains("x-1 in region 2"))
         #expect(report.page.contains("wrong answers"))
         #expect(try report.json().contains(#""wrong":1"#))

@@ -2,22 +2,22 @@
 enum BenchCommand {
     static let command = Command(
         name: "bench",
-        summary: "load a running cluster; throughput and latency percentiles",
+        summary: "measure the throughput and latency of a running cluster",
         details: """
-            A closed loop: each connection sends its next request when it has the answer to the last.
-            fresh opens attempts and decides them by a signed Twilio callback at the next node;
-            retry sends each callback three times, to three nodes; dup repeats the callbacks of
-            attempts that were decided before. Every answer is checked: status, disposition, bytes.
-            What gets no answer is asked again at the next node, and its latency counts from its first
-            try. In the end a sample is read back. Exits 1 if an answer was wrong or an outcome lost.
-            Ctrl-C ends the load and prints what was measured.
+            Runs a closed loop: each connection sends its next request after the previous response.
+              fresh  opens attempts and decides each with a signed Twilio callback at the next node
+              retry  sends each callback three times, to three nodes
+              dup    repeats the callbacks of attempts that are already decided
+            Checks the status, disposition and body of every response. An unanswered request is retried at
+            the next node; its latency counts from the first try. A sample of outcomes is read back at the end.
+            Exits 1 if a response was wrong or an outcome was lost. Ctrl-C stops the load and prints the results.
             """,
         options: [
             .cluster, .json,
             .init(name: "--workload", value: "NAME", help: "fresh (default), retry or dup"),
             .init(name: "--connections", value: "C", help: "1…10000, over all nodes (default 64)"),
-            .init(name: "--seconds", value: "S", help: "how long to measure (default 10)"),
-            .init(name: "--warmup", value: "S", help: "seconds before that (default 2)"),
+            .init(name: "--seconds", value: "S", help: "measurement time (default 10)"),
+            .init(name: "--warmup", value: "S", help: "warm-up time (default 2)"),
             .init(
                 name: "--attempts",
                 value: "N",
@@ -39,7 +39,7 @@ enum BenchCommand {
             .init(
                 name: "--backup",
                 value: "DIR2",
-                help: "with --state: also as a backup, of which verdict restore makes a cluster"
+                help: "with --state: also write a backup for verdict restore"
             ),
         ]
     ) { arguments throws(CommandFailure) in

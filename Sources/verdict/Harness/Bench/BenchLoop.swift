@@ -227,7 +227,7 @@ final class BenchLoop {
         case .answer(let answer):
             guard connection.job != nil, answer.body.upperBound == count else {
                 // Nothing was asked for that the rest could answer.
-                notedWrong(connection, "an answer to nothing\n", bytes[..<count])
+                notedWrong(connection, "unsolicited response\n", bytes[..<count])
                 connection.job = nil
                 close(connection)
                 return true
@@ -270,7 +270,7 @@ final class BenchLoop {
             "\($0.kind.name) \(workload.attemptName($0.attempt))\($0.isRetried ? ", again" : "")"
         }
         tally.firstWrong =
-            "node \(connection.node + 1) of the file, \(request ?? "nothing asked"): \(reason)"
+            "node \(connection.node + 1) of the file, \(request ?? "no request"): \(reason)"
             + String(decoding: bytes.prefix(2048), as: UTF8.self)
     }
 

@@ -88,15 +88,15 @@ enum BenchReport {
         let tally = result.tally
         var text = """
             errors: \(tally.unavailable) unavailable, \(tally.refused) refused, \
-            \(tally.resets) reset, \(tally.timeouts) timed out (each request was asked again)
-            under way in the end: \(result.unanswered.count), the oldest for \
+            \(tally.resets) reset, \(tally.timeouts) timed out (each request was retried)
+            in flight at the end: \(result.unanswered.count), the oldest for \
             \(milliseconds(result.unanswered.max() ?? 0)) ms
-            wrong answers: \(tally.wrong)
+            wrong responses: \(tally.wrong)
             read back: \(result.readBack.right) right, \(result.readBack.wrong.count) wrong, \
             \(result.readBack.unreadable) not readable
-            the load's own share: \(result.processorMicroseconds) µs of a processor an answer
+            load generator: \(result.processorMicroseconds) µs of CPU time per response
             """
-        if let first = tally.firstWrong { text += "\nfirst wrong answer: \(first)" }
+        if let first = tally.firstWrong { text += "\nfirst wrong response: \(first)" }
         if let first = result.readBack.wrong.first { text += "\nfirst outcome lost: \(first)" }
         return text
     }

@@ -55,7 +55,7 @@ struct BenchRun {
         }
         var result = try measure()
         guard result.tally.count > 0 || result.tally.wrong > 0 else {
-            throw CommandFailure(.unreachable, "no node answered")
+            throw CommandFailure(.unreachable, "no node responded")
         }
         // One signal ends the load, another one the reading.
         var isStopped = false
@@ -73,7 +73,7 @@ struct BenchRun {
             loop.isPrepared || loop.tally.wrong > 0
         }
         guard loop.tally.wrong == 0 else {
-            throw CommandFailure(.no, "a wrong answer: \(loop.tally.firstWrong ?? "")")
+            throw CommandFailure(.no, "wrong response: \(loop.tally.firstWrong ?? "")")
         }
         guard !loop.wasStopped else {
             throw CommandFailure(.no, "stopped before anything was measured")
@@ -81,7 +81,7 @@ struct BenchRun {
         guard loop.isPrepared else {
             throw CommandFailure(
                 .unreachable,
-                "\(settings.attempts) attempts are not decided within \(limit) s"
+                "\(settings.attempts) attempts were not decided within \(limit) s"
             )
         }
     }

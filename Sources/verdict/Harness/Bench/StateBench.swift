@@ -53,7 +53,7 @@ enum StateBench {
     ///
     /// - Returns: what was measured, for people.
     static func measure(_ directory: String, attempts: Int) throws(CommandFailure) -> String {
-        let remark = Allocator.avoidPauses() ? "" : "the allocator takes no settings\n"
+        let remark = Allocator.avoidPauses() ? "" : "the allocator could not be tuned\n"
         do {
             return try remark + (attempts == 0 ? start(directory) : fill(directory, attempts))
         } catch {
@@ -78,9 +78,9 @@ enum StateBench {
         let after = residentBytes()
         let count = max(1, machine.settledCount)
         return """
-            \(count) attempts in \(store.runCount) runs of \(store.runBytes) bytes: loaded in \
+            \(count) attempts in \(store.runCount) data files of \(store.runBytes) bytes: loaded in \
             \(took / 1_000_000) ms, \(after - before) bytes of memory, \
-            \((after - before) / count) an attempt
+            \((after - before) / count) per attempt
 
             """
     }
@@ -153,9 +153,9 @@ enum StateBench {
         }
         let took = Clock.monotonic() - begun
         return """
-            \(attempts) attempts in \(took / 1_000_000) ms, \(store.runCount) runs of \
+            \(attempts) attempts in \(took / 1_000_000) ms, \(store.runCount) data files of \
             \(store.runBytes) bytes, \(residentBytes()) bytes resident
-            µs a step (p50, p99.9, max): begin \(longest.begin.text), encode \(longest.encode.text), \
+            µs per step (p50, p99.9, max): begin \(longest.begin.text), encode \(longest.encode.text), \
             settle \(longest.settle.text), evict \(longest.evict.text)
 
             """

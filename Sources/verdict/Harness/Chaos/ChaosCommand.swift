@@ -4,52 +4,51 @@ import Chaos
 enum ChaosCommand {
     static let command = Command(
         name: "chaos",
-        summary: "real nodes under load and faults; judge what clients were told",
+        summary: "test real nodes under load and injected faults",
         details: """
-            Starts a cluster of its own, posts signed callbacks of many attempts to it as platforms do,
-            and brings about faults that a seed decides: kills, pauses, cuts, bad disks, wrong clocks.
-            Then it heals the cluster, hears the answers again from every node, reads every timeline, and
-            judges it all. Exits 1 if a promise is broken. cluster/chaos builds first and gives it what
-            it needs for faults of disks and clocks.
+            Starts its own cluster, posts signed callbacks to it, and injects faults chosen by a seed: kills,
+            pauses, partitions, disk faults and clock skew. Then it heals the cluster, replays requests at
+            every node, reads every timeline and checks the history. Exits 1 if an invariant is violated.
+            Disk and clock faults need --faults-source; cluster/chaos builds Verdict and sets it.
 
-            Ctrl-C ends the faults early and judges what there is; again, or SIGTERM, stops at once.
-            All processes, mounts and files go with it; files stay if a promise is broken.
+            Ctrl-C ends the faults early and checks the history so far. A second Ctrl-C or SIGTERM stops at
+            once. All processes, mounts and files are removed; the files are kept after a violation.
             """,
         options: [
-            .init(name: "--seconds", value: "S", help: "load and faults for so long (default 60)"),
+            .init(name: "--seconds", value: "S", help: "duration of load and faults (default 60)"),
             .init(
                 name: "--seed",
                 value: "K",
-                help: "what is posted and what breaks (default random)"
+                help: "seed for the load and the faults (default random)"
             ),
             .init(name: "--nodes", value: "N", help: "3…5 (default 3)"),
-            .init(name: "--rate", value: "R", help: "attempts opened a second (default 40)"),
-            .init(name: "--reads", value: "R", help: "reads a second (default 20)"),
-            .init(name: "--connections", value: "C", help: "of all platforms (default 96)"),
+            .init(name: "--rate", value: "R", help: "attempts opened per second (default 40)"),
+            .init(name: "--reads", value: "R", help: "reads per second (default 20)"),
+            .init(name: "--connections", value: "C", help: "total client connections (default 96)"),
             .init(
                 name: "--patience-ms",
                 value: "MS",
-                help: "how long a platform waits for an answer (default 4000)"
+                help: "client request timeout (default 4000)"
             ),
             .init(
                 name: "--recovery",
                 value: "S",
-                help: "how long recovery may take after the last fault (default 60)"
+                help: "recovery time limit after the last fault (default 60)"
             ),
             .init(
                 name: "--replays",
                 value: "N",
-                help: "requests sent again in the end (default 60000)"
+                help: "requests to replay at the end (default 60000)"
             ),
             .init(
                 name: "--faults",
                 value: "LIST",
-                help: "only these kinds, separated by commas; \"none\" for none"
+                help: "comma-separated fault kinds to inject; \"none\" for none"
             ),
             .init(name: "--history", value: "FILE", help: "write the history as JSON lines"),
             .report,
             .json,
-            .init(name: "--faults-source", value: "FILE", help: "cluster/faults.c"),
+            .init(name: "--faults-source", value: "FILE", help: "the path of cluster/faults.c"),
         ] + RunDirectory.options
     ) { arguments throws(CommandFailure) in
         var settings = try settings(arguments)
@@ -69,10 +68,10 @@ enum ChaosCommand {
             Terminal.print(arguments.has("--json") ? try report.json() : report.text)
             if report.judgement.holds { return .done }
             isKept = true
-            Terminal.error("again: \(report.command)")
+            Terminal.error("to reproduce: \(report.command)")
             return .no
         } catch is ChaosRun.Aborted {
-            throw CommandFailure(.no, "stopped; nothing was judged")
+            throw CommandFailure(.no, "stopped; nothing was checked")
         } catch {
             isKept = true
             throw CommandFailure(wrapping: error)

@@ -148,7 +148,7 @@ final class ChaosNodes {
             // As whoever looks after processes would, after a moment.
             node.startsAgainAt = now + 500_000_000
             if unexpectedEnds.count > 50 {
-                throw CommandFailure(.no, "nodes end again and again: \(unexpectedEnds[0])")
+                throw CommandFailure(.no, "nodes keep exiting: \(unexpectedEnds[0])")
             }
         }
     }

@@ -106,7 +106,7 @@ final class ChaosRun: HarnessRun {
         try chaos(load, director, monitor, until: loadBegan + seconds(settings.seconds))
         let end = try heal(load, director, monitor)
         let sweep = try settle(load, director, monitor)
-        progress.say("judging")
+        progress.say("checking the history")
         return judge(load, director, monitor, sweep, end: end)
     }
 
@@ -148,7 +148,7 @@ final class ChaosRun: HarnessRun {
     ) throws {
         tellProgress(load, director, monitor)
         try run(until: end) { self.isInterrupted }
-        if isInterrupted { Terminal.error("\nended early; again to stop at once") }
+        if isInterrupted { Terminal.error("\nending early; press Ctrl-C again to stop at once") }
         try director.takeFailure()
     }
 
@@ -194,7 +194,7 @@ final class ChaosRun: HarnessRun {
     ) throws -> ChaosSweep {
         let sweep = ChaosSweep(loop, load, requests, addresses: addresses)
         let isOver = { self.check() != nil }
-        progress.say("hearing answers again")
+        progress.say("replaying requests")
         try sweep.replay(limit: settings.replays, until: isOver)
         // The log's time may be ahead by as much as a clock was, and deadlines with it.
         let wait = AttemptScript.grace * 1000 + director.largestLead + 2000

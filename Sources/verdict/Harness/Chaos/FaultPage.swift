@@ -14,7 +14,7 @@ import Glibc
         self.path = path
         let descriptor = unsafe open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0, ftruncate(descriptor, 4096) == 0 else {
-            throw CommandFailure(.no, "\(path): cannot be made: errno \(errno)")
+            throw CommandFailure(.no, "\(path): cannot be created: errno \(errno)")
         }
         defer { close(descriptor) }
         let memory = unsafe mmap(nil, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor, 0)

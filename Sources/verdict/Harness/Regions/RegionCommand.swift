@@ -2,18 +2,17 @@
 enum RegionCommand {
     static let command = Command(
         name: "regions",
-        summary: "nodes in regions far apart, on this machine; what a decision takes in each",
+        summary: "measure decision latency across emulated regions",
         details: """
-            Starts a cluster of its own, a node in each region, with relays between them that hold back
-            what passes for half of a round trip each way. The platforms of each region post to its own
-            node. Prints for each region how long fresh decisions and repeats take, beside the bound that
-            no protocol goes below and beside plain forwarding, the same with commit inference off.
-            Exits 1 if an answer was wrong or a target was missed.
+            Starts its own cluster with one node per region. Relays between the nodes add half the round-trip
+            time in each direction. Clients in each region post to the local node. Prints each region's
+            latency for fresh decisions and repeats, next to the theoretical lower bound and plain forwarding
+            (commit inference off). Exits 1 if a response was wrong or a target was missed.
 
-            Matrices, by name: \(RegionMatrix.known.map(\.name).joined(separator: ", ")). A file is
+            Built-in matrices: \(RegionMatrix.known.map(\.name).joined(separator: ", ")). A file is
             JSON5: {regions: ["a", "b", "c"], round_trip_ms: [[0, 80, 150], [80, 0, 220], [150, 220, 0]]}.
 
-            Ctrl-C or SIGTERM stops it; its processes and files go with it.
+            Ctrl-C or SIGTERM stops the run and removes its processes and files.
             """,
         options: [
             .init(name: "--nodes", value: "N", help: "3 or 5 (default 3)"),
@@ -21,28 +20,35 @@ enum RegionCommand {
                 name: "--matrix",
                 value: "FILE",
                 help:
-                    "round trips, by name or from a file (default \(standard(3)); of five \(standard(5)))"
+                    "round-trip matrix name or file (default \(standard(3)); \(standard(5)) for 5 nodes)"
             ),
-            .init(name: "--seconds", value: "S", help: "measure for so long (default 10)"),
-            .init(name: "--warmup", value: "S", help: "load before that (default 2)"),
-            .init(name: "--rate", value: "R", help: "attempts a second in a region (default 20)"),
+            .init(name: "--seconds", value: "S", help: "measurement time (default 10)"),
+            .init(name: "--warmup", value: "S", help: "warm-up time (default 2)"),
+            .init(
+                name: "--rate",
+                value: "R",
+                help: "attempts per second in each region (default 20)"
+            ),
             .init(
                 name: "--leader",
                 value: "REGION",
-                help: "where the leader is: best (default), worst, or a region"
+                help: "leader placement: best (default), worst, or a region"
             ),
-            .init(name: "--no-plain", help: "leave plain forwarding out"),
-            .init(name: "--failover", help: "lose the leader's region, in each of some ways"),
+            .init(name: "--no-plain", help: "skip the plain forwarding measurement"),
+            .init(
+                name: "--failover",
+                help: "also measure failover after losing the leader's region"
+            ),
             .init(
                 name: "--losses",
                 value: "LIST",
                 help:
-                    "only in these ways: \(RegionLoss.allCases.map(\.rawValue).joined(separator: ","))"
+                    "failure modes to test: \(RegionLoss.allCases.map(\.rawValue).joined(separator: ","))"
             ),
             .init(
                 name: "--rounds",
                 value: "N",
-                help: "cut a region off and heal it, so often; is any callback lost?"
+                help: "partition and heal a region N times, and check for lost callbacks"
             ),
             .report,
             .json,
@@ -83,7 +89,7 @@ enum RegionCommand {
         case let name?:
             guard let place = matrix.regions.firstIndex(of: name) else {
                 let names = matrix.regions.joined(separator: ", ")
-                throw arguments.failure("--leader: \"\(name)\" is none of best, worst, \(names)")
+                throw arguments.failure("--leader: \"\(name)\" is not one of best, worst, \(names)")
             }
             settings.leader = .node(place + 1)
         }
@@ -109,14 +115,16 @@ enum RegionCommand {
         let nodes = try arguments.integer("--nodes", 3...RegionMatrix.mostRegions)
         guard let name = arguments.value("--matrix") else {
             guard let matrix = RegionMatrix.standard(nodes: nodes ?? 3) else {
-                throw arguments.failure("--nodes \(nodes ?? 3): give a --matrix of so many regions")
+                throw arguments.failure(
+                    "--nodes \(nodes ?? 3): give a --matrix with that many regions"
+                )
             }
             return matrix
         }
         let matrix = try RegionMatrix.load(name)
         if let nodes, nodes != matrix.count {
             throw arguments.failure(
-                "--nodes is \(nodes), the regions of \(name) are \(matrix.count)"
+                "--nodes is \(nodes), but \(name) has \(matrix.count) regions"
             )
         }
         return matrix

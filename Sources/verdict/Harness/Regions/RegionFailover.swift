@@ -91,7 +91,7 @@ extension RegionReport {
         let headings =
             ["region is"] + matrix.regions + ["bound", "repeats there p99", "within"]
         text += Terminal.table(headings, rows, right: Set(1..<(headings.count - 1)))
-        text += "bound: 4 times the longest round trip between those left, and 500 ms\n"
+        text += "bound: 4 times the longest round trip between the surviving regions, plus 500 ms\n"
         return text
     }
 }

@@ -159,23 +159,23 @@ extension RegionReport {
             return row
         }
         var text = """
-            \(matrix.name): \(matrix.count) regions, \(rate) attempts a second in each for \
+            \(matrix.name): \(matrix.count) regions, \(rate) attempts per second in each for \
             \(seconds) s; all times in ms
-            leader: \(inferring.leader.map { matrix.regions[$0 - 1] } ?? "moved while it was measured")\
-            ; best corner: \(bestLeader.map { matrix.regions[$0 - 1] } ?? "-")
+            leader: \(inferring.leader.map { matrix.regions[$0 - 1] } ?? "moved during the measurement")\
+            ; best leader: \(bestLeader.map { matrix.regions[$0 - 1] } ?? "-")
 
             \(Terminal.table(headings, rows, right: Set(2..<headings.count).subtracting([5, 8])))
             """
         text += """
             within: p50 of fresh decisions at most 5 % + 2 ms above \(
-                matrix.count == 3 ? "the bound" : "what the protocol takes from there"
+                matrix.count == 3 ? "the bound" : "the expected latency with this leader"
             ); p99 of repeats at most 1 ms
             """
         for pass in passes {
             let name = pass.infers ? "commit inference" : "plain forwarding"
             let count = pass.regions.reduce(0) { $0 + $1.decided.count }
             text += "\n\(name): \(count) decisions, \(pass.failures.count) requests failed, "
-            text += "\(pass.wrong.count) wrong answers"
+            text += "\(pass.wrong.count) wrong responses"
             for line in pass.wrong.prefix(3) { text += "\n  wrong: \(line)" }
             for line in pass.failures.prefix(3) { text += "\n  failed: \(line)" }
         }

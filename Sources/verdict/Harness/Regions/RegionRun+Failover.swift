@@ -16,7 +16,7 @@ extension RegionRun {
     private func failover(_ kind: RegionLoss) throws -> RegionFailover {
         let cluster = try start("failover-\(kind.rawValue)", infers: true)
         guard let leader = cluster.monitor.leader else {
-            throw CommandFailure(.no, "no node leads")
+            throw CommandFailure(.no, "there is no leader")
         }
         let trips = settings.matrix.roundTrips
         Terminal.error("\(settings.matrix.regions[leader - 1]) leads, and is \(kind.words)")
@@ -31,7 +31,7 @@ extension RegionRun {
         let samples = cluster.load.samples
         let wrong = cluster.load.wrong
         end(cluster)
-        if let first = wrong.first { throw CommandFailure(.no, "a wrong answer: \(first)") }
+        if let first = wrong.first { throw CommandFailure(.no, "wrong response: \(first)") }
         let survivors = settings.matrix.regions.indices.filter { $0 != leader - 1 }
         var longest: UInt64 = 0
         for a in survivors {

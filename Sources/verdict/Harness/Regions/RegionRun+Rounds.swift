@@ -27,7 +27,7 @@ extension RegionRun {
     func rounds() throws -> RegionRounds? {
         guard settings.rounds > 0 else { return nil }
         let cluster = try start("rounds", infers: true)
-        Terminal.error("\(settings.rounds) rounds of a region that is cut off and healed")
+        Terminal.error("\(settings.rounds) rounds of partitioning and healing a region")
         let requests = try HarnessRequests(cluster.nodes.file)
         let client = HarnessClient(loop, addresses: cluster.nodes.addresses, limit: 8)
         defer { client.abandon() }
@@ -93,7 +93,7 @@ extension RegionRun {
             guard let answer = try ask(client, node, bytes), answer.status / 100 == 2 else {
                 throw CommandFailure(
                     .no,
-                    "\(attempt): node \(node + 1) takes nothing after healing"
+                    "\(attempt): node \(node + 1) accepts no callback after healing"
                 )
             }
         }
@@ -134,7 +134,7 @@ extension RegionRun {
                 let answer = try ask(client, node, requests.get(path, node: node))
                 guard let answer, answer.status == 200,
                     let timeline: Timeline = JSON.decode(answer.body)
-                else { throw CommandFailure(.no, "node \(node + 1) does not show \(path)") }
+                else { throw CommandFailure(.no, "node \(node + 1) does not return \(path)") }
                 entries = timeline.entries.filter { $0.event == "ended" }
                 missing = calls.filter { call in !entries.contains { $0.call == call.name } }
                 guard loop.now < until else { break }

@@ -153,7 +153,7 @@ final class RegionRun: HarnessRun {
         guard isThere else {
             throw CommandFailure(
                 .no,
-                "node \(wanted) does not lead: \(nodes.lastLines(of: monitor.leader ?? wanted))"
+                "node \(wanted) did not become leader: \(nodes.lastLines(of: monitor.leader ?? wanted))"
             )
         }
     }
@@ -230,7 +230,7 @@ final class RegionRun: HarnessRun {
             let log = current.lastLines(of: node)
             return CommandFailure(
                 .no,
-                "node \(node) ended with status \(process.status ?? 0): \(log)"
+                "node \(node) exited with status \(process.status ?? 0): \(log)"
             )
         }
         return nil
@@ -238,7 +238,7 @@ final class RegionRun: HarnessRun {
 
     func check() -> (any Error)? {
         while loop.nextSignal() != nil {
-            failure = CommandFailure(.no, "stopped before it was done")
+            failure = CommandFailure(.no, "stopped before the run finished")
         }
         if failure == nil, let end = unexpectedEnd { failure = end }
         return failure

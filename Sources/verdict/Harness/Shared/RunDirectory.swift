@@ -6,13 +6,13 @@ struct RunDirectory {
 
     /// The options that every harness with its own cluster takes.
     static let options: [Command.Option] = [
-        .init(name: "--binary", value: "FILE", help: "the nodes run this build"),
+        .init(name: "--binary", value: "FILE", help: "the verdict binary that the nodes run"),
         .init(
             name: "--data",
             value: "DIR",
-            help: "where the nodes' files are, in a new directory (default: temporary)"
+            help: "parent directory for the nodes' files (default: temporary)"
         ),
-        .init(name: "--keep", help: "leave the files there"),
+        .init(name: "--keep", help: "keep the nodes' files afterwards"),
     ]
 
     /// Creates it under `--data`, or under the temporary directory.

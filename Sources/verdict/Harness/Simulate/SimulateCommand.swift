@@ -5,38 +5,50 @@ import Simulator
 enum SimulateCommand {
     static let command = Command(
         name: "simulate",
-        summary: "look for broken promises in simulated clusters",
+        summary: "search for invariant violations in simulated clusters",
         details: """
-            Each run is a cluster of one to five whole nodes, their network, disks and clocks,
-            and the platforms that call them, in one deterministic world that a seed decides. Faults
-            come for as long as the seed says; then the world heals, and the cluster has to.
-            On a broken promise prints the seed, what was broken and the command that replays it.
+            Each run simulates one to five complete nodes, with their network, disks, clocks and calling
+            platforms. The seed determines the whole run. Faults are injected first; the cluster must then
+            recover in a fault-free period. On a violation, prints the seed, the invariant and the command
+            that replays the run.
             """,
         options: [
-            .init(name: "--seed", value: "K", help: "the first seed (default: drawn)"),
+            .init(name: "--seed", value: "K", help: "the first seed (default: random)"),
             .init(
                 name: "--runs",
                 value: "N",
                 help: "seeds to run (default 1 with --seed, else 20)"
             ),
-            .init(name: "--minutes", value: "M", help: "virtual minutes of a run (default 10)"),
+            .init(name: "--minutes", value: "M", help: "virtual minutes per run (default 10)"),
             .init(name: "--seconds", value: "S", help: "stop starting runs after S real seconds"),
-            .init(name: "--jobs", value: "J", help: "processes at a time (default: one a core)"),
-            .init(name: "--nodes", value: "N", help: "nodes, instead of what the seed draws"),
+            .init(name: "--jobs", value: "J", help: "parallel processes (default: one per core)"),
+            .init(
+                name: "--nodes",
+                value: "N",
+                help: "number of nodes (default: chosen by the seed)"
+            ),
             .init(name: "--keep-going", help: "do not stop at the first violation"),
             .init(name: "--corpus", value: "FILE", help: "run the seeds of a file instead"),
-            .init(name: "--trace", help: "print what happens"),
-            .init(name: "--trace-from", value: "S", help: "the same, from virtual second S on"),
-            .init(name: "--minimize", help: "leave out what a failing run does not need"),
-            .init(name: "--drop-faults", value: "LIST", help: "planned faults left out: 0-4,7"),
-            .init(name: "--drop-attempts", value: "LIST", help: "planned attempts left out"),
+            .init(name: "--trace", help: "print a trace of events"),
+            .init(name: "--trace-from", value: "S", help: "print the trace from virtual second S"),
+            .init(name: "--minimize", help: "shrink a failing run"),
+            .init(
+                name: "--drop-faults",
+                value: "LIST",
+                help: "planned faults to omit, such as 0-4,7"
+            ),
+            .init(name: "--drop-attempts", value: "LIST", help: "planned attempts to omit"),
             .init(
                 name: "--without",
                 value: "LIST",
-                help: "of loss, duplication, reordering, corruption, jitter, skew, directories"
+                help:
+                    "disable any of loss, duplication, reordering, corruption, jitter, skew, directories"
             ),
-            .init(name: "--mutant", value: "NAME", help: "plant this bug (mutant builds only)"),
-            .init(name: "--mutants", help: "find every planted bug (mutant builds only)"),
+            .init(name: "--mutant", value: "NAME", help: "enable this mutant (mutant builds only)"),
+            .init(
+                name: "--mutants",
+                help: "check that every mutant is detected (mutant builds only)"
+            ),
             .init(name: "--worker", help: "print results for a parent process"),
             .init(name: "--stride", value: "N", help: "distance between seeds"),
         ],
@@ -107,7 +119,7 @@ enum SimulateCommand {
         options.droppedAttempts = try list("--drop-attempts", arguments)
         for name in (arguments.value("--without") ?? "").split(separator: ",") {
             guard let ambient = RunOptions.Ambient(rawValue: String(name)) else {
-                throw arguments.failure("--without does not know \"\(name)\"")
+                throw arguments.failure("--without: unknown value \"\(name)\"")
             }
             options.without.insert(ambient)
         }
@@ -129,7 +141,7 @@ enum SimulateCommand {
         guard Mutants.names.contains(name) else {
             throw arguments.failure(
                 Mutants.names.isEmpty
-                    ? "this build holds no mutants" : "there is no mutant \"\(name)\""
+                    ? "this build has no mutants" : "there is no mutant \"\(name)\""
             )
         }
         return ["--mutant", name]
@@ -224,7 +236,7 @@ enum SimulateCommand {
             Terminal.print(report.summary)
             if let violation = report.violation { explain(violation, options, []) }
         }
-        guard totals.runs > 0 else { throw CommandFailure(.usage, "\(file) names no seed") }
+        guard totals.runs > 0 else { throw CommandFailure(.usage, "\(file) contains no seed") }
         Terminal.print(totals.text)
         return totals.violations == 0 ? .done : .no
     }

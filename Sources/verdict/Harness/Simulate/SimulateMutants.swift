@@ -8,7 +8,7 @@ enum SimulateMutants {
         upTo runs: UInt64
     ) throws(CommandFailure) -> ExitStatus {
         guard !Mutants.names.isEmpty else {
-            throw CommandFailure(.usage, "this build holds no mutants; see docs/testing.md")
+            throw CommandFailure(.usage, "this build has no mutants; see docs/testing.md")
         }
         var rows: [[String]] = []
         var missed = 0
@@ -27,7 +27,7 @@ enum SimulateMutants {
             if found != nil, try SimulateSearch.once(options).violation != nil {
                 missed += 1
                 rows.append([name, "FAILS WITHOUT IT", "\(tried)", "\(options.seed)"])
-                Terminal.print("\(name): seed \(options.seed) fails without it, too")
+                Terminal.print("\(name): seed \(options.seed) also fails without the mutant")
             } else if let found, let violation = found.violation {
                 rows.append([name, violation.checker, "\(tried)", "\(found.seed)"])
                 Terminal.print("\(name): \(violation.checker), \(tried) seeds: \(violation.what)")
