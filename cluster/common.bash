@@ -30,8 +30,8 @@ resolve_directory() {
 
 require_cluster() {
     resolve_directory
-    [ -f "$directory/cluster.json" ] || fail "there is no cluster in $directory; cluster/up starts one"
-    [ -x "$verdict" ] || fail "$verdict is missing; cluster/up makes the release build"
+    [ -f "$directory/cluster.json" ] || fail "there is no cluster in $directory; start one with cluster/up"
+    [ -x "$verdict" ] || fail "$verdict is missing; build it with cluster/up"
 }
 
 # Reads the command line of a script that takes one node: sets node and directory.
@@ -48,7 +48,7 @@ one_node() {
                 ;;
         esac
     done
-    [[ "$node" =~ ^[1-9]$ ]] || usage_error "the number of a node is missing or is none: \"$node\""
+    [[ "$node" =~ ^[1-9]$ ]] || usage_error "expected a node number from 1 to 9, got \"$node\""
     require_cluster
     # Its exit status 2 says that there is no such node.
     process_of "$node" >/dev/null || [ $? -eq 1 ] || exit 2
