@@ -50,7 +50,7 @@ package struct BodyReader {
         guard let configured = flow(body.flow) else {
             throw .invalid(
                 field: "flow",
-                body.flow == nil ? "must be there: no flow is the default" : "no such flow is known"
+                body.flow == nil ? "is required: there is no default flow" : "no such flow is known"
             )
         }
         let subject = body.subject ?? ""
@@ -115,7 +115,10 @@ package struct BodyReader {
             }
             // Nothing but visible ASCII: the URL goes into headers and documents of platforms.
             guard target.url.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
-                throw .invalid(field: field, "must be a URL in ASCII, everything else encoded")
+                throw .invalid(
+                    field: field,
+                    "must be an ASCII URL; percent-encode other characters"
+                )
             }
             guard allowsTarget(target.url) else {
                 throw .invalid(field: field, "is not under any of the allowed targets")
@@ -180,14 +183,14 @@ package struct BodyReader {
     private static func idempotencyKey(_ headers: Headers) throws(Problem) -> CallbackKey? {
         guard let value = headers.first("idempotency-key") else { return nil }
         guard headers.count("idempotency-key") == 1 else {
-            throw .invalid(field: "Idempotency-Key", "must be there once")
+            throw .invalid(field: "Idempotency-Key", "must appear only once")
         }
         guard let text = IdempotencyKey.parse(value),
             let key = CallbackKey(provider: provider, chosen: text)
         else {
             throw .invalid(
                 field: "Idempotency-Key",
-                "must be 1 to 255 printable ASCII characters, in quotes if a space is among them"
+                "must be 1 to 255 printable ASCII characters, quoted if they include a space"
             )
         }
         return key

@@ -33,7 +33,7 @@ struct CallbackBody: Decodable {
             ]
         )
         guard let name = try object.value(String.self, "event", expected: "a string") else {
-            throw Problem.invalid(field: "event", "must be there")
+            throw Problem.invalid(field: "event", "is required")
         }
         guard let kind = EventKind(name: name) else {
             throw Problem.invalid(
@@ -88,7 +88,7 @@ struct CallbackBody: Decodable {
         try checkMember("digits", isThere: digits != nil, goesWith: .digits)
         try checkMember("outcome", isThere: outcome != nil, goesWith: .outcome)
         if status != nil, event != .ended {
-            throw .invalid(field: "status", "goes with the event ended only")
+            throw .invalid(field: "status", "is only allowed with the event ended")
         }
         if let digits, !BodyLimits.isDigits(digits) {
             throw .invalid(field: "digits", "must be 1 to 32 characters of 0-9 * #")
@@ -99,17 +99,17 @@ struct CallbackBody: Decodable {
         switch event {
         case .initiated, .ringing, .answered, .ended:
             guard call != nil else {
-                throw .invalid(field: "call", "must be there: the event is a call's progress")
+                throw .invalid(field: "call", "is required for call progress events")
             }
         case .digits:
             guard !hasKey else { return }
             guard call != nil else {
-                throw .invalid(field: "call", "must be there without an Idempotency-Key")
+                throw .invalid(field: "call", "is required without an Idempotency-Key")
             }
             guard sequence != nil else {
                 throw .invalid(
                     field: "sequence",
-                    "must be there without an Idempotency-Key: else two tries look like one"
+                    "is required without an Idempotency-Key, to tell one try from the next"
                 )
             }
         case .outcome, .cancel, .poll: return
@@ -122,10 +122,10 @@ struct CallbackBody: Decodable {
         goesWith kind: EventKind
     ) throws(Problem) {
         if isThere && event != kind {
-            throw .invalid(field: name, "goes with the event \(kind.name) only")
+            throw .invalid(field: name, "is only allowed with the event \(kind.name)")
         }
         if !isThere && event == kind {
-            throw .invalid(field: name, "must be there: the event is \(kind.name)")
+            throw .invalid(field: name, "is required for the event \(kind.name)")
         }
     }
 }

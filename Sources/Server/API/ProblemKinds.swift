@@ -92,7 +92,7 @@ extension Problem {
             .unauthenticated,
             tokenGiven
                 ? "the bearer token is not known"
-                : "this route takes a bearer token in Authorization"
+                : "this route needs a bearer token in the Authorization header"
         )
         let error = tokenGiven ? ", error=\"invalid_token\"" : ""
         problem.headers = [
@@ -118,18 +118,18 @@ extension Problem {
         Problem(.badSignature, detail)
     }
 
-    package static let unknownRoute = Problem(.unknownRoute, "the path leads to no route")
+    package static let unknownRoute = Problem(.unknownRoute, "no route matches the path")
     package static let unknownProvider = Problem(
         .unknownProvider,
         "no provider of this name is configured"
     )
     package static let unknownAttempt = Problem(
         .unknownAttempt,
-        "there is no such attempt: it was never opened, or was forgotten after its time; a callback opens none"
+        "the attempt was never opened, or was deleted after its retention period; a callback does not open an attempt"
     )
 
     package static func wrongMethod(allow: String) -> Problem {
-        var problem = Problem(.wrongMethod, "the route takes \(allow)")
+        var problem = Problem(.wrongMethod, "the route allows \(allow)")
         problem.headers = [Header(name: "Allow", value: allow)]
         return problem
     }
@@ -137,7 +137,7 @@ extension Problem {
     package static func openedDifferently(differs: [String]) -> Problem {
         var problem = Problem(
             .openedDifferently,
-            "the attempt exists and was opened with other values; it stays as it was"
+            "the attempt was already opened with different values; it is unchanged"
         )
         problem.differs = differs
         return problem
@@ -160,7 +160,12 @@ extension Problem {
     }
 
     package static func overloaded(retryAfter: UInt32) -> Problem {
-        busy(.overloaded, "the node has as much waiting as it may hold", retryAfter, leader: nil)
+        busy(
+            .overloaded,
+            "the node has too many pending requests; retry later",
+            retryAfter,
+            leader: nil
+        )
     }
 
     package static func noQuorum(retryAfter: UInt32, leader: UInt32? = nil) -> Problem {
@@ -171,7 +176,7 @@ extension Problem {
     package static func notHandedOver(to node: UInt32, leader: UInt32?) -> Problem {
         busy(
             .notHandedOver,
-            "node \(node) did not take over: it cannot be reached, is behind, or its disk hangs or is full",
+            "node \(node) did not become leader: it is unreachable or behind, or its disk is stalled or full",
             1,
             leader: leader
         )
@@ -191,7 +196,7 @@ extension Problem {
     package static func recordUnread(retryAfter: UInt32) -> Problem {
         busy(
             .undecidedInTime,
-            "this node cannot read the attempt's record now: its disk is slow, or its state damaged; ask another",
+            "this node cannot read the attempt's record: its disk is slow or its state is corrupt; try another node",
             retryAfter,
             leader: nil
         )
@@ -201,21 +206,21 @@ extension Problem {
     package static func behind(retryAfter: UInt32, leader: UInt32?) -> Problem {
         busy(
             .undecidedInTime,
-            "this node lacks entries that were committed long ago, and is catching up; ask another",
+            "this node is behind and is catching up; try another node",
             retryAfter,
             leader: leader
         )
     }
 
     package static func stopping(retryAfter: UInt32) -> Problem {
-        busy(.stopping, "the node is stopping; ask another", retryAfter, leader: nil)
+        busy(.stopping, "the node is stopping; try another node", retryAfter, leader: nil)
     }
 
     /// A write has been under way for so long that the disk may hang.
     package static func diskStalled(retryAfter: UInt32) -> Problem {
         busy(
             .diskStalled,
-            "a write does not end on this node; ask another",
+            "a disk write has stalled on this node; try another node",
             retryAfter,
             leader: nil
         )
@@ -225,7 +230,7 @@ extension Problem {
     package static func intakeFull(retryAfter: UInt32, leader: UInt32?) -> Problem {
         busy(
             .intakeFull,
-            "no majority of the nodes can be reached, and this node holds as many callbacks for later as it may",
+            "no majority of the nodes can be reached, and this node's intake is full; retry later or try another node",
             retryAfter,
             leader: leader
         )
@@ -243,8 +248,8 @@ extension Problem {
         busy(
             .diskFull,
             isOwn
-                ? "this node has no room on its disk; what is decided is still answered, and others may take it"
-                : "most of the nodes have no room on their disks; what is decided is still answered",
+                ? "this node's disk is full; it still answers for decided attempts; try another node"
+                : "the disks of most nodes are full; they still answer for decided attempts; free disk space",
             retryAfter,
             leader: leader
         )
@@ -254,8 +259,8 @@ extension Problem {
     package static func notWaiting(_ node: UInt32) -> Problem {
         Problem(
             .notWaiting,
-            "no data directory of node \(node) is refused here: if node \(node) takes part, "
-                + "nothing is to be done; else start it, and ask a node that refuses it"
+            "this node has not refused node \(node); if node \(node) is healthy, no action is needed; "
+                + "otherwise start it and ask a node that refuses it"
         )
     }
 
@@ -263,8 +268,8 @@ extension Problem {
     package static func cannotReadmit(_ node: UInt32, _ there: Int, of needed: Int) -> Problem {
         busy(
             .noQuorum,
-            "node \(node) can be let in by \(needed) other nodes whose logs are whole, of which \(there) can be reached; "
-                + "if there are no more, put its right directory back, or restore a backup to a new cluster",
+            "readmitting node \(node) needs \(needed) other nodes with complete logs, and \(there) can be reached; "
+                + "if no more are available, put back its original data directory, or restore a backup to a new cluster",
             5,
             leader: nil
         )
@@ -272,17 +277,17 @@ extension Problem {
 
     package static let unknownBackup = Problem(
         .unknownBackup,
-        "this node keeps no backup of this name: it was never begun here, is done, or was not asked for in time"
+        "this node has no backup of this name: it was not started here, has finished, or has timed out"
     )
 
     /// The backup is there, and what is asked of it is not.
     package static let notInBackup = Problem(
         .unknownBackup,
-        "the backup is not ready yet, or has no such piece"
+        "the backup is not ready yet, or has no such chunk"
     )
 
     package static func noBackupNow(_ reason: String) -> Problem {
-        busy(.noBackupNow, "\(reason); ask another node", 5, leader: nil)
+        busy(.noBackupNow, "\(reason); try another node", 5, leader: nil)
     }
 
     package static func upgradeNotFinished(field: String) -> Problem {
@@ -309,13 +314,13 @@ extension Problem {
 
     static let noSigningKey = busy(
         .noSigningKey,
-        "the redirect needs a proof; add signing_keys to this node's secrets file, or ask another node",
+        "the redirect needs a proof; add signing_keys to this node's secrets file, or try another node",
         5,
         leader: nil
     )
 
     package static func otherNode(_ node: UInt32) -> Problem {
-        Problem(.otherNode, "node \(node) has to be asked itself")
+        Problem(.otherNode, "send this request to node \(node)")
     }
 
     /// The node is to build its state anew, and has to keep it.
@@ -324,13 +329,13 @@ extension Problem {
         case .isAlone:
             self.init(
                 .stateNeeded,
-                "this node is alone, so nobody has another state to give it; if its own is wrong, restore a backup"
+                "a single-node cluster has no peer to rebuild from; if the state is wrong, restore a backup"
             )
         case .isNeeded(let serving, let needed):
             self.init(
                 .stateNeeded,
-                "\(serving) of the other nodes serve, and \(needed) have to while this one builds its state anew; "
-                    + "ask again when verdict status says that they are healthy"
+                "\(serving) of the other nodes are serving, and a rebuild needs \(needed); "
+                    + "retry when verdict status shows them healthy"
             )
         }
     }
@@ -340,8 +345,8 @@ extension Problem {
         busy(
             .quarantined,
             isRebuilding
-                ? "the node builds its state anew; ask another"
-                : "the node's state differs from the others', so it does not serve; ask another",
+                ? "the node is rebuilding its state; try another node"
+                : "the node's state has diverged, so it is not serving; try another node",
             1,
             leader: nil
         )
@@ -371,30 +376,34 @@ extension Problem {
         case .unknownFlow:
             self = .busy(
                 .flowNotReady,
-                "the flow's definition is not in the log yet; ask again",
+                "the flow's definition is not in the log yet; retry",
                 1,
                 leader: nil
             )
         case .openedDifferently(let differs): self = .openedDifferently(differs: differs)
         case .tooManyAttempts(let limit):
-            self = .bound(.tooManyAttempts, "the cluster holds as many attempts as it may", limit)
+            self = .bound(.tooManyAttempts, "the cluster has reached its limit of attempts", limit)
         case .tooManyCalls(let limit):
-            self = .bound(.tooManyCalls, "the attempt has as many calls as it may", limit)
+            self = .bound(.tooManyCalls, "the attempt has reached its limit of calls", limit)
         case .tooManyCallbacks(let limit):
-            self = .bound(.tooManyCallbacks, "the attempt has as many callbacks as it may", limit)
+            self = .bound(
+                .tooManyCallbacks,
+                "the attempt has reached its limit of callbacks",
+                limit
+            )
         case .tooManyBytes(let limit):
-            self = .bound(.tooManyBytes, "the attempt has as many bytes as it may", limit)
+            self = .bound(.tooManyBytes, "the attempt has reached its size limit", limit)
         case .tooManyFlows(let limit):
-            self = .bound(.tooManyFlows, "the log holds as many flow definitions as it may", limit)
+            self = .bound(.tooManyFlows, "the log has reached its limit of flow definitions", limit)
         case .detailsRemoved:
             self.init(
                 .detailsRemoved,
-                "the attempt was decided so long ago that only its outcome is kept; read it with GET"
+                "the attempt's details were removed after the retention period; read its outcome with GET"
             )
         case .tooOld:
             self.init(
                 .tooOld,
-                "the ID carries a time of which nothing is kept any more; it is never used again"
+                "the time in the ID is older than the retention period; use a new ID"
             )
         }
     }

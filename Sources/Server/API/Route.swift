@@ -155,7 +155,7 @@ package enum RouteMatch: Hashable, Sendable {
         case .invalidAttempt:
             .invalid(
                 field: "attempt",
-                "an attempt is named by 1 to 128 characters of A-Z a-z 0-9 . _ : -"
+                "an attempt ID must be 1 to 128 characters of A-Z a-z 0-9 . _ : -"
             )
         }
     }

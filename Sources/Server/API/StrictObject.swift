@@ -28,7 +28,7 @@ struct StrictObject {
         for key in container.allKeys where !members.contains(key.stringValue) {
             throw Problem.invalid(
                 field: StrictObject.join(path, StrictObject.shown(key.stringValue)),
-                "no such member is known here"
+                "is not a known field"
             )
         }
     }
