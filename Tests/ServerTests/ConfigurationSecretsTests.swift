@@ -119,7 +119,7 @@ struct ConfigurationSecretsTests {
         let token = "read-token-000001"
         #expect(
             SecretsFixture.findings([4: "    '\(token)': 'read', read: ['another-token-0001'],"])
-                == "secrets.json5:4: tokens.<redacted>: is not a field; known here: ingest, "
+                == "secrets.json5:4: tokens.<redacted>: is not a field; known fields: ingest, "
                 + "operate, read"
         )
         for (line, text) in [
@@ -168,7 +168,7 @@ struct ConfigurationSecretsTests {
         }
         #expect(
             findings
-                == "\(file.path): holds secrets but others may use it (mode 0"
+                == "\(file.path): holds secrets but other users can access it (mode 0"
                 + "\(String(mode, radix: 8))); run: chmod 600 \(file.path)"
         )
         try file.setMode(0o600)

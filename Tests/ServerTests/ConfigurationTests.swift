@@ -156,7 +156,7 @@ struct ConfigurationTests {
             (
                 27, "  journal: { compression: 1 },",
                 "27: journal.compression: is not a field; "
-                    + "known here: may_move, reserve_mib, segment_mib"
+                    + "known fields: may_move, reserve_mib, segment_mib"
             ),
         ]
     )
@@ -201,8 +201,8 @@ struct ConfigurationTests {
                 == """
                 node-1.json5:12: peers[1].node: must differ between nodes: 1 is peers[0].node too, \
                 line 11
-                node-1.json5:12: peers[1].region: is this node's, and must be "us-east" as at the \
-                top, is "x"
+                node-1.json5:12: peers[1].region: must match this node's region "us-east", \
+                is "x"
                 """
         )
         #expect(
@@ -223,13 +223,13 @@ struct ConfigurationTests {
     func missingNode() {
         #expect(
             ConfigurationFixture.findings([3: "  node: 4,"])
-                == "node-1.json5:10: peers: must list every node, and lacks this one, 4"
+                == "node-1.json5:10: peers: must list every node, including this node (4)"
         )
         #expect(
             ConfigurationFixture.findings([4: "  region: 'us-west',"])
                 == """
-                node-1.json5:11: peers[0].region: is this node's, and must be "us-west" as at the \
-                top, is "us-east"
+                node-1.json5:11: peers[0].region: must match this node's region "us-west", \
+                is "us-east"
                 """
         )
     }

@@ -35,7 +35,7 @@ package struct ConfigurationFile: Sendable {
         if isSecret, status.st_mode & 0o077 != 0 {
             let mode = String(status.st_mode & 0o7777, radix: 8)
             throw failure(
-                "holds secrets but others may use it (mode 0\(mode)); run: chmod 600 \(path)"
+                "holds secrets but other users can access it (mode 0\(mode)); run: chmod 600 \(path)"
             )
         }
         guard status.st_size <= ConfigurationFile.maxBytes else {

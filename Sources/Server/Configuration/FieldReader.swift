@@ -243,7 +243,7 @@ final class FieldReader {
             let near = known.filter { $0.distance(from: name) <= 2 }.min()
             let hint =
                 if let near { "did you mean \(near)?" } else {
-                    "known here: \(known.sorted().joined(separator: ", "))"
+                    "known fields: \(known.sorted().joined(separator: ", "))"
                 }
             report(name, "is not a field; \(hint)")
         }

@@ -121,7 +121,7 @@ extension NodeConfiguration {
             if number == node, reader.has("region"), fields.has("region"), peerRegion != region {
                 document.report(
                     item.path.appending("region"),
-                    "is this node's, and must be \"\(region)\" as at the top, "
+                    "must match this node's region \"\(region)\", "
                         + "is \"\(peerRegion)\""
                 )
             }
@@ -132,7 +132,7 @@ extension NodeConfiguration {
             }
         }
         if fields.has("peers"), fields.has("node"), numbers[node] == nil {
-            fields.report("peers", "must list every node, and lacks this one, \(node.number)")
+            fields.report("peers", "must list every node, including this node (\(node.number))")
         }
         if items.count > maxNodes {
             fields.report("peers", "must be 1…\(maxNodes) nodes, are \(items.count)")

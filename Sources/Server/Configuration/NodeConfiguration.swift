@@ -138,7 +138,7 @@ extension NodeConfiguration {
         return warnings.map(\.description)
             + unsigned.map {
                 "\(source): flows.\($0.name).proof: needs signing_keys in \(secretsFile); "
-                    + "until then this flow opens no attempt"
+                    + "until then this flow cannot open attempts"
             }
     }
 
