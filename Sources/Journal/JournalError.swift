@@ -31,30 +31,29 @@ package enum JournalError: Error, Hashable, Sendable, CustomStringConvertible {
         case .invalidClusterName(let name):
             "the cluster name must have 1 to \(SegmentHeader.maxClusterBytes) bytes: \"\(name)\""
         case .otherCluster(let file, let found, let expected):
-            "\(file) belongs to cluster \"\(found)\", this node is of cluster \"\(expected)\""
+            "\(file) belongs to cluster \"\(found)\", but this node is in cluster \"\(expected)\""
         case .otherNode(let file, let found, let expected):
             "\(file) belongs to node \(found.number), this is node \(expected.number)"
         case .otherMembers(let file, let found, let expected):
             """
-            \(file) belongs to a cluster of nodes \(found.listed), and peers names \(expected.listed): put \
-            the old list back. A cluster keeps its members; for others restore a backup to a new one \
+            \(file) belongs to a cluster of nodes \(found.listed), but peers lists \(expected.listed): put \
+            the old list back. To change the members, restore a backup to a new cluster \
             (verdict backup, verdict restore)
             """
         case .unsupportedVersion(let file, let found, let supported):
-            "\(file) has format version \(found), this program knows up to \(supported)"
+            "\(file) has format version \(found), this release supports up to \(supported); run a newer release"
         case .damaged(let file, let offset, let what):
-            "\(file) is damaged at byte \(offset): \(what)"
+            "\(file) is corrupt at byte \(offset): \(what)"
         case .missing(let file): "\(file) is missing"
         case .promiseLost(let damage):
             """
-            \(damage); and \(Promise.file) is damaged or missing, so nobody can say for whom this \
-            node has voted: it must not take part as it is. Move its data directory away, but for the files \
-            intake-*.rec, and bring the node back as one that lost its disk
+            \(damage); and \(Promise.file) is corrupt or missing, so this node's vote is unknown \
+            and it cannot rejoin safely. Move everything except intake-*.rec out of its data directory, \
+            start the node and run verdict readmit
             """
         case .unfinishedRestore(let file):
             """
-            \(file) is there: the directory was not restored to the end. Empty it and restore it again \
-            (verdict restore)
+            \(file) exists: the restore did not finish. Empty the directory and run verdict restore again
             """
         }
     }

@@ -179,7 +179,7 @@ extension ClusterTests {
                 // Nobody has asked for these attempts: the scrub finds them.
                 let repaired = "a damaged record of the state was repaired from another node"
                 for node in cluster.numbers { try cluster.awaitLog(repaired, at: node) }
-                try cluster.awaitLog("CHECKPOINT is damaged", at: 2)
+                try cluster.awaitLog("CHECKPOINT is corrupt", at: 2)
                 try cluster.awaitReady()
                 for node in cluster.numbers {
                     try cluster.awaitCondition("healthy", at: node)
@@ -242,8 +242,8 @@ extension ClusterTests {
                 try cluster.start(2)
                 #expect(try cluster.child(2).exitStatus() == 1)
                 let log = try cluster.log(2)
-                #expect(log.contains("PROMISE is damaged or missing"), "\(log)")
-                #expect(log.contains("Move its data directory away"), "\(log)")
+                #expect(log.contains("PROMISE is corrupt or missing"), "\(log)")
+                #expect(log.contains("Move everything except intake-*.rec"), "\(log)")
                 #expect(try cluster.open("still", at: 1).status == 201)
             }
         }
@@ -258,7 +258,7 @@ extension ClusterTests {
                 let before = try files.read(1)
                 try cluster.start(1)
                 #expect(try cluster.child(1).exitStatus() == 1)
-                #expect(try cluster.log(1).contains("is damaged at byte"))
+                #expect(try cluster.log(1).contains("is corrupt at byte"))
                 #expect(try cluster.log(1).contains("restore the newest backup"))
                 #expect(try files.read(1) == before)
                 #expect(try files.evidence().isEmpty)

@@ -54,7 +54,7 @@ extension ClusterTests {
                 try cluster.start(3)
                 #expect(try cluster.child(3).exitStatus() == 1)
                 let log = try cluster.log(3)
-                #expect(log.contains("a cluster of nodes 1, 2, 3, and peers names 2, 3"), "\(log)")
+                #expect(log.contains("a cluster of nodes 1, 2, 3, but peers lists 2, 3"), "\(log)")
                 #expect(log.contains("put the old list back"), "\(log)")
                 try cluster.edit(path) { _ in right }
                 try cluster.start(3)

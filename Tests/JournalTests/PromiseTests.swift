@@ -281,8 +281,8 @@ struct PromiseTests {
                 try recover(&disk, configuration(canRepair: true))
             }
             let text = error.map { "\($0)" } ?? ""
-            #expect(text.contains("PROMISE") && text.contains("voted"))
-            #expect(text.contains("log-0000000000000001.seg is damaged at byte 1024"))
+            #expect(text.contains("PROMISE") && text.contains("vote is unknown"))
+            #expect(text.contains("log-0000000000000001.seg is corrupt at byte 1024"))
             for file in before.list() {
                 #expect(try disk.contents(file) == before.contents(file), "\(file)")
             }

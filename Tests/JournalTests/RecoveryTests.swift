@@ -181,7 +181,7 @@ struct RecoveryTests {
         let error = #expect(throws: JournalError.self) { try recover(&disk) }
         #expect(
             error.map { "\($0)" }
-                == "log-0000000000000001.seg is damaged at byte 1024: "
+                == "log-0000000000000001.seg is corrupt at byte 1024: "
                 + "checksum of batch 2 does not match, but log-0000000000000002.seg begins with "
                 + "batch 7"
         )

@@ -353,7 +353,7 @@ struct StateScrubTests {
         #expect(cluster.look(2) { $0.isServing } == false)
         let isRefused = cluster.notices.contains {
             guard case .installAbandoned(let reason) = $0.notice else { return false }
-            return reason.contains("damaged")
+            return reason.contains("corrupt")
         }
         #expect(isRefused)
         // Another one leads: it comes from there.
