@@ -4,35 +4,39 @@ extension Metrics {
         text.gauge(
             "verdict_intake_records",
             gauges.intakeRecords,
-            "Callbacks held that were acknowledged and are not in the log yet."
+            "Acknowledged callbacks in the intake that are not in the log yet."
         )
-        text.gauge("verdict_intake_bytes", gauges.intakeBytes, "Their bytes.")
+        text.gauge(
+            "verdict_intake_bytes",
+            gauges.intakeBytes,
+            "Bytes of the callbacks in the intake."
+        )
         text.begin(
             "verdict_intake_oldest_seconds",
             .gauge,
-            help: "How long ago the oldest of them was received."
+            help: "Age of the oldest callback in the intake."
         )
         text.sample([], nanoseconds: gauges.intakeOldestMilliseconds * 1_000_000)
-        text.counter("verdict_intake_taken_total", takenIn, "Callbacks taken in.")
+        text.counter("verdict_intake_taken_total", takenIn, "Callbacks queued in the intake.")
         text.counter(
             "verdict_intake_replicated_total",
             intakeReplicated,
-            "Callbacks of the intake that came into the log."
+            "Intake callbacks committed to the log."
         )
         text.counter(
             "verdict_intake_not_recorded_total",
             intakeNotRecorded,
-            "Those of them for which their attempt had no place, or that had no attempt."
+            "Committed intake callbacks not recorded because the attempt was full or unknown."
         )
         text.counter(
             "verdict_intake_refused_total",
             intakeRefused,
-            "Callbacks not taken in for lack of room."
+            "Callbacks the intake refused for lack of space."
         )
         text.counter(
             "verdict_intake_damages_total",
             intakeDamages,
-            "Damaged parts of the intake that were found."
+            "Corrupt regions found in the intake."
         )
         text.begin(
             "verdict_intake_sync_duration_seconds",

@@ -8,9 +8,9 @@ extension Metrics {
         }
         counter(
             "verdict_scrub_bytes_total",
-            "Bytes of the log's segments and of the state's runs that were looked through for damage."
+            "Bytes of log segments and state data files scrubbed."
         ) { $0.bytes }
-        counter("verdict_scrub_rounds_total", "Times that all of them were.") { $0.rounds }
-        counter("verdict_scrub_damages_total", "Damaged places found by it.") { $0.damages }
+        counter("verdict_scrub_rounds_total", "Completed scrub passes.") { $0.rounds }
+        counter("verdict_scrub_damages_total", "Corrupt regions found by scrubbing.") { $0.damages }
     }
 }

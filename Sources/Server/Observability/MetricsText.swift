@@ -123,7 +123,11 @@ extension Metrics {
     /// Everything in the Prometheus text format.
     package func text(_ gauges: Gauges) -> [UInt8] {
         var text = PrometheusText()
-        text.begin("verdict_build_info", .gauge, help: "Always 1; the labels say what runs.")
+        text.begin(
+            "verdict_build_info",
+            .gauge,
+            help: "Always 1; labels give version, node and region."
+        )
         text.sample(
             [
                 ("version", gauges.version), ("node", String(gauges.node)),
@@ -131,7 +135,11 @@ extension Metrics {
             ],
             1
         )
-        text.gauge("verdict_uptime_seconds", gauges.uptimeSeconds, "Time since the start.")
+        text.gauge(
+            "verdict_uptime_seconds",
+            gauges.uptimeSeconds,
+            "Time since the process started."
+        )
         writeHTTP(gauges, &text)
         writeDecisions(gauges, &text)
         writeConsensus(gauges, &text)
@@ -149,7 +157,7 @@ extension Metrics {
         text.begin(
             "verdict_http_request_duration_seconds",
             .histogram,
-            help: "Time from a whole request to its answer, by route."
+            help: "Time from a complete request to its response, by route."
         )
         for route in RouteKind.allCases {
             text.histogram([("route", route.name)], requestTime[route.rawValue])
@@ -157,7 +165,7 @@ extension Metrics {
         text.begin(
             "verdict_http_requests_total",
             .counter,
-            help: "Requests answered, by route and status; route none led nowhere."
+            help: "Requests answered, by route and status; route none matched no route."
         )
         requests.forEach { route, status, count in
             text.sample([("route", route), ("status", status)], count)
@@ -165,12 +173,12 @@ extension Metrics {
         text.counter(
             "verdict_http_malformed_total",
             malformed,
-            "Messages refused before they were a request."
+            "Malformed HTTP messages refused."
         )
         text.counter(
             "verdict_http_unauthenticated_total",
             unauthenticated,
-            "Requests without a good token or signature."
+            "Requests without a valid token or signature."
         )
         text.gauge("verdict_http_connections", gauges.connections, "Open HTTP connections.")
         text.counter(
@@ -181,7 +189,7 @@ extension Metrics {
         text.counter(
             "verdict_http_connections_refused_total",
             connectionsRefused,
-            "HTTP connections closed at once, since there were too many."
+            "HTTP connections refused at the connection limit."
         )
         text.counter(
             "verdict_http_received_bytes_total",
@@ -192,7 +200,7 @@ extension Metrics {
     }
 
     private func writeDecisions(_ gauges: Gauges, _ text: inout PrometheusText) {
-        text.gauge("verdict_attempts", gauges.attempts, "Attempts held.")
+        text.gauge("verdict_attempts", gauges.attempts, "Attempts stored.")
         text.counter("verdict_attempts_opened_total", opened, "Attempts opened at this node.")
         text.begin(
             "verdict_callbacks_total",
@@ -203,7 +211,7 @@ extension Metrics {
             text.sample([("disposition", "\(label)")], dispositions[label])
         }
         text.counter("verdict_polls_total", polls, "Polls answered from state.")
-        text.counter("verdict_holds_total", holds, "Calls told to hold on and ask again.")
+        text.counter("verdict_holds_total", holds, "Hold responses sent to calls.")
         text.counter(
             "verdict_calls_moved_total",
             movedCalls,
@@ -212,7 +220,7 @@ extension Metrics {
         text.begin(
             "verdict_outcomes_total",
             .counter,
-            help: "Attempts held that are terminal, by state."
+            help: "Stored attempts in a terminal state, by state."
         )
         for label in OutcomeLabel.allCases {
             text.sample([("state", "\(label)")], outcomes[label])
@@ -231,13 +239,13 @@ extension Metrics {
         text.begin(
             "verdict_clock_correction_seconds",
             .gauge,
-            help: "How far most nodes' clocks are ahead of this one's; 0 while they agree."
+            help: "Offset of the majority's clocks ahead of this node's; 0 while they agree."
         )
         text.sample([], milliseconds: gauges.clockCorrectionMilliseconds)
         text.gauge(
             "verdict_log_missing_entries",
             gauges.missingEntries,
-            "Entries of the log that are not on this disk, and are fetched from the others."
+            "Log entries missing from this disk and being fetched from peers."
         )
         text.gauge("verdict_feature_level", gauges.featureLevel, "The active feature level.")
         text.gauge("verdict_raft_term", gauges.term, "The current term.")
@@ -261,7 +269,7 @@ extension Metrics {
         text.counter(
             "verdict_raft_elections_started_total",
             electionsStarted,
-            "Elections this node stood in."
+            "Elections this node started."
         )
         text.counter(
             "verdict_raft_elections_won_total",
@@ -271,17 +279,18 @@ extension Metrics {
         text.counter(
             "verdict_raft_inferred_commits_total",
             gauges.inferredCommits,
-            "Moves of the commit index that this node inferred rather than was told."
+            "Commit index advances that this node inferred."
         )
         text.gauge(
             "verdict_raft_best_leader",
             UInt64(gauges.bestLeader),
-            "Number of the node that would lead best: not the leader only where a move is worth it; 0: not known."
+            "Number of the best leader; the current leader unless a transfer is worthwhile; 0: unknown."
         )
         text.begin(
             "verdict_raft_mean_decision_seconds",
             .gauge,
-            help: "Mean of a decision over all regions, in round trips: with this leader, the best."
+            help:
+                "Mean network time of a decision over all regions, with the current and the best leader."
         )
         if let mean = gauges.meanDecision { text.sample([("leader", "this")], nanoseconds: mean) }
         if let mean = gauges.bestMeanDecision {
@@ -290,13 +299,13 @@ extension Metrics {
         text.begin(
             "verdict_raft_election_timeout_seconds",
             .gauge,
-            help: "The silence of a leader that starts an election."
+            help: "Current election timeout."
         )
         text.sample([], nanoseconds: gauges.electionTimeout)
         text.counter(
             "verdict_raft_placement_moves_total",
             gauges.placementMoves,
-            "Times that this node, leading, handed over by itself to a better place."
+            "Automatic leadership transfers from this node to a better-placed node."
         )
         text.counter(
             "verdict_raft_leader_changes_total",
@@ -312,12 +321,12 @@ extension Metrics {
         text.counter(
             "verdict_raft_proposed_again_total",
             proposedAgain,
-            "Commands sent again because no answer came."
+            "Commands resent after no response."
         )
         text.begin(
             "verdict_commit_duration_seconds",
             .histogram,
-            help: "Time from a proposal to its commitment."
+            help: "Time from proposal to commit."
         )
         text.histogram([], commitTime)
         text.begin(
@@ -329,31 +338,32 @@ extension Metrics {
         text.begin(
             "verdict_loop_turn_duration_seconds",
             .histogram,
-            help: "Time that the node's loop was busy between two waits for events."
+            help: "Busy time of one event loop iteration."
         )
         text.histogram([], turnTime)
         text.begin(
             "verdict_loop_turn_longest_seconds",
             .gauge,
-            help: "The longest of them since the start."
+            help: "Longest event loop iteration since startup."
         )
         text.sample([], nanoseconds: longestTurn)
         text.begin(
             "verdict_replica_turn_duration_seconds",
             .histogram,
-            help: "What consensus, checkpoints and merges took of each turn of the loop."
+            help: "Time per loop iteration spent on consensus, checkpoints and compaction."
         )
         text.histogram([], replicaTime)
         text.begin(
             "verdict_replica_turn_longest_seconds",
             .gauge,
-            help: "The most of it since the start."
+            help:
+                "Longest time in one loop iteration on consensus, checkpoints and compaction since startup."
         )
         text.sample([], nanoseconds: longestReplicaTurn)
     }
 
     private func writeQueues(_ gauges: Gauges, _ text: inout PrometheusText) {
-        text.begin("verdict_queue_depth", .gauge, help: "What waits in this node, by queue.")
+        text.begin("verdict_queue_depth", .gauge, help: "Items waiting, by queue.")
         text.sample([("queue", "proposals")], gauges.waitingProposals)
         text.sample([("queue", "reads")], gauges.waitingReads)
         text.sample([("queue", "held")], gauges.heldRequests)
@@ -371,7 +381,7 @@ extension Metrics {
         text.counter(
             "verdict_journal_damages_total",
             logDamages,
-            "Damaged parts of the log that were found."
+            "Corrupt regions found in the log."
         )
         text.counter(
             "verdict_journal_written_bytes_total",
@@ -381,7 +391,7 @@ extension Metrics {
         text.begin(
             "verdict_disk_room",
             .gauge,
-            help: "1 for what the disk has room for; reserve: no new attempts, none: nothing."
+            help: "1 for the current free space level; reserve: no new attempts, none: no writes."
         )
         for room in Gauges.DiskRoom.allCases {
             text.sample([("room", room.rawValue)], room == gauges.diskRoom ? 1 : 0)
@@ -394,19 +404,19 @@ extension Metrics {
         text.begin(
             "verdict_disk_wait_seconds",
             .gauge,
-            help: "How long the batch under way has taken so far."
+            help: "Age of the disk batch in flight."
         )
         text.sample([], nanoseconds: gauges.diskWaitNanoseconds)
         text.counter("verdict_disk_stalls_total", diskStalls, "Times the disk stalled.")
         text.counter(
             "verdict_disk_out_of_room_total",
             timesOutOfRoom,
-            "Times there was no room for another segment."
+            "Times there was no free space for another segment."
         )
         text.counter(
             "verdict_raft_unstored_entries_total",
             unstoredEntries,
-            "Entries of a leader that were not taken for lack of room."
+            "Entries from the leader not stored for lack of free space."
         )
     }
 
@@ -423,22 +433,22 @@ extension Metrics {
         text.counter(
             "verdict_peers_refused_total",
             refusedPeers,
-            "Greetings of peers whose data directory is not the one that stands for them."
+            "Peer handshakes refused because the peer's data directory is not the admitted one."
         )
         text.gauge(
             "verdict_digest_index",
             gauges.digestIndex,
-            "Entry of the newest digest of the state that is kept to be compared."
+            "Log index of the newest state digest kept for comparison."
         )
         text.counter(
             "verdict_digest_checks_total",
             gauges.digestsChecked,
-            "Digests of the state that were compared with the one agreed."
+            "State digests compared with the agreed digest."
         )
         text.counter(
             "verdict_digest_unchecked_total",
             gauges.digestsUnchecked,
-            "Digests agreed for an entry whose own digest is not kept any more."
+            "Agreed digests not compared because the local digest was no longer kept."
         )
         text.counter(
             "verdict_digest_disputes_total",
@@ -451,13 +461,13 @@ extension Metrics {
         text.gauge(
             "verdict_checkpoint_index",
             gauges.checkpointIndex,
-            "Entry of the newest durable checkpoint; 0: none."
+            "Log index of the newest durable checkpoint; 0: none."
         )
         text.counter("verdict_checkpoints_total", gauges.checkpoints, "Checkpoints made.")
         text.counter(
             "verdict_state_failures_total",
             gauges.storeFailures,
-            "Checkpoints, merges and removals of state files that failed."
+            "Failed checkpoints, compactions and removals of state files."
         )
         text.counter(
             "verdict_state_written_bytes_total",
@@ -482,10 +492,14 @@ extension Metrics {
         text.counter(
             "verdict_record_evictions_total",
             gauges.recordEvictions,
-            "Attempts that left memory."
+            "Attempts evicted from memory."
         )
-        text.gauge("verdict_state_runs", gauges.runs, "Files of the newest checkpoint.")
-        text.begin("verdict_state_bytes", .gauge, help: "Bytes of those files, all and live.")
+        text.gauge("verdict_state_runs", gauges.runs, "Data files of the newest checkpoint.")
+        text.begin(
+            "verdict_state_bytes",
+            .gauge,
+            help: "Bytes of the checkpoint's data files, all and live."
+        )
         text.sample([("kind", "all")], gauges.runBytes)
         text.sample([("kind", "live")], gauges.liveRunBytes)
     }
@@ -521,7 +535,7 @@ extension Metrics {
             help: "Bytes received from the peer."
         )
         for peer in peers { text.sample([("peer", String(peer.node))], peer.bytesReceived) }
-        text.begin("verdict_peer_queued_bytes", .gauge, help: "Bytes that wait for the peer.")
+        text.begin("verdict_peer_queued_bytes", .gauge, help: "Bytes queued for the peer.")
         for peer in peers { text.sample([("peer", String(peer.node))], peer.queuedBytes) }
     }
 }
