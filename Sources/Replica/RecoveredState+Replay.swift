@@ -38,7 +38,8 @@ extension RecoveredState {
                 {
                     // There are no checkpoints of it, so that it would not fit into memory at any start.
                     hasDiffered = true
-                    stateFault = "it differs from the others', and much has changed since"
+                    stateFault =
+                        "it has diverged, and too much has changed since to keep it in memory"
                     machine = RecoveredState.empty(configuration)
                     return
                 }

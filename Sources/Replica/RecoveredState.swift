@@ -135,7 +135,7 @@ extension RecoveredState {
         )
         let isGivenUp = !configuration.isAlone && store.manifest?.isGivenUp == true
         var stateFault =
-            stateDamage.map { "\($0)" } ?? (isGivenUp ? "it was to be built anew" : nil)
+            stateDamage.map { "\($0)" } ?? (isGivenUp ? "a rebuild was requested" : nil)
         var machine =
             stateFault == nil
             ? try restore(&store, from: &disk, configuration) : empty(configuration)

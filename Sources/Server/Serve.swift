@@ -27,7 +27,7 @@ package func serve(configurationAt path: String) -> Int32 {
             var line: [UInt8] = []
             Log(settings) { line = $0 }.warning(
                 "log",
-                "lines were lost: whoever reads them is too slow",
+                "log lines were lost because the reader is too slow",
                 ["lines": .number(Int64(lost))]
             )
             return line
@@ -42,7 +42,7 @@ package func serve(configurationAt path: String) -> Int32 {
         log.warning("node", "check the configuration", ["finding": .text(warning)])
     }
     if !Allocator.avoidPauses() {
-        log.warning("node", "the allocator takes no settings: checkpoints may hold up answers")
+        log.warning("node", "cannot tune the allocator; checkpoints may delay responses")
     }
     do {
         while true {
@@ -53,7 +53,7 @@ package func serve(configurationAt path: String) -> Int32 {
         let advice = advice(on: error, configuration)
         log.error(
             "node",
-            "cannot go on",
+            "the node cannot run",
             advice.map { ["error": what, "advice": .text($0)] } ?? ["error": what]
         )
         return 1
@@ -65,8 +65,8 @@ private func advice(on error: any Error, _ configuration: NodeConfiguration) -> 
     switch error as? JournalError {
     case .damaged, .missing:
         """
-        verdict inspect \(configuration.dataDirectory) says all that is damaged: put the right files back, or restore \
-        the newest backup (verdict restore)
+        run verdict inspect \(configuration.dataDirectory) to list the corruption; then put the \
+        right files back, or restore the newest backup (verdict restore)
         """
     default: nil
     }
@@ -138,7 +138,7 @@ private func run(
     if threads.stop(within: ending == .startsAnew ? .seconds(10) : .seconds(1)) {
         directory.hasWriters = false
     } else {
-        log.warning("journal", "the disk hangs: the node ends without waiting for it")
+        log.warning("journal", "the disk has stalled; exiting without waiting for it")
         // What still waits for it could be written beside the next run.
         if ending == .startsAnew { ending = .failed }
     }
@@ -167,8 +167,8 @@ private func isInPlace(
     log.error(
         "node",
         """
-        LOCK is gone from the data directory, which tells it from a copy: if nothing else was done to it, start once with \
-        journal.may_move: true; if its files were copied from elsewhere, make an empty file LOCK
+        LOCK is missing, so the data directory may be a copy; if it is the original, start once \
+        with journal.may_move: true; if it is a copy, create an empty file LOCK
         """,
         ["data": .text(configuration.dataDirectory)]
     )
@@ -188,8 +188,8 @@ private func hasKey(
         log.error(
             "node",
             """
-            digest_key is not the one that this data directory was begun or restored with: right digits would be taken \
-            for wrong ones; put the old key back
+            digest_key does not match this data directory, so correct codes would be rejected; \
+            restore the old key
             """,
             [
                 "secrets": .text(configuration.secretsFile),
@@ -205,7 +205,7 @@ private func hasKey(
         // A node starts on a full disk, too; the next start tries again.
         log.warning(
             "node",
-            "which digest_key the data directory has could not be noted",
+            "cannot record the fingerprint of digest_key; the next start tries again",
             ["error": .text("\(error)")]
         )
     }

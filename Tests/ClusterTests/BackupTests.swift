@@ -104,7 +104,7 @@ extension ClusterTests {
                 // With a key of its own no node starts: it would take right digits for wrong ones.
                 let refused = try new.command("serve", "--config", new.configuration(of: 1))
                 #expect(refused.status == 2)
-                #expect(refused.errors.contains("digest_key is not the one"), "\(refused.errors)")
+                #expect(refused.errors.contains("digest_key does not match"), "\(refused.errors)")
                 // What the callers know stays theirs.
                 try giveKey(of: old, to: new)
                 for node in new.numbers { try new.start(node) }
@@ -204,7 +204,7 @@ extension ClusterTests {
                 return now != first
             }
             cluster.kill(node)
-            #expect(try !cluster.log(node).contains("a fetched checkpoint is in place"))
+            #expect(try !cluster.log(node).contains("snapshot installed"))
             let files = try FileManager.default.contentsOfDirectory(
                 atPath: cluster.dataDirectory(of: node)
             )
@@ -266,7 +266,7 @@ extension ClusterTests {
                 let (run, file) = try interruptFetch(3, of: cluster)
                 try cluster.start(3)
                 try eventually("the state is fetched", within: .seconds(60)) {
-                    try cluster.log(3).contains("a fetched checkpoint is in place")
+                    try cluster.log(3).contains("snapshot installed")
                 }
                 #expect(try number(of: run, 3, cluster) == file, "it was begun anew")
                 try cluster.awaitReady([3])
@@ -314,7 +314,7 @@ extension ClusterTests {
                 #expect(restored.output.contains("never let their nodes connect"))
                 try cluster.start(3)
                 try eventually("the node says that it takes no part") {
-                    try cluster.log(3).contains("this node takes no part")
+                    try cluster.log(3).contains("this node is excluded")
                 }
                 #expect(try cluster.open("va_7", at: 1).status == 201)
                 cluster.kill(3)

@@ -48,7 +48,7 @@ extension ClusterTests {
                 )
                 #expect(decided.disposition == "accepted")
                 let files = NodeFiles(cluster, 2)
-                let notice = "neither votes nor acknowledges until it is repaired"
+                let notice = "neither votes nor acknowledges until peers have repaired it"
                 for (number, harm) in Self.harms.enumerated() {
                     cluster.kill(2)
                     try harm.inflict(files)
@@ -96,7 +96,7 @@ extension ClusterTests {
                         try bytes.flip(0x01, from: bytes.used / (node + 1))
                     }
                     try cluster.start(node)
-                    try cluster.awaitLog("until it is repaired", at: node)
+                    try cluster.awaitLog("until peers have repaired it", at: node)
                     try awaitWhole(node, cluster)
                 }
                 // What was never damaged goes: nothing may depend on it.
@@ -132,7 +132,7 @@ extension ClusterTests {
                 try cluster.start(2)
                 try cluster.awaitReady([2])
                 try eventually("the damage is found") {
-                    try cluster.log(2).contains("a sealed part of the log is damaged")
+                    try cluster.log(2).contains("a sealed log segment is corrupt")
                 }
                 try eventually("the segment is made again") { try !files.evidence().isEmpty }
                 #expect(try !cluster.log(2).contains("neither votes nor acknowledges"))
@@ -162,7 +162,7 @@ extension ClusterTests {
                     answers[attempt] = decided.body
                 }
                 let opened = try (0..<100).map { try cluster.open("va_\($0)", at: 1).body }
-                for node in cluster.numbers { try cluster.awaitLog("checkpoint made", at: node) }
+                for node in cluster.numbers { try cluster.awaitLog("checkpoint written", at: node) }
 
                 for node in cluster.numbers { cluster.kill(node) }
                 for node in cluster.numbers {
@@ -177,7 +177,7 @@ extension ClusterTests {
                 for node in cluster.numbers { try cluster.start(node) }
 
                 // Nobody has asked for these attempts: the scrub finds them.
-                let repaired = "a damaged record of the state was repaired from another node"
+                let repaired = "a corrupt record was repaired from another node"
                 for node in cluster.numbers { try cluster.awaitLog(repaired, at: node) }
                 try cluster.awaitLog("CHECKPOINT is corrupt", at: 2)
                 try cluster.awaitReady()
@@ -192,7 +192,7 @@ extension ClusterTests {
                         #expect(again.status == 200 && again.body == body, "va_\(number)")
                     }
                     let log = try cluster.log(node)
-                    for words in ["checkpoint is fetched", "starts anew", "moved aside"] {
+                    for words in ["downloading a snapshot", "restarting", "moved aside"] {
                         #expect(!log.contains(words), "\(log)")
                     }
                 }
@@ -223,7 +223,7 @@ extension ClusterTests {
                     try disk.fill(leaving: 2 << 20)
                     try cluster.start(3)
                     try awaitWhole(3, cluster)
-                    try cluster.awaitLog("until it is repaired", at: 3)
+                    try cluster.awaitLog("until peers have repaired it", at: 3)
                     #expect(try open("stream-40", at: 3, cluster).status == 200)
                 }
             }

@@ -42,9 +42,9 @@ extension ClusterTests {
                 #expect(decided.redirect == "https://bank.example/ivr/ok")
 
                 try eventually("node 3 finds out and keeps what it has") {
-                    try cluster.log(3).contains("the state that differs is kept")
+                    try cluster.log(3).contains("saved a diagnostic copy")
                 }
-                #expect(try cluster.log(3).contains("it stops serving (verdict rebuild)"))
+                #expect(try cluster.log(3).contains("it stops serving; run verdict rebuild"))
                 try cluster.awaitCondition("quarantined", at: 3)
                 for node in [1, 2] { try cluster.awaitCondition("healthy", at: node) }
                 let refused = try cluster.get("/v1/attempts/va_odd", at: 3)

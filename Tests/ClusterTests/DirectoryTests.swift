@@ -24,7 +24,7 @@ extension ClusterTests {
                 }
                 try cluster.start(3)
                 try eventually("the node says that it takes no part") {
-                    try cluster.log(3).contains("this node takes no part")
+                    try cluster.log(3).contains("this node is excluded")
                 }
                 try eventually("the others say what to do") {
                     try cluster.log(1).contains("verdict readmit 3")
@@ -60,7 +60,7 @@ extension ClusterTests {
                 #expect(readmit.status == 0, "\(readmit.errors)")
                 try cluster.awaitReady([3])
                 try eventually("the node counts again") {
-                    try cluster.log(3).contains("takes part again")
+                    try cluster.log(3).contains("has caught up and votes again")
                 }
                 for attempt in ["va_1", "va_2"] {
                     let show = ["attempt", "show", attempt, "--node", "3"] + at
@@ -84,7 +84,7 @@ extension ClusterTests {
                 try eventually("the node says that its directory is a copy, and takes no part") {
                     let log = try cluster.log(3)
                     return log.contains("was copied from another place")
-                        && log.contains("this node takes no part")
+                        && log.contains("this node is excluded")
                 }
                 let at = ["--cluster", cluster.clusterFile]
                 let status = try cluster.command(["status"] + at)

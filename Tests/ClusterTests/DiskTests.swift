@@ -57,7 +57,7 @@ extension ClusterTests {
                     #expect(try cluster.open(attempt, at: others[0]).status == 201)
                     #expect(try cluster.child(failing).exitStatus() == 1)
                     let log = String(try cluster.log(failing).dropFirst(saidBefore))
-                    #expect(log.contains("writing the log failed; the node stops"))
+                    #expect(log.contains("log write failed; the node stops"))
                     let operation = call == "sync" ? "sync" : "bytes to"
                     #expect(log.contains("\(operation) log-0000000000000001.seg"), "\(log)")
                     _ = try cluster.leader(accordingTo: others)
@@ -120,7 +120,7 @@ extension ClusterTests {
                     }
                 }
                 try openHundred()
-                try cluster.awaitLog("checkpoint made", at: node)
+                try cluster.awaitLog("checkpoint written", at: node)
                 let manifest = URL(filePath: cluster.dataDirectory(of: node) + "/CHECKPOINT")
                 let old = try Data(contentsOf: manifest)
 
@@ -148,7 +148,9 @@ extension ClusterTests {
                     try Data(contentsOf: manifest) != old
                 }
                 let log = try cluster.log(node)
-                for words in ["damaged", "moved aside", "checkpoint is fetched"] {
+                for words in [
+                    "damaged", "corrupt", "unreadable", "moved aside", "downloading a snapshot",
+                ] {
                     #expect(!log.contains(words), "\(log)")
                 }
             }
@@ -204,7 +206,7 @@ extension ClusterTests {
                 let unready = try cluster.get("/readyz", at: leader, token: nil)
                 #expect(unready.status == 503 && unready.problem?.name == "disk-stalled")
                 #expect(try metrics(cluster, leader).contains("\nverdict_disk_stalled 1\n"))
-                try cluster.awaitLog("the disk stalls", at: leader)
+                try cluster.awaitLog("the disk has stalled", at: leader)
                 let known = try cluster.twilio(
                     .gathered(LocalCluster.digits),
                     of: "va_1",
@@ -232,7 +234,7 @@ extension ClusterTests {
                         && cluster.commitIndex(at: leader) >= newest
                 }
                 #expect(try cluster.get("/readyz", at: leader, token: nil).status == 200)
-                try cluster.awaitLog("the disk gets on again", at: leader)
+                try cluster.awaitLog("the disk has recovered", at: leader)
                 // And it can lead.
                 let handed = try cluster.send(
                     "POST",

@@ -40,7 +40,7 @@ extension ClusterTests {
                 for _ in 0..<200 { strangers.append(try Connection(port: cluster.peerPort(1))) }
                 try cluster.start(3)
                 try eventually("node 3 is let in") {
-                    try cluster.log(1).contains("the oldest are closed")
+                    try cluster.log(1).contains("closing the oldest")
                         && cluster.open("va_1", at: 3).status == 201
                 }
                 #expect(strangers.count == 200)
@@ -74,7 +74,7 @@ extension ClusterTests {
                 #expect(try connection.isClosed())
                 // And not because it did not say in time who it is.
                 try eventually("the log says why") {
-                    try cluster.log(1).contains("before it said who it is")
+                    try cluster.log(1).contains("before the handshake")
                 }
             }
         }

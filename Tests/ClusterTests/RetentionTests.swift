@@ -94,11 +94,11 @@ extension ClusterTests {
             // Else the leader would still have so short a log in memory, from its first entry on.
             for node in cluster.numbers { try cluster.start(node, variables: clock.variables) }
             try cluster.awaitReady([1, 2])
-            try cluster.awaitLog("this node takes no part", at: 3)
+            try cluster.awaitLog("this node is excluded", at: 3)
             try eventually("node 3 is let in") {
                 try cluster.command("readmit", "3", "--cluster", cluster.clusterFile).status == 0
             }
-            try cluster.awaitLog("a fetched checkpoint is in place", at: 3)
+            try cluster.awaitLog("snapshot installed", at: 3)
             try cluster.awaitCondition("healthy", at: 3)
             try cluster.awaitReady()
             #expect(try cluster.timelineResponse("recent", at: 3, isLocal: true).body == shown.body)

@@ -67,7 +67,7 @@ extension ClusterTests {
                     return try cluster.command(words).status == 0
                 }
                 try eventually("node 3 has started anew and is well") {
-                    try cluster.log(3).contains("the node starts anew")
+                    try cluster.log(3).contains("restarting")
                         && cluster.get("/readyz", at: 3, token: nil).status == 200
                 }
                 #expect(try status(newSecret) == 200)

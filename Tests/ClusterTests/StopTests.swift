@@ -161,7 +161,7 @@ extension ClusterTests {
                 )
                 try cluster.signal(1, SIGCONT)
                 #expect(try cluster.child(1).exitStatus(within: .seconds(10)) == 0)
-                #expect(try cluster.log(1).contains("the node starts anew"))
+                #expect(try cluster.log(1).contains("restarting"))
             }
         }
 

@@ -105,7 +105,7 @@ struct InstallTests {
         #expect(cluster.with(2) { $0.rebuild(at: cluster.now) } == .begun)
         cluster.run(for: .seconds(15))
         let isOfNoUse = cluster.notices.contains {
-            $0.notice == .installAbandoned("it is no news")
+            $0.notice == .installAbandoned("the snapshot is not newer than the local state")
         }
         #expect(isOfNoUse)
         #expect(cluster.look(2) { $0.isServing } == true)
@@ -388,7 +388,7 @@ struct InstallTests {
         cluster.run(for: .seconds(60))
         let refusals = cluster.notices.count {
             guard case .installAbandoned(let reason) = $0.notice else { return false }
-            return reason.contains("no room")
+            return reason.contains("not enough free space")
         }
         #expect((1...7).contains(refusals))
         #expect(pieces == 0, "nothing is fetched that finds no room")

@@ -159,7 +159,7 @@ struct SnapshotInstaller: ~Copyable {
             }
             let all = before + bytes
             if all.count > Self.maxManifestBytes {
-                return [.abandon("its manifest is larger than any")]
+                return [.abandon("its manifest is too large")]
             }
             job.phase = .manifest(bytes: all)
             download = job
@@ -239,7 +239,13 @@ struct SnapshotInstaller: ~Copyable {
         }
         guard manifest.cluster == cluster,
             Self.isUsable(manifest.entry, raft, journal, isRebuilding)
-        else { return backOff(Self.stalePause, "it is no news", at: now) }
+        else {
+            return backOff(
+                Self.stalePause,
+                "the snapshot is not newer than the local state",
+                at: now
+            )
+        }
         var ours = manifest
         ours.node = node
         ours.isGivenUp = false
@@ -305,11 +311,13 @@ struct SnapshotInstaller: ~Copyable {
         // The promise must be durable before the log can be found shorter than the checkpoint, and
         // the evidence before the diverged state is replaced.
         if isPublishing, !journal.hasPromise || health.isEvidenceDue { return [] }
-        if ours.isFetched, raft.has(ours.entry) { return [.abandon("the entries came meanwhile")] }
+        if ours.isFetched, raft.has(ours.entry) {
+            return [.abandon("the log entries arrived first")]
+        }
         if isPublishing {
             // Corruption may have been found since in the log after the checkpoint.
             guard Self.isUsable(ours.entry, raft, journal, health.isRebuilding) else {
-                return [.abandon("it is of no use any more")]
+                return [.abandon("the snapshot is obsolete")]
             }
             // A start would take a state that is durable before its log for corrupt.
             if !ours.isFetched, raft.durableIndex < ours.entry.index { return [] }
@@ -381,13 +389,13 @@ struct SnapshotInstaller: ~Copyable {
             return backOff(Self.damagePause, "\(error)", at: now)
         case .room where job.uncreated.isEmpty:
             // All files exist, and serve the next attempt if that comes soon.
-            reason = "there is no room for the start that follows"
+            reason = "not enough free space to restart from it"
         default:
             // Two states do not fit. The log needs the space, so nothing is kept.
             for run in job.runs { store.remove(run.file) }
             download = nil
             let bytes = job.runs.reduce(0) { $0 + $1.bytes }
-            reason = "there is no room for its \(bytes) bytes beside the state that is here"
+            reason = "not enough free space for its \(bytes) bytes beside the local state"
         }
         store.remove(job.temporary)
         return backOff(Self.diskFullPause, "\(reason): \(error)", at: now)

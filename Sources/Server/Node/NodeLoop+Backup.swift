@@ -17,7 +17,7 @@ extension NodeLoop {
         case .nothingThere: throw .noBackupNow("nothing was committed yet")
         case .logIncomplete: throw logIncomplete()
         }
-        log.info("backup", "a copy of this node is begun", ["backup": .text(BackupBody.name(id))])
+        log.info("backup", "backup started", ["backup": .text(BackupBody.name(id))])
         needsTurn = true
         var response = json(try backupBody(id))
         response.status = 201
@@ -30,7 +30,7 @@ extension NodeLoop {
 
     func endBackup(_ name: String, _ exchange: Exchange) throws(Problem) {
         guard replica.endBackup(try backupID(name)) else { throw .unknownBackup }
-        log.info("backup", "a copy of this node is done", ["backup": .text(name)])
+        log.info("backup", "backup finished", ["backup": .text(name)])
         answer(exchange, Response(status: 204))
     }
 
@@ -90,10 +90,10 @@ extension NodeLoop {
         } catch {
             log.error(
                 "backup",
-                "a piece of a copy cannot be read",
+                "cannot read a backup chunk; run the backup again, or on another node",
                 ["error": .text(describe(error))]
             )
-            answer(exchange, Problem.noBackupNow("a file cannot be read here").response)
+            answer(exchange, Problem.noBackupNow("a file cannot be read on this node").response)
         }
     }
 
@@ -105,8 +105,8 @@ extension NodeLoop {
     private func logIncomplete() -> Problem {
         .noBackupNow(
             """
-            part of the log is not on this node's disk, and is fetched from the others if they have it \
-            (log=partial takes what is behind the gap)
+            this node's log has a gap, which it is fetching from peers; retry later, or use \
+            log=partial to copy the entries after the gap
             """
         )
     }

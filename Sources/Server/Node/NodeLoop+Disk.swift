@@ -15,7 +15,7 @@ extension NodeLoop {
             // system may call it clean: this process's memory is no evidence any more.
             log.error(
                 "journal",
-                "writing the log failed; the node stops, and a restart goes by what the disk has",
+                "log write failed; the node stops; check the disk, then restart the node",
                 ["error": .text(describe(error))]
             )
             end(.failed)
@@ -40,14 +40,14 @@ extension NodeLoop {
         case .batch(_, .failure(let error), _, _):
             log.error(
                 "intake",
-                "writing the intake failed; the node stops, and a restart goes by what the disk has",
+                "intake write failed; the node stops; check the disk, then restart the node",
                 ["error": .text(describe(error))]
             )
             end(.failed)
         case .noRoom(let number, let error):
             log.error(
                 "intake",
-                "the disk is full: callbacks are not taken in",
+                "the disk is full; callbacks cannot be queued; free some space",
                 ["error": .text(describe(error))]
             )
             replica.intakeFoundNoRoom(number, error, at: now)

@@ -93,9 +93,9 @@ extension NodeLoop {
         switch replica.condition {
         case .excluded:
             .notAdmitted(
-                replica.exclusion ?? "the cluster does not count on this node's data directory"
+                replica.exclusion ?? "the cluster does not accept this node's data directory"
             )
-        case .forming: .notAdmitted("the nodes of the cluster have not all met yet")
+        case .forming: .notAdmitted("the cluster has not formed yet; start all its nodes")
         case .healthy, .damaged, .repairing, .quarantined, .rebuilding: nil
         }
     }

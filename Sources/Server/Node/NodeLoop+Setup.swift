@@ -57,7 +57,7 @@ extension NodeLoop {
             guard fresh.digestKey.bytes == secrets.digestKey.bytes else {
                 log.error(
                     "node",
-                    "secrets not reloaded: digest_key differs, which would orphan open challenges"
+                    "secrets not reloaded: digest_key differs, so no open attempt's code would match; restore the old key"
                 )
                 return
             }

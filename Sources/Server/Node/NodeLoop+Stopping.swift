@@ -7,7 +7,7 @@ import Replica
 extension NodeLoop {
     func beginStopping(_ signal: Int32) {
         guard stopsBy == nil else {
-            log.warning("node", "told to stop again: stopping at once")
+            log.warning("node", "second stop signal; stopping at once")
             end(.stopped)
             return
         }
@@ -22,7 +22,7 @@ extension NodeLoop {
             if let refusal = replica.transferLeadership(to: nil, at: now) {
                 log.warning(
                     "raft",
-                    "leadership not handed over",
+                    "leadership transfer refused",
                     ["reason": .text("\(refusal)")]
                 )
             } else {

@@ -37,7 +37,7 @@ struct NoticeLog {
         case .retentionChanged(let settings, let before, let index):
             log.warning(
                 "state",
-                "the time for which attempts are kept changed",
+                "retention settings changed",
                 [
                     "now": .text("\(settings)"), "before": .text("\(before)"),
                     "index": .count(index.number),
@@ -46,23 +46,23 @@ struct NoticeLog {
         case .logIncomplete(let missing):
             log.warning(
                 "journal",
-                "part of the log is not on this disk: it is fetched from the others",
+                "log entries are missing on this node; fetching them from peers",
                 ["entries": .count(missing)]
             )
         case .logComplete:
-            log.info("journal", "nothing is missing in the log any more")
+            log.info("journal", "no log entries are missing any more")
         case .clockDoubted(let correction):
             log.warning(
                 "replica",
-                "this node's clock is far from most members': what it stamps follows theirs",
+                "clock skew detected; using the majority's time for log entries; check time synchronisation",
                 ["correction_ms": .number(correction)]
             )
         case .clockAgrees:
-            log.info("replica", "this node's clock agrees with most members' again")
+            log.info("replica", "clock skew resolved")
         case .checkpointDone(let index, let records, let runs):
             log.info(
                 "state",
-                "checkpoint made",
+                "checkpoint written",
                 [
                     "index": .number(Int64(index.number)), "records": .number(Int64(records)),
                     "runs": .number(Int64(runs)),
@@ -71,13 +71,13 @@ struct NoticeLog {
         case .merged(let before, let after):
             log.info(
                 "state",
-                "runs merged",
+                "data files compacted",
                 ["bytes": .number(Int64(before)), "left": .number(Int64(after))]
             )
         case .storeFailed(let work, let error):
             log.error(
                 "state",
-                "writing state files failed and is tried again; the newest checkpoint still holds",
+                "writing data files failed; retrying; the last checkpoint is still valid",
                 ["work": .text(work), "error": .text(describe(error))]
             )
         case .checkpointSetAside(let reason):
@@ -90,15 +90,15 @@ struct NoticeLog {
             log.error(
                 "state",
                 isAlone
-                    ? "a record of the state cannot be read: the node starts anew, without its checkpoint if the whole log is there"
-                    : "a record of the state cannot be read: this node stops serving and fetches the leader's checkpoint",
+                    ? "a record is unreadable; restarting, and replaying the log if it is complete"
+                    : "a record is unreadable; this node stops serving and installs the leader's snapshot",
                 ["error": .text(reason)]
             )
         case .runDamaged(let reason, let remedy): write(reason, remedy)
         case .undecodableEntry(let index, let reason):
             log.error(
                 "replica",
-                "an entry of the log does not decode in this version; it moved nothing",
+                "this release cannot decode a log entry; the entry had no effect",
                 ["index": .number(Int64(index.number)), "error": .text(reason)]
             )
         case .levelActivated(let level, let index):
@@ -116,69 +116,69 @@ struct NoticeLog {
         case .installBegun(let entry, let peer):
             log.info(
                 "state",
-                "another node's checkpoint is fetched",
+                "downloading a snapshot",
                 ["entry": .text("\(entry)"), "from": .number(Int64(peer.number))]
             )
         case .installAbandoned(let reason):
             log.warning(
                 "state",
-                "fetching the checkpoint was given up; it begins anew",
+                "snapshot download abandoned; retrying",
                 ["reason": .text(reason)]
             )
         case .installed(let entry):
             log.info(
                 "state",
-                "a fetched checkpoint is in place: the node starts anew from it",
+                "snapshot installed; restarting from it",
                 ["entry": .text("\(entry)")]
             )
         case .diskStalled(let limit):
             log.error(
                 "disk",
-                "the disk stalls: a batch is not done; the node leads no more until it is",
+                "the disk has stalled; this node cannot lead until the write finishes",
                 ["after_ms": .number(Int64(limit / .milliseconds(1)))]
             )
         case .diskGetsOn(let time):
             log.warning(
                 "disk",
-                "the disk gets on again: the batch that stalled is done",
+                "the disk has recovered; the stalled write finished",
                 ["took_ms": .number(Int64(time / .milliseconds(1)))]
             )
         case .diskFull(let error, let reserve):
             log.error(
                 "disk",
-                "the disk is full: no further segment of the log can be made; tried again each second",
+                "the disk is full; cannot create a log segment; retrying each second; free some space",
                 ["error": .text(describe(error)), "reserve_bytes": .number(Int64(reserve))]
             )
         case .diskHasRoomAgain:
-            log.warning("disk", "the disk has room again")
+            log.warning("disk", "the disk has free space again")
         case .intakeRecovered(let records):
             log.warning(
                 "intake",
-                "callbacks that were acknowledged wait to be replicated",
+                "the intake holds acknowledged callbacks that await replication",
                 ["records": .number(Int64(records))]
             )
         case .intakeUnread(let part):
             log.error(
                 "intake",
-                "part of the intake cannot be read, and is tried again for ten minutes: acknowledged callbacks in it wait",
+                "part of the intake cannot be read; its callbacks wait; retrying for ten minutes",
                 fields(of: part)
             )
         case .intakeDamaged(let damage):
             log.error(
                 "intake",
-                "the intake is damaged: acknowledged callbacks in the damaged part are lost",
+                "the intake is corrupt; acknowledged callbacks in the corrupt part are lost",
                 fields(of: damage)
             )
         case .intakeUndecodable(let number):
             log.error(
                 "intake",
-                "a callback in the intake does not decode in this version; it stays there",
+                "this release cannot decode a callback in the intake; it stays queued",
                 ["record": .count(number)]
             )
         case .intakeNotRecorded(let attempt, let key, let refusal):
             log.error(
                 "intake",
-                "a callback that was acknowledged has no place in its attempt",
+                "a queued callback was refused by its attempt and is not recorded",
                 [
                     "attempt": .text(attempt.text), "key": .text(key.text),
                     "reason": .text("\(refusal)"),
@@ -187,7 +187,7 @@ struct NoticeLog {
         case .backupGivenUp(let id):
             log.warning(
                 "backup",
-                "nobody asks any more for a copy that was begun: it is given up",
+                "backup abandoned; its client timed out",
                 ["backup": .text(BackupBody.name(id))]
             )
         case .identity(let notice): write(notice)
@@ -196,7 +196,7 @@ struct NoticeLog {
         case .tornTailCut(let tail):
             log.info(
                 "journal",
-                "an unfinished write at the end of the log was cut off",
+                "truncated a torn write at the end of the log",
                 [
                     "file": .text(tail.file), "offset": .number(Int64(tail.offset)),
                     "found": .text(tail.what),
@@ -206,8 +206,8 @@ struct NoticeLog {
             log.error(
                 "journal",
                 damage.endsLog
-                    ? "the log is damaged: this node neither votes nor acknowledges until it is repaired from the others"
-                    : "a sealed part of the log is damaged: it is repaired from the others",
+                    ? "the log is corrupt; this node neither votes nor acknowledges until peers have repaired it"
+                    : "a sealed log segment is corrupt; repairing it from peers",
                 [
                     "error": .text("\(damage.error)"),
                     "evidence": .text(damage.evidence.joined(separator: " ")),
@@ -221,31 +221,31 @@ struct NoticeLog {
         case .opened(let directory, let origin, let starts, let copiedFrom):
             opened(directory, origin, starts, copiedFrom)
         case .damaged(let what):
-            log.warning("identity", "IDENTITY was damaged", ["what": .text(what)])
+            log.warning("identity", "IDENTITY was corrupt", ["what": .text(what)])
         case .formed:
-            log.info("identity", "the cluster is formed and knows this node: it takes part")
+            log.info("identity", "the cluster has formed with this node as a member")
         case .excluded(let reason):
             log.error(
                 "identity",
-                "the cluster does not count on this data directory: this node takes no part",
+                "the cluster does not accept this data directory; this node is excluded; run verdict status for the remedy",
                 ["reason": .text(reason)]
             )
         case .repairing(let through):
             log.warning(
                 "identity",
-                "this node catches up before it votes or acknowledges again",
+                "this node must catch up before it votes or acknowledges again",
                 ["through": .count(through.number)]
             )
         case .repaired(let through):
             log.info(
                 "identity",
-                "this node has caught up and takes part again",
+                "this node has caught up and votes again",
                 ["through": .count(through.number)]
             )
         case .readmitted(let node, let directory, let index):
             log.info(
                 "identity",
-                "another data directory stands for a node from here on",
+                "node readmitted with a new data directory",
                 [
                     "peer": .number(Int64(node.number)), "directory": .text("\(directory)"),
                     "index": .count(index.number),
@@ -272,19 +272,13 @@ struct NoticeLog {
         case .lost:
             log.warning(
                 "identity",
-                """
-                the data directory has a log but no whole IDENTITY: it has a new one, which a cluster \
-                that was formed does not know (verdict readmit)
-                """,
+                "IDENTITY is missing or corrupt; the data directory has a new identity; run verdict readmit",
                 ["directory": .text("\(directory)")]
             )
         case .copied:
             log.warning(
                 "identity",
-                """
-                the data directory was copied from another place: it has a new identity, which a \
-                cluster that was formed does not know (verdict readmit)
-                """,
+                "the data directory was copied from another place and has a new identity; run verdict readmit",
                 [
                     "directory": .text("\(directory)"),
                     "copy_of": .text(copiedFrom?.description ?? ""),
@@ -299,34 +293,35 @@ struct NoticeLog {
         case .merged:
             log.warning(
                 "state",
-                "the state is damaged where nothing counts: the file is written anew",
+                "an unused part of a data file is corrupt; compacting the file",
                 fields
             )
         case .writtenAgain:
             log.warning(
                 "state",
-                "the state is damaged where memory has it whole: it is written again",
+                "state on disk is corrupt; rewriting it from memory",
                 fields
             )
         case .repaired:
             log.warning(
                 "state",
-                "a damaged record of the state was repaired from another node",
+                "a corrupt record was repaired from another node",
                 ["place": .text(reason)]
             )
         case .kept:
             log.error(
                 "state",
                 """
-                the state is damaged, and is kept until other nodes can give a whole one: start those that are down; \
-                if all stay damaged, see "A record that no node has" in docs/operations.md
+                a record is corrupt and no reachable node has a good copy; start the nodes that \
+                are down; if that does not help, see "A record that no node has" in \
+                docs/operations.md
                 """,
                 fields
             )
         case .madeAgain:
             log.warning(
                 "state",
-                "a list of records, a header or a copy of CHECKPOINT was damaged: it is made again from the rest",
+                "a data file's index or header, or a copy of CHECKPOINT, was corrupt; rebuilding it",
                 fields
             )
         }
@@ -337,7 +332,7 @@ struct NoticeLog {
         case .movesToBest(let node):
             log.info(
                 "placement",
-                "leadership moves to where decisions take less time",
+                "transferring leadership to a node with lower commit latency",
                 [
                     "to": .number(Int64(node.number)),
                     "mean_us": .count((view.mean ?? 0) / 1000),
@@ -347,13 +342,13 @@ struct NoticeLog {
         case .movesToReach(let node, let other):
             log.warning(
                 "placement",
-                "leadership moves to a node that hears one that this node does not",
+                "transferring leadership to a node that reaches more peers",
                 ["to": .number(Int64(node.number)), "hears": .number(Int64(other.number))]
             )
         case .electionTimeout(let timeout):
             log.info(
                 "placement",
-                "the election time-out follows the round trips",
+                "election timeout adjusted to the round-trip times",
                 ["election_timeout": .text("\(timeout)")]
             )
         }
@@ -364,39 +359,39 @@ struct NoticeLog {
         case .quarantined(let mismatch):
             log.error(
                 "digest",
-                "this replica's state differs from the others': it stops serving (verdict rebuild)",
+                "this node's state has diverged; it stops serving; run verdict rebuild",
                 fields(of: mismatch)
             )
         case .evidenceKept(let entry):
             log.warning(
                 "digest",
                 """
-                the state that differs is kept in the files damaged-state-…: when this node is healthy again, \
-                verdict inspect --compare says which attempts differ
+                saved a diagnostic copy of the diverged state as damaged-state-…; after the \
+                rebuild, verdict inspect --compare lists the attempts that differ
                 """,
                 ["index": .count(entry.index.number)]
             )
         case .noMajority(let index):
             log.error(
                 "digest",
-                "no majority of the nodes has the same state",
+                "no majority of the nodes has the same state hash",
                 ["index": .count(index.number)]
             )
         case .unconfirmed(let index, let peer):
             log.warning(
                 "digest",
-                "a node waits for this node's checkpoint until a majority has confirmed that it is right: start the nodes that are down",
+                "a peer needs this node's snapshot, which a majority has not confirmed; start the nodes that are down",
                 ["index": .count(index.number), "peer": .number(Int64(peer.number))]
             )
-        case .rebuilding: log.info("digest", "the state is built anew")
+        case .rebuilding: log.info("digest", "rebuilding the state")
         case .startsAnew:
-            log.info("digest", "the node starts anew, from what its disk has")
+            log.info("digest", "restarting from the data directory")
         case .rebuiltInVain(let mismatch):
             log.error(
                 "digest",
                 """
-                the state was built from the log alone and differs: this node's log, limits or \
-                version is not the others'; stop it, empty its data directory but for intake-*.rec, start it and \
+                the state diverged again after a log replay, so this node's log, limits or release \
+                differ; stop it, empty its data directory except for intake-*.rec, start it and \
                 readmit it
                 """,
                 fields(of: mismatch)

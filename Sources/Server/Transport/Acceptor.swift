@@ -32,7 +32,7 @@ final class Acceptor {
         case .connection(let descriptor): return descriptor
         case .none: return nil
         case .exhausted:
-            log.error(component, "no descriptor left for a connection; pausing accepts")
+            log.error(component, "out of file descriptors; pausing accepts; raise ulimit -n")
             resumesAt = now.advanced(by: .milliseconds(500))
             poller.remove(listener.descriptor)
             return nil
@@ -49,7 +49,11 @@ final class Acceptor {
             try poller.add(listener.descriptor, token: token, interest: .read)
             return true
         } catch {
-            log.error(component, "the listener cannot be watched", ["error": .text("\(error)")])
+            log.error(
+                component,
+                "cannot poll the listening socket; the node stops",
+                ["error": .text("\(error)")]
+            )
             return false
         }
     }

@@ -81,7 +81,7 @@ final class HTTPServer {
         if limit < configured {
             log.warning(
                 "http",
-                "the process may have too few descriptors open for all connections it is to take",
+                "the file descriptor limit is too low for limits.connections; raise ulimit -n",
                 [
                     "descriptors": .number(Int64(descriptors)),
                     "configured": .number(Int64(configured)), "connections": .number(Int64(limit)),
@@ -158,7 +158,11 @@ final class HTTPServer {
                     _ = stream.flush()
                 }
             } catch {
-                log.error("http", "a connection cannot be watched", ["error": .text("\(error)")])
+                log.error(
+                    "http",
+                    "cannot poll a connection; closing it",
+                    ["error": .text("\(error)")]
+                )
             }
         }
     }
@@ -230,7 +234,7 @@ final class HTTPServer {
         do {
             try connection.stream.setReading(isOn)
         } catch {
-            log.error("http", "a connection cannot be watched", ["error": .text("\(error)")])
+            log.error("http", "cannot poll a connection; closing it", ["error": .text("\(error)")])
             close(connection)
         }
     }

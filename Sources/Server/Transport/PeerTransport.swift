@@ -128,7 +128,7 @@ final class PeerTransport {
 
     /// Closes both connections of a peer that was readmitted with a new data directory.
     func disconnect(_ peer: NodeID) {
-        let reason = "another data directory stands for it now"
+        let reason = "peer was readmitted with a new data directory"
         if let connection = connection(from: peer) { close(connection, reason) }
         if let link = link(to: peer), link.isUp { fail(link, reason) }
     }
@@ -141,7 +141,7 @@ final class PeerTransport {
         where connection.peer == nil
             && connection.since.advanced(by: PeerLink.greetingTimeout) <= now
         {
-            close(connection, "it did not say who it is in time")
+            close(connection, "peer handshake timed out")
         }
         return acceptor.tick(at: now)
     }
@@ -162,7 +162,11 @@ final class PeerTransport {
     /// Starts, restarts and times out links.
     func connectDueLinks() {
         for link in links where link.deadline <= now {
-            if case .down = link.state { connect(link) } else { fail(link, "no answer in time") }
+            if case .down = link.state {
+                connect(link)
+            } else {
+                fail(link, "connection or handshake timed out")
+            }
         }
     }
 
@@ -248,7 +252,7 @@ final class PeerTransport {
             case (.helloReply(.refused(let reason, let kind)), .greeting):
                 events.append(.refused(by: link.peer, reason, kind))
                 fail(link, "refused by the peer: \(reason)")
-            default: fail(link, "a frame that has no place here")
+            default: fail(link, "unexpected frame")
             }
         } catch {
             fail(link, "\(error)")
@@ -256,7 +260,7 @@ final class PeerTransport {
     }
 
     private func finishHandshake(on link: PeerLink, _ refusal: IdentityRefusal?) {
-        if let refusal { return fail(link, "not the peer it should be: \(refusal)") }
+        if let refusal { return fail(link, "peer refused: \(refusal)") }
         link.state = .up
         link.backoff = PeerLink.firstBackoff
         link.loggedFailure = nil
@@ -336,7 +340,7 @@ final class PeerTransport {
             } catch {
                 return log.error(
                     "peer",
-                    "a connection cannot be watched",
+                    "cannot poll a connection; closing it",
                     ["error": .text("\(error)")]
                 )
             }
@@ -352,7 +356,10 @@ final class PeerTransport {
         close(oldest, nil)
         guard floodLoggedAt.map({ $0.advanced(by: .seconds(10)) <= now }) ?? true else { return }
         floodLoggedAt = now
-        log.warning("peer", "many connections to the peer port say nothing; the oldest are closed")
+        log.warning(
+            "peer",
+            "too many unidentified connections to the peer port; closing the oldest"
+        )
     }
 
     func readInbound(token: UInt64) {
@@ -382,9 +389,9 @@ final class PeerTransport {
                 connection.hello = hello
                 return .handshake(hello.from, incarnation: hello.incarnation, hello.identity)
             case (nil, nil) where connection.decoder.bufferedBytes > PeerTransport.maxGreetingBytes:
-                close(connection, "it sent more than a hello before it said who it is")
+                close(connection, "too much data before the handshake")
             case (nil, _): source = nil
-            default: close(connection, "a frame that has no place here")
+            default: close(connection, "unexpected frame")
             }
         } catch {
             close(connection, "\(error)")
@@ -430,7 +437,7 @@ final class PeerTransport {
         }
         // A new connection takes a few bytes at once, or something is wrong with it.
         if !reply(.welcome(incarnation: incarnation, identity: identity), on: connection) {
-            close(connection, "its hello could not be answered")
+            close(connection, "cannot send the handshake reply")
         }
     }
 
