@@ -2,7 +2,7 @@
 import PackageDescription
 
 // The rooms and their import rules are held here: a target sees only what it lists. See
-// docs/architecture.md for what lives where. No package dependency, by rule.
+// docs/internals/architecture.md for what lives where. No package dependency, by rule.
 
 let strict: [SwiftSetting] = [
     .swiftLanguageMode(.v6),

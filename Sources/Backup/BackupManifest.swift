@@ -2,7 +2,7 @@ import Digest
 package import Journal
 package import Raft
 
-/// What a backup is of, and of which files it consists; the file `BACKUP`, which docs/formats.md has byte by byte.
+/// What a backup is of, and of which files it consists; the file `BACKUP`, which docs/internals/formats.md has byte by byte.
 ///
 /// It is written last and put in place in one step: a directory without it is no finished backup.
 package struct BackupManifest: Hashable, Sendable {

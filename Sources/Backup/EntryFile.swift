@@ -2,7 +2,7 @@ import Digest
 import Journal
 import Raft
 
-/// A file of entries, copied out of a log: a header, then records as the log has them; docs/formats.md has it byte
+/// A file of entries, copied out of a log: a header, then records as the log has them; docs/internals/formats.md has it byte
 /// by byte.
 enum EntryFile {
     static let magic: UInt64 = 0x5359_5254_4e45_4456  // "VDENTRYS"

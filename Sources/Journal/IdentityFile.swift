@@ -1,7 +1,7 @@
 import Digest
 package import Raft
 
-/// The file `IDENTITY`: two slots that say the same, each with a checksum; docs/formats.md has it
+/// The file `IDENTITY`: two slots that say the same, each with a checksum; docs/internals/formats.md has it
 /// byte by byte.
 ///
 /// It is changed in place, one slot after the other, so that a crash or one damaged place leaves

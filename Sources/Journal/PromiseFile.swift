@@ -3,7 +3,7 @@ import Raft
 
 /// The file `PROMISE`: term and vote a second time, apart from the log.
 ///
-/// docs/formats.md has it byte by byte. Each promise is written twice, in pages of their own, beside
+/// docs/internals/formats.md has it byte by byte. Each promise is written twice, in pages of their own, beside
 /// the one before it: a torn write leaves that one, and one damaged place leaves the other copy.
 struct Promise: Hashable, Sendable {
     /// Counted up with each promise written.

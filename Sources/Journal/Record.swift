@@ -1,7 +1,7 @@
 import Digest
 import Raft
 
-/// One step of the log as it stands in a batch; docs/formats.md has it byte by byte.
+/// One step of the log as it stands in a batch; docs/internals/formats.md has it byte by byte.
 enum Record: Hashable, Sendable {
     case entry(Entry)
     /// Entries after this index are dropped.

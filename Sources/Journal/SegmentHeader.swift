@@ -1,7 +1,7 @@
 import Digest
 import Raft
 
-/// The first sector of a segment file; docs/formats.md has it byte by byte.
+/// The first sector of a segment file; docs/internals/formats.md has it byte by byte.
 ///
 /// It repeats the state of the log before the segment's first batch, so that a log whose front was
 /// removed can be read from here on.

@@ -2,7 +2,7 @@
 ///
 /// A node that has lost what it promised (its votes, or entries that it acknowledged) must not
 /// promise anew as if nothing had happened: it could elect a leader that lacks committed entries.
-/// docs/protocol.md has the argument for how it comes back.
+/// docs/internals/raft.md has the argument for how it comes back.
 public enum Participation: Hashable, Sendable {
     case full
     /// Takes entries in, but neither votes nor campaigns nor acknowledges, until its log is durable

@@ -17,7 +17,7 @@ package struct RaftNode: ~Copyable {
     /// have them again.
     ///
     /// Until then it neither votes, nor campaigns, nor acknowledges; it receives entries like a
-    /// learner. docs/protocol.md has the argument.
+    /// learner. docs/internals/raft.md has the argument.
     package internal(set) var isRepairing: Bool
     /// The same, but without an end of its own; see `Participation`.
     var isBarred: Bool

@@ -1,6 +1,6 @@
 internal import Verification
 
-/// The rules of level 2, as `docs/verification.md` has them: which call gets through, and which digits are a guess.
+/// The rules of level 2, as `docs/internals/state-machine.md` has them: which call gets through, and which digits are a guess.
 extension DomainModel.Attempt {
     /// The answer of the decided attempt to a request that a node at `level` has received.
     func terminalAnswer(

@@ -1,7 +1,7 @@
 internal import Raft
 internal import Verification
 
-/// How long decided attempts are kept, as `docs/verification.md` has it: two marks in log time, from the log alone.
+/// How long decided attempts are kept, as `docs/internals/state-machine.md` has it: two marks in log time, from the log alone.
 extension DomainModel {
     struct Marks: Hashable {
         /// What was decided before is compact.

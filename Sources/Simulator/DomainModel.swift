@@ -2,7 +2,7 @@ internal import Verification
 
 /// A second, plain implementation of the rules of verification, to hold the real one against.
 ///
-/// It follows `docs/verification.md` and shares no code with the state machine. It is fed the
+/// It follows `docs/internals/state-machine.md` and shares no code with the state machine. It is fed the
 /// committed log once; what every replica says is compared with it.
 struct DomainModel {
     /// What is known of an attempt after some entry.

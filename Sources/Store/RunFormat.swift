@@ -2,7 +2,7 @@ import Digest
 import Journal
 package import Verification
 
-/// A run: a file of attempt records that is written once and never changed, only mended; docs/formats.md has it byte
+/// A run: a file of attempt records that is written once and never changed, only mended; docs/internals/formats.md has it byte
 /// by byte.
 package struct Run: Hashable, Sendable {
     package var sequence: UInt64

@@ -32,7 +32,7 @@ package enum Move: Hashable, Sendable {
 
 /// The events × states table: every rule about what moves what is one of its lines.
 ///
-/// `docs/verification.md` shows the same table; a test compares the two.
+/// `docs/internals/state-machine.md` shows the same table; a test compares the two.
 package enum EventTable {
     /// The move of an open attempt on `event`, for a call that has come as far as `call`.
     package static func move(_ event: EventKind, call: CallProgress) -> Move {

@@ -2,7 +2,7 @@
 ///
 /// Its state is a pure function of the entries applied: no clock, configuration or random value
 /// takes part, so every replica that has applied the same log gives the same answers. The rules
-/// stand in `docs/verification.md`, and the events × states table in `EventTable`.
+/// stand in `docs/internals/state-machine.md`, and the events × states table in `EventTable`.
 ///
 /// Open attempts are in memory. A decided one may be *settled*: its record lies in the state store, and
 /// memory holds where. What names a settled attempt must have it loaded first (`StateMachine+Paging`).

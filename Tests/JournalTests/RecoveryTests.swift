@@ -31,7 +31,7 @@ private func littleEndian(_ value: some FixedWidthInteger) -> [UInt8] {
     (0..<value.bitWidth / 8).map { UInt8(truncatingIfNeeded: value >> ($0 * 8)) }
 }
 
-/// A batch header as docs/formats.md has it.
+/// A batch header as docs/internals/formats.md has it.
 private func batchHeader(
     number: UInt64,
     salt: UInt64,

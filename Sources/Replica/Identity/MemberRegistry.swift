@@ -4,7 +4,7 @@ internal import Verification
 
 /// Which directory stands for each member, and what each is known to have promised.
 ///
-/// docs/protocol.md has the rules and why they suffice.
+/// docs/internals/raft.md has the rules and why they suffice.
 ///
 /// An object, held by its node alone: each turn and each message looks into it, and a value of this size would be copied
 /// every time.

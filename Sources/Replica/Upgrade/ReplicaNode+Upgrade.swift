@@ -9,7 +9,7 @@ package struct UpgradeBlocker: Hashable, Sendable {
     package var release: Release?
 }
 
-/// Rolling upgrades: announce, activate, fence. docs/protocol.md has the reasoning.
+/// Rolling upgrades: announce, activate, fence. docs/internals/raft.md has the reasoning.
 extension ReplicaNode {
     /// Asks for the activation of this node's level; a `Completion` with `context` follows, unless it is refused.
     ///

@@ -8,7 +8,7 @@ enum SimulateMutants {
         upTo runs: UInt64
     ) throws(CommandFailure) -> ExitStatus {
         guard !Mutants.names.isEmpty else {
-            throw CommandFailure(.usage, "this build has no mutants; see docs/testing.md")
+            throw CommandFailure(.usage, "this build has no mutants; see docs/internals/testing.md")
         }
         var rows: [[String]] = []
         var missed = 0
