@@ -67,8 +67,8 @@ struct ConnectionTable {
     }
 
     func find(_ context: UInt64) -> HTTPConnection? {
-        let connection = slots[PollToken.slot(context)]
-        return connection?.context == context ? connection : nil
+        let slot = PollToken.slot(context)
+        return slot < slots.count && slots[slot]?.context == context ? slots[slot] : nil
     }
 
     func forEach(_ body: (HTTPConnection) -> Void) {

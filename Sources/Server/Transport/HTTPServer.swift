@@ -156,6 +156,7 @@ final class HTTPServer {
                     counters.refused += 1
                     write(refusal, keepsAlive: false, isHead: false, to: stream)
                     _ = stream.flush()
+                    stream.close()
                 }
             } catch {
                 log.error(
