@@ -74,7 +74,7 @@ extension World {
             && clientKind(of: request) == .liveCall
     }
 
-    private func clientKind(of request: Request) -> RequestHandler.Client.Kind {
+    func clientKind(of request: Request) -> RequestHandler.Client.Kind {
         switch plan.attempts[request.attempt].posts[request.post].post {
         case .callback(let callback, _) where callback.isFromPlatform:
             [.initiated, .ringing, .ended].contains(callback.event) ? .notification : .liveCall
@@ -178,7 +178,9 @@ extension World {
         switch (wait, step) {
         case (_, .restart): return serve(number, request, handler, process)
         // The node's own disk has failed the request, however calm the cluster is.
-        case (.intake, .reply(.unavailable)): return answer(number, .noConnection)
+        case (.intake, .reply(.unavailable(.intakeFull, _))),
+            (.intake, .reply(.unavailable(.diskStalled, _))):
+            return answer(number, .noConnection)
         case (_, .reply): break
         default: wake(request.node, after: plan.turnDelay / 4)
         }
@@ -198,7 +200,7 @@ extension World {
             checkAvailability(request, isRead: true)
         case (.read(isReady: false), _), (.completed(.timedOut), .commit):
             // The intake may take the callback, but a caller needed a decision.
-            if clientKind(of: request) == .liveCall || request.callback?.event == .digits {
+            if clientKind(of: request) != .notification {
                 checkAvailability(request)
             }
         case (.read(isReady: true), _):
@@ -238,6 +240,11 @@ extension World {
                 statistics.takenIn += 1
                 checker.takenIn(callback, as: id)
                 oracle.holds(callback, request)
+                if clientKind(of: request) == .liveCall,
+                    process.replica.lateDecision(on: callback) == nil
+                {
+                    checkAvailability(request)
+                }
             default: break
             }
         case .admitted, .restart: fatalError("invariant broken: request \(number) has not started")

@@ -1,5 +1,6 @@
 internal import Raft
 internal import Replica
+internal import Requests
 internal import Verification
 
 /// Checks each reply as it leaves a node.
@@ -77,9 +78,9 @@ extension World {
         let patience = plan.patience
         // A message that is overtaken may come two election time-outs late, and a request needs four:
         // that is no calm for one that is held shorter.
+        let limit = clientKind(of: request) == .service ? .max : SimulatedFrontEnd.platformHold
         let isOvertaken =
-            plan.reordering > 0
-            && min(plan.requestHold, SimulatedFrontEnd.platformHold) <= 8 * plan.electionTimeout
+            plan.reordering > 0 && min(plan.requestHold, limit) <= 8 * plan.electionTimeout
         // A bit that flips on the wire costs the link, and all that is under way on it.
         let isCalm = plan.loss == 0 && plan.corruption < 500 && !isOvertaken
         guard isCalm || isHealing, activeFaults == 0,
