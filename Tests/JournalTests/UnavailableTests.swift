@@ -66,12 +66,19 @@ struct UnavailableTests {
         var checkpoint: LogCheckpoint { model.checkpoint(at: model.hardState.commitIndex.number) }
         var gone: [UInt64] { holes.flatMap { $0.lowerBound.number...$0.upperBound.number } }
 
+        /// The undamaged log depends only on the seed modulo 45, so each is written once.
+        static let logs = (UInt64(0)..<45).map { seed in
+            Result {
+                try longLog(
+                    truncating: seed % 3 == 0,
+                    replacing: 1 + seed / 3 % 3 * 2,
+                    pauses: seed % 5 == 0
+                )
+            }
+        }
+
         init(_ seed: UInt64, _ random: inout Draws) throws {
-            (disk, model) = try longLog(
-                truncating: seed % 3 == 0,
-                replacing: 1 + seed / 3 % 3 * 2,
-                pauses: seed % 5 == 0
-            )
+            (disk, model) = try Gaps.logs[Int(seed % 45)].get()
             let checkpoint = model.checkpoint(at: model.hardState.commitIndex.number)
             var first: UInt64 = 1
             if seed % 4 == 0 {

@@ -171,7 +171,8 @@ struct SocketTests {
         let ends = try Ends.make()
         var output = OutputBuffer()
         let total = 6_000_000
-        output.bytes = (0..<total).map { UInt8(truncatingIfNeeded: $0 / 7) }
+        let sent = (0..<total).map { UInt8(truncatingIfNeeded: $0 / 7) }
+        output.bytes = sent
         let first = output.write(to: ends.client)
         #expect(first == .wouldBlock)
         #expect(output.count > 0 && output.count < total)
@@ -192,8 +193,7 @@ struct SocketTests {
             if let stopped = output.write(to: ends.client) { #expect(stopped == .wouldBlock) }
         }
         #expect(output.isEmpty && output.count == 0)
-        let isSame =
-            received == (0..<total).map { UInt8(truncatingIfNeeded: $0 / 7) } + [1, 2, 3]
+        let isSame = received == sent + [1, 2, 3]
         #expect(isSame)
     }
 

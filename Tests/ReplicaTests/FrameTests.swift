@@ -30,13 +30,14 @@ struct FrameTests {
         let covered = [Frame.version, type] + reserved + little(length)
         return Array("VDCT".utf8) + covered + little(checksum(of: covered))
     }
-    /// CRC-32C bit by bit, as it is defined (RFC 3720 §12.1).
+    /// CRC-32C, from its bitwise definition (RFC 3720 §12.1).
     private static func checksum(of bytes: some Sequence<UInt8>) -> UInt32 {
         ~bytes.reduce(UInt32.max) { sum, byte in
-            (0..<8).reduce(sum ^ UInt32(byte)) { sum, _ in
-                sum & 1 == 1 ? sum >> 1 ^ 0x82F6_3B78 : sum >> 1
-            }
+            sum >> 8 ^ remainders[Int(sum & 0xff) ^ Int(byte)]
         }
+    }
+    private static let remainders = (UInt32(0)..<256).map { byte in
+        (0..<8).reduce(byte) { sum, _ in sum & 1 == 1 ? sum >> 1 ^ 0x82F6_3B78 : sum >> 1 }
     }
     private static func little(_ value: UInt32) -> [UInt8] {
         (0..<4).map { UInt8(truncatingIfNeeded: value >> UInt32(8 * $0)) }

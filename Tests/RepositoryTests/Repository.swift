@@ -9,6 +9,10 @@ enum Repository {
         /// Relative to the root.
         var path: String
         var lines: [Substring]
+        fileprivate var data: Data
+
+        /// A search of the bytes, which is much faster than a search of the lines.
+        func contains(_ text: String) -> Bool { data.range(of: Data(text.utf8)) != nil }
 
         /// `path:line`, counted from 1, of each line that a rule does not like.
         func places(where isBad: (Substring) -> Bool) -> [String] {
@@ -36,9 +40,10 @@ enum Repository {
         let isDirectory = try url.resourceValues(forKeys: [.isDirectoryKey]).isDirectory ?? false
         if !isDirectory {
             guard ext == nil || url.pathExtension == ext else { return [] }
-            let text = String(decoding: try Data(contentsOf: url), as: UTF8.self)
+            let data = try Data(contentsOf: url)
+            let text = String(decoding: data, as: UTF8.self)
             let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
-            return [File(path: path, lines: lines)]
+            return [File(path: path, lines: lines, data: data)]
         }
         return try entries(path).flatMap { try files(under: "\(path)/\($0)", withExtension: ext) }
     }

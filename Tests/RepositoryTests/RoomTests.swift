@@ -40,7 +40,7 @@ struct RoomTests {
     @Test("nothing is assigned through an optional where noncopyable types are at work")
     func optionalAssignments() throws {
         let files = try Repository.files(under: "Sources", withExtension: "swift")
-        let types = files.flatMap { file in
+        let types = files.filter { $0.contains(": ~Copyable") }.flatMap { file in
             file.lines.compactMap { line -> String? in
                 let words = line.split { $0 == " " || $0 == ":" }
                 guard line.contains(": ~Copyable"), let at = words.firstIndex(of: "struct") else {
@@ -51,10 +51,8 @@ struct RoomTests {
         }
         #expect(types.contains("ReplicaNode") && types.contains("RaftNode"))
         for file in files {
-            let isAtWork = file.lines.contains { line in
-                types.contains {
-                    line.contains("extension \($0) ") || line.contains("struct \($0): ~Copyable")
-                }
+            let isAtWork = types.contains {
+                file.contains("extension \($0) ") || file.contains("struct \($0): ~Copyable")
             }
             guard isAtWork else { continue }
             for (offset, line) in file.lines.enumerated() {
@@ -67,7 +65,7 @@ struct RoomTests {
     }
 
     static func assignsThroughOptional(_ line: Substring) -> Bool {
-        line.firstMatch(of: #/^\s*[\w.]*\w\?\.[\w.]+ [+-]?= /#) != nil
+        line.contains("?.") && line.firstMatch(of: #/^\s*[\w.]*\w\?\.[\w.]+ [+-]?= /#) != nil
     }
 
     @Test("an assignment through an optional is seen")

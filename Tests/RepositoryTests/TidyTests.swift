@@ -21,7 +21,7 @@ struct TidyTests {
 
     @Test("no marker of work that was left is in the files", arguments: TidyTests.forbiddenMarkers)
     func markers(marker: String) throws {
-        for file in try Repository.all() {
+        for file in try Repository.all() where file.contains(marker) {
             let places = file.places { line in
                 line.split { !$0.isLetter && !$0.isNumber }.contains { $0 == marker }
             }
@@ -38,7 +38,7 @@ struct TidyTests {
             "/ho" + "me/", "/ro" + "ot/", "/wo" + "rk/", "/Us" + "ers/", "/op" + "t/swift",
         ]
         for file in try Repository.all() {
-            for home in homes {
+            for home in homes where file.contains(home) {
                 let places = file.places { line in
                     // A URL's path, and a part of a longer path, are none.
                     line.ranges(of: home).contains { range in
