@@ -1,6 +1,8 @@
 import Testing
 
 /// Everything here starts processes: one cluster at a time, so that two cores are enough.
+///
+/// Tests/run runs the nested suites in separate test processes, one per core.
 @Suite("clusters of real processes", .serialized, .timeLimit(.minutes(5)))
 enum ClusterTests {}
 

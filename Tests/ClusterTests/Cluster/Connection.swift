@@ -169,27 +169,49 @@ enum Loopback {
         address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
         return address
     }
+}
 
-    /// A base port with all the ports free that a cluster of this size takes.
-    static func freeBasePort(nodes: Int) throws -> Int {
-        for _ in 0..<200 {
-            // Below the range that the system hands out by itself.
-            let base = Int.random(in: 1024...3000) * 10
-            let ports = (1...nodes).flatMap { [base + $0, base + 1000 + $0] }
-            if ports.allSatisfy(isFree) { return base }
+/// A cluster's base port, which no other test in any process takes while this value lives.
+///
+/// A killed node's ports are free, so the reservation is a socket bound to the base port itself.
+final class PortReservation {
+    let base: Int
+    private let descriptor: Int32
+
+    init() throws {
+        // Above the ports of `verdict chaos` and `verdict regions`, below the ephemeral range.
+        for base in stride(from: 31_010, through: 31_750, by: 10).shuffled() {
+            guard let descriptor = Self.bound(to: base, reusing: false) else { continue }
+            if (1...9).allSatisfy({ Self.isFree(base + $0) && Self.isFree(base + 1000 + $0) }) {
+                self.base = base
+                self.descriptor = descriptor
+                return
+            }
+            close(descriptor)
         }
         throw Connection.Failure(description: "no base port is free")
     }
 
+    deinit { close(descriptor) }
+
+    /// Binds as a node does, so that connections in TIME_WAIT do not count.
     private static func isFree(_ port: Int) -> Bool {
+        bound(to: port, reusing: true).map(close) != nil
+    }
+
+    private static func bound(to port: Int, reusing: Bool) -> Int32? {
         let number = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-        guard number >= 0 else { return false }
-        defer { close(number) }
-        var address = address(UInt16(port))
-        return unsafe withUnsafePointer(to: &address) { pointer in
+        guard number >= 0 else { return nil }
+        var option: Int32 = reusing ? 1 : 0
+        _ = unsafe setsockopt(number, SOL_SOCKET, SO_REUSEADDR, &option, 4)
+        var address = Loopback.address(UInt16(port))
+        let result = unsafe withUnsafePointer(to: &address) { pointer in
             unsafe pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
                 unsafe bind(number, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
             }
-        } == 0
+        }
+        if result == 0 { return number }
+        close(number)
+        return nil
     }
 }

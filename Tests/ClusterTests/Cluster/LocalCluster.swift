@@ -7,6 +7,7 @@ import Providers
 final class LocalCluster {
     let directory: String
     private(set) var document: ClusterDocument
+    private let ports: PortReservation
     private var nodes: [Int: Child] = [:]
     private var commands = 0
     /// Small file systems that hold nodes' data directories.
@@ -18,6 +19,7 @@ final class LocalCluster {
     /// Writes the files of a cluster and, unless told otherwise, starts it and waits until every
     /// node can commit.
     init(nodes count: Int = 3, timers: String = quickTimers, starts: Bool = true) throws {
+        ports = try PortReservation()
         let manager = FileManager.default
         directory = manager.temporaryDirectory.path + "/verdict-cluster-\(UUID().uuidString)"
         try manager.createDirectory(atPath: directory, withIntermediateDirectories: true)
@@ -26,7 +28,6 @@ final class LocalCluster {
             tokens: .init(ingest: "", read: "", operate: ""),
             providers: .init(twilio: .init(secret: ""))
         )
-        let base = try Loopback.freeBasePort(nodes: count)
         let made = try command(
             "local",
             "init",
@@ -35,7 +36,7 @@ final class LocalCluster {
             "--nodes",
             "\(count)",
             "--base-port",
-            "\(base)"
+            "\(ports.base)"
         )
         guard made.status == 0 else { throw Child.Failure(description: made.errors) }
         document = try JSONDecoder().decode(
