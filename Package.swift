@@ -25,7 +25,8 @@ func tests(of name: String, _ dependencies: [Target.Dependency], resources: [Res
         name: "\(name)Tests",
         dependencies: dependencies,
         resources: resources,
-        swiftSettings: strict
+        // Tests/run builds in release. Optimising the tests themselves costs more time than it saves.
+        swiftSettings: strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
     )
 }
 

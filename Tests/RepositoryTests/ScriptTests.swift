@@ -27,7 +27,7 @@ struct ScriptTests {
 
     private static func scripts() throws -> [String] {
         let cluster = try Repository.entries("cluster").filter { !$0.contains(".") }
-        return cluster.map { "cluster/\($0)" } + ["Tests/run", ".ci/run"]
+        return cluster.map { "cluster/\($0)" } + ["Tests/run", "Tests/soak", ".ci/run"]
     }
 
     @Test("the scripts that others rely on are there")
@@ -49,7 +49,7 @@ struct ScriptTests {
 
     @Test("an option that a script does not have is a usage error: status 2, and nothing is done")
     func unknownOptions() throws {
-        for script in try ScriptTests.scripts() where script != "Tests/run" {
+        for script in try ScriptTests.scripts() {
             let result = try ScriptTests.run(script, "--no-such-option")
             #expect(result.status == 2, "\(script): \(result.output)\(result.errors)")
             #expect(result.errors.contains("--no-such-option"), "\(script): \(result.errors)")
