@@ -57,8 +57,10 @@ struct ReadmeTests {
         )
         try #require(made.status == 0, "\(made.output)")
 
+        // `Process` waits for every descendant, so the nodes must stop even if the page leaves them running.
         let result = try ReadmeTests.run(
-            readme.script(marker: ReadmeTests.marker),
+            "trap 'cluster/down >/dev/null 2>&1 || true' EXIT\n"
+                + readme.script(marker: ReadmeTests.marker),
             in: directory,
             built
         )
