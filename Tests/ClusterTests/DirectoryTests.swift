@@ -39,7 +39,7 @@ extension ClusterTests {
                 let begun = ContinuousClock.now
                 let wait = try cluster.command(["local", "wait"] + local)
                 #expect(wait.status == 1)
-                #expect(wait.errors.contains("node 3 is excluded:  "), "\(wait.errors)")
+                #expect(wait.errors.contains("node 3 is excluded: "), "\(wait.errors)")
                 #expect(ContinuousClock.now - begun < .seconds(15))
                 // The cluster is well: what is asked of this node says that it is not in it.
                 let read = try cluster.get("/v1/attempts/va_1", at: 3)

@@ -53,7 +53,7 @@ struct StatusTests {
                    2  r2      leader        4      42       41  yes        0.00 ms  reserve
                    3  r3      no answer     -       -        -  no               -  -
 
-                best leader: unknown while node 3 is away
+                best leader: unknown while node 3 is unreachable
                 node 3: no answer in time
                 """
         )
