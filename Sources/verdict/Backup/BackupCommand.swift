@@ -17,7 +17,7 @@ enum BackupCommand {
             again on disk. The file BACKUP is written last; a copy without it is incomplete.
             Needs a token with the operate scope.
 
-            The backup holds no secrets beyond those in the log; keep digest_key separately. It does not
+            The backup does not contain the secrets file; keep a copy of that separately. It does not
             include callbacks that are still queued in a node's intake.
 
             A node with a gap in its log refuses. If every node has a gap, --allow-gap copies only the log
