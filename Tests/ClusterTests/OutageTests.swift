@@ -37,6 +37,14 @@ extension ClusterTests {
             _ = try cluster.leader(accordingTo: [1, 2], besides: 3)
         }
 
+        /// Leaves node 3 alone; as a leader it would put callbacks in its log, with the time of their arrival.
+        private func strandAsFollower(_ cluster: LocalCluster) throws {
+            try eventually("node 1 leads") {
+                try cluster.command("lead", "1", "--cluster", cluster.clusterFile).status == 0
+            }
+            for node in [1, 2] { cluster.kill(node) }
+        }
+
         private func restoreMajority(_ cluster: LocalCluster) throws {
             for node in [1, 2] { try cluster.start(node) }
             try cluster.awaitReady()
@@ -104,11 +112,7 @@ extension ClusterTests {
             let timers = departure == .connectionReset ? LocalCluster.quickTimers : Self.timers
             try withCluster(timers: timers) { cluster in
                 let caller = try dial(cluster)
-                // A leader would keep the entry in its log.
-                try eventually("node 1 leads") {
-                    try cluster.command("lead", "1", "--cluster", cluster.clusterFile).status == 0
-                }
-                for node in [1, 2] { cluster.kill(node) }
+                try strandAsFollower(cluster)
                 switch departure {
                 case .afterHold: #expect(try caller.press(LocalCluster.digits).isHold)
                 case .connectionReset:
@@ -143,7 +147,7 @@ extension ClusterTests {
                 let expiry = try #require(
                     try cluster.attempt("va_1").expires_at.flatMap { RFC3339.parse($0) }
                 )
-                for node in [1, 2] { cluster.kill(node) }
+                try strandAsFollower(cluster)
                 try caller.press(LocalCluster.digits)
                 try eventually("the expiry has passed") {
                     let date = try #require(try caller.follow().headers.first("date"))
