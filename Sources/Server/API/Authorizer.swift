@@ -1,5 +1,6 @@
 internal import Digest
 package import HTTP
+internal import Providers
 
 /// What a token allows.
 package enum Scope: Int, Hashable, Sendable, CaseIterable {
@@ -58,5 +59,15 @@ package struct Authorizer: Sendable {
         }
         guard isKnown else { return .unauthenticated(tokenGiven: true) }
         return isAllowed ? nil : .forbidden(needs: scope)
+    }
+}
+
+extension Authorizer {
+    init(_ secrets: Secrets) {
+        self.init(
+            ingest: secrets.tokens.ingest.map(\.bytes),
+            read: secrets.tokens.read.map(\.bytes),
+            operate: secrets.tokens.operate.map(\.bytes)
+        )
     }
 }

@@ -77,13 +77,3 @@ extension NodeLoop {
         }
     }
 }
-
-extension Authorizer {
-    init(_ secrets: Secrets) {
-        self.init(
-            ingest: secrets.tokens.ingest.map(\.bytes),
-            read: secrets.tokens.read.map(\.bytes),
-            operate: secrets.tokens.operate.map(\.bytes)
-        )
-    }
-}

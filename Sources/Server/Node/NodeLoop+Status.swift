@@ -1,0 +1,239 @@
+import HTTP
+import Journal
+import Raft
+import Reactor
+import Replica
+import Requests
+import Verification
+
+/// What a node reports about itself: the cluster, readiness and metrics.
+extension NodeLoop {
+    /// A node that is this far behind its leader is not ready.
+    private static let mostBehind = Duration.seconds(10)
+
+    func clusterBody() -> ClusterBody {
+        let nodes = configuration.peers.map { peer in
+            let record = replica.directoryIdentity?[member: peer.node]
+            guard peer.node != configuration.node else {
+                var own = ClusterBody.Node(
+                    node: peer.node.number,
+                    region: peer.region,
+                    role: replica.raft.role.rawValue,
+                    disk: replica.status.disk,
+                    commitIndex: replica.raft.commitIndex.number,
+                    appliedIndex: replica.appliedIndex.number,
+                    isReachable: true,
+                    roundTripMilliseconds: 0,
+                    http: "http://\(peer.http)"
+                )
+                own.condition = replica.condition.name
+                let depth = replica.intakeDepth(wall: wall)
+                own.intake = ClusterBody.Intake(
+                    records: depth.records,
+                    bytes: depth.bytes,
+                    oldestSeconds: depth.oldestMilliseconds / 1000
+                )
+                own.directory = record?.directory.description
+                own.starts = replica.directoryIdentity?.starts
+                own.refused = replica.exclusion
+                own.clockCorrectionMilliseconds = replica.clockCorrection
+                own.missingEntries = replica.missingEntries
+                own.version = replica.configuration.release.version
+                own.supportedLevel = replica.configuration.release.level.number
+                return own
+            }
+            let state = replica.peerStates.first { $0.node == peer.node }
+            let isReachable = state.map { replica.isReachable($0, at: now) } ?? false
+            var node = ClusterBody.Node(
+                node: peer.node.number,
+                region: peer.region,
+                role: isReachable ? state?.status?.role.rawValue ?? "unknown" : "unknown",
+                disk: isReachable ? state?.status?.disk : nil,
+                commitIndex: state?.status?.commitIndex.number,
+                appliedIndex: state?.status?.appliedIndex.number,
+                isReachable: isReachable,
+                roundTripMilliseconds: state?.roundTrip.map { Double($0 / 1000) / 1000 },
+                http: "http://\(peer.http)"
+            )
+            if isReachable, let condition = state?.status?.condition {
+                node.condition = condition.name
+            }
+            node.directory = record?.directory.description
+            node.starts = record?.starts
+            node.refused = state?.refusal?.description
+            node.version = state?.release?.version
+            node.supportedLevel = state?.release?.level.number
+            return node
+        }
+        let kept = replica.machine.retention.settings
+        var body = ClusterBody(
+            leader: replica.raft.leader?.number,
+            term: replica.raft.currentTerm.number,
+            node: configuration.node.number,
+            retention: ClusterBody.Retention(
+                detailsSeconds: kept.retentionSeconds,
+                forgetAfterSeconds: kept.forgetAfterSeconds
+            ),
+            nodes: nodes
+        )
+        let placement = replica.placementView
+        func milliseconds(_ nanoseconds: UInt64) -> Double { Double(nanoseconds / 1000) / 1000 }
+        body.level = replica.machine.level.number
+        body.bestLeader = placement.best?.number
+        body.decisionMilliseconds = placement.mean.map(milliseconds)
+        body.bestDecisionMilliseconds = placement.bestMean.map(milliseconds)
+        body.electionTimeoutMilliseconds = milliseconds(replica.raft.timing.electionTimeout)
+        return body
+    }
+
+    /// Why nothing can be asked of the others from here, where the cluster does not count this node in.
+    ///
+    /// It may be well and have a majority. `nil` if it counts this node in.
+    var admissionProblem: Problem? {
+        switch replica.condition {
+        case .excluded:
+            .notAdmitted(
+                replica.exclusion ?? "the cluster does not accept this node's data directory"
+            )
+        case .forming: .notAdmitted("the cluster has not formed yet; start all its nodes")
+        case .healthy, .damaged, .repairing, .quarantined, .rebuilding: nil
+        }
+    }
+
+    func readiness() -> Response {
+        if stopsBy != nil { return Problem.stopping(retryAfter: 1).response }
+        switch replica.condition {
+        case .quarantined, .rebuilding:
+            return Problem.quarantined(isRebuilding: replica.isRebuilding).response
+        case .excluded, .forming, .healthy, .damaged, .repairing: break
+        }
+        if let problem = admissionProblem { return problem.response }
+        let depth = replica.intakeDepth(wall: wall)
+        let intakeLine = depth.records > 0 ? depth.words + "\n" : ""
+        guard replica.canCommit else {
+            var problem = Problem.noQuorum(retryAfter: 1, leader: replica.raft.leader?.number)
+            if depth.records > 0 { problem.detail += "; \(depth.words)" }
+            return problem.response
+        }
+        if replica.isActivating(at: now) {
+            return Problem.notAdmitted("the new cluster is activating its feature level").response
+        }
+        // It says what it knows, but may not learn what the others decide.
+        if replica.isDiskStalled { return Problem.diskStalled(retryAfter: 2).response }
+        let room = replica.clusterRoom(at: now)
+        if room != .none, replica.isBehind(by: NodeLoop.mostBehind, at: now) {
+            return Problem.behind(retryAfter: 2, leader: replica.raft.leader?.number).response
+        }
+        switch room {
+        case .none: return problem(.diskFull).response
+        case .reserve:
+            return plain(200, "ready, but there is no room for new attempts\n" + intakeLine)
+        case .enough: break
+        }
+        return plain(
+            200,
+            (replica.diskRoom == .enough ? "ready\n" : "ready, but this node's disk is full\n")
+                + intakeLine
+        )
+    }
+
+    func metricsPage() -> Response {
+        let counters = replica.counters
+        metrics.connectionsAccepted = http.counters.accepted
+        metrics.connectionsRefused = http.counters.refused
+        metrics.httpBytesReceived = http.counters.bytesReceived
+        metrics.httpBytesSent = http.counters.bytesSent
+        metrics.refusedPeers = peers.refusedPeers
+        metrics.proposals = counters.proposed
+        metrics.forwards = counters.forwardedOut
+        metrics.proposedAgain = counters.sentAgain
+        metrics.takenIn = counters.takenIn
+        metrics.intakeReplicated = counters.intakeReplicated
+        metrics.intakeNotRecorded = counters.intakeNotRecorded
+        metrics.intakeRefused = counters.intakeRefused
+        metrics.diskStalls = counters.diskStalls
+        metrics.timesOutOfRoom = counters.timesOutOfRoom
+        metrics.unstoredEntries = replica.raft.unstoredEntries
+        metrics.setOutcomes { replica.machine.counters.attempts(in: $0) }
+        return Response(
+            status: 200,
+            contentType: PrometheusText.contentType,
+            body: metrics.text(gauges())
+        )
+    }
+
+    private func gauges() -> Gauges {
+        let counters = replica.counters
+        var gauges = Gauges(
+            node: configuration.node.number,
+            region: configuration.region,
+            version: VerdictVersion.text
+        )
+        gauges.role = Gauges.Role(rawValue: replica.raft.role.rawValue) ?? .follower
+        gauges.featureLevel = UInt64(replica.machine.level.number)
+        gauges.term = replica.raft.currentTerm.number
+        gauges.leader = replica.raft.leader?.number ?? 0
+        let placement = replica.placementView
+        gauges.bestLeader = placement.best?.number ?? 0
+        gauges.meanDecision = placement.mean
+        gauges.bestMeanDecision = placement.bestMean
+        gauges.electionTimeout = replica.raft.timing.electionTimeout
+        gauges.placementMoves = replica.counters.placementMoves
+        gauges.clockCorrectionMilliseconds = replica.clockCorrection
+        gauges.missingEntries = replica.missingEntries
+        gauges.commitIndex = replica.raft.commitIndex.number
+        gauges.appliedIndex = replica.appliedIndex.number
+        gauges.lastLogIndex = replica.raft.lastIndex.number
+        gauges.durableIndex = replica.raft.durableIndex.number
+        gauges.inferredCommits = replica.raft.inferredCommits
+        gauges.attempts = AttemptState.allCases.reduce(0) {
+            $0 + replica.machine.counters.attempts(in: $1)
+        }
+        gauges.checkpointIndex = replica.checkpoint?.index.number ?? 0
+        gauges.checkpoints = counters.checkpoints
+        gauges.storeFailures = counters.storeFailures
+        gauges.residentAttempts = UInt64(replica.machine.residentCount)
+        gauges.settledAttempts = UInt64(replica.machine.settledCount)
+        gauges.recordLoads = replica.machine.loadCount
+        gauges.recordEvictions = replica.machine.evictionCount
+        let files = replica.stateFiles
+        gauges.runs = UInt64(files.count)
+        gauges.runBytes = UInt64(files.bytes)
+        gauges.liveRunBytes = UInt64(max(0, files.liveBytes))
+        gauges.logScrub = Gauges.Scrub(replica.logScrubCounts)
+        gauges.stateScrub = Gauges.Scrub(replica.stateScrubCounts)
+        gauges.connections = UInt64(http.connectionCount)
+        gauges.waitingProposals = UInt64(replica.forwardedCount)
+        gauges.waitingReads = UInt64(replica.pendingReads)
+        gauges.heldRequests = UInt64(replica.pendingRequests)
+        gauges.waitingWrites = UInt64(replica.journal.pendingBytes)
+        let depth = replica.intakeDepth(wall: wall)
+        gauges.intakeRecords = UInt64(depth.records)
+        gauges.intakeBytes = UInt64(depth.bytes)
+        gauges.intakeOldestMilliseconds = depth.oldestMilliseconds
+        gauges.diskRoom = Gauges.DiskRoom(replica.diskRoom)
+        gauges.isDiskStalled = replica.isDiskStalled
+        gauges.diskWaitNanoseconds = replica.diskWait(at: now)
+        gauges.condition = replica.condition.name
+        gauges.conditions = NodeCondition.allCases.map(\.name)
+        gauges.directoryStarts = replica.directoryIdentity?.starts ?? 0
+        gauges.digestIndex = replica.machine.digest.marks.last?.index.number ?? 0
+        gauges.digestsChecked = replica.machine.counters.checkedDigests
+        gauges.digestsUnchecked = replica.machine.counters.uncheckedDigests
+        gauges.uptimeSeconds = now.nanoseconds(since: startedAt) / 1_000_000_000
+        gauges.peers = peers.gauges.map { link in
+            var link = link
+            let state = replica.peerStates.first { $0.node.number == link.node }
+            link.roundTripNanoseconds = state?.roundTrip
+            link.clockOffsetMilliseconds = state?.clockOffset
+            return link
+        }
+        return gauges
+    }
+}
+
+extension IntakeDepth {
+    fileprivate var words: String {
+        "\(records) \(records == 1 ? "callback" : "callbacks") of \(bytes) bytes in the intake, the oldest for \(oldestMilliseconds / 1000) s"
+    }
+}
