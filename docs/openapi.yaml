@@ -460,6 +460,21 @@ paths:
         "405": { $ref: "#/components/responses/WrongMethod" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "507": { $ref: "#/components/responses/NoRoom" }
+  /routez:
+    get:
+      operationId: routez
+      summary: Whether a load balancer should send requests to this node
+      security: []
+      responses:
+        "200":
+          description: The node can answer repeats and queue status callbacks, with or without a majority.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            text/plain:
+              schema: { type: string }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /metrics:
     get:
       operationId: metrics

@@ -31,6 +31,8 @@ package enum Route: Hashable, Sendable {
     case backupLog(String)
     case livez
     case readyz
+    /// Whether a load balancer should send requests here.
+    case routez
     case metrics
 
     /// The row of the table, without what the path carries.
@@ -54,6 +56,7 @@ package enum Route: Hashable, Sendable {
         case .backupLog: .backupLog
         case .livez: .livez
         case .readyz: .readyz
+        case .routez: .routez
         case .metrics: .metrics
         }
     }
@@ -64,7 +67,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case openAttempt, showAttempt, callback, platformCallback, timeline
     case cluster, handOver, readmit, rebuild, finishUpgrade, proofKeys
     case beginBackup, showBackup, endBackup, backupFile, backupLog
-    case livez, readyz, metrics
+    case livez, readyz, routez, metrics
 
     package var name: String {
         switch self {
@@ -86,6 +89,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .backupLog: "backup_log"
         case .livez: "livez"
         case .readyz: "readyz"
+        case .routez: "routez"
         case .metrics: "metrics"
         }
     }
@@ -98,7 +102,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .endBackup: ["DELETE"]
         case .platformCallback: ["GET", "POST"]
         case .showAttempt, .timeline, .cluster, .showBackup, .backupFile, .backupLog, .livez,
-            .readyz, .metrics, .proofKeys:
+            .readyz, .routez, .metrics, .proofKeys:
             ["GET"]
         }
     }
@@ -122,6 +126,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .backupLog: "/v1/backups/{backup}/log"
         case .livez: "/livez"
         case .readyz: "/readyz"
+        case .routez: "/routez"
         case .metrics: "/metrics"
         }
     }
@@ -134,7 +139,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .handOver, .readmit, .rebuild, .beginBackup, .showBackup, .endBackup, .backupFile,
             .backupLog, .finishUpgrade:
             .operate
-        case .platformCallback, .livez, .readyz, .metrics, .proofKeys: nil
+        case .platformCallback, .livez, .readyz, .routez, .metrics, .proofKeys: nil
         }
     }
 }
@@ -169,6 +174,19 @@ extension Route {
     ///
     /// The path is the target up to its question mark, escapes untouched.
     package static func match(_ method: Request.Method, _ path: Substring) -> RouteMatch {
+        guard method == .head || method == .options else { return matchExactly(method, path) }
+        let match = matchExactly(.get, path)
+        guard case .route(let route) = match else { return matchExactly(method, path) }
+        switch route {
+        // HAProxy's checks use OPTIONS by default.
+        case .livez, .readyz, .routez: return match
+        // This GET records a callback.
+        case .platformCallback: return matchExactly(method, path)
+        default: return method == .head ? match : matchExactly(method, path)
+        }
+    }
+
+    private static func matchExactly(_ method: Request.Method, _ path: Substring) -> RouteMatch {
         var rest = path
         guard rest.utf8.first == UInt8(ascii: "/") else { return .unknown }
         rest = rest.dropFirst()
@@ -179,6 +197,7 @@ extension Route {
             switch root {
             case "livez": return fixed(.livez, method, .get)
             case "readyz": return fixed(.readyz, method, .get)
+            case "routez": return fixed(.routez, method, .get)
             case "metrics": return fixed(.metrics, method, .get)
             default: return .unknown
             }

@@ -160,6 +160,7 @@ extension NodeConfiguration.Timers {
         httpHead = milliseconds("http_head_ms", 100...120_000, httpHead)
         httpBody = milliseconds("http_body_ms", 100...120_000, httpBody)
         httpIdle = milliseconds("http_idle_ms", 100...3_600_000, httpIdle)
+        drain = milliseconds("drain_ms", 0...300_000, drain)
         shutdown = milliseconds("shutdown_ms", 0...60_000, shutdown)
         diskStall = .seconds(
             fields.integer(

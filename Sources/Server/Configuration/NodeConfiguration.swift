@@ -40,8 +40,10 @@ package struct NodeConfiguration: Sendable {
         package var httpHead: Duration = .milliseconds(10_000)
         /// From the end of the head to the end of the body.
         package var httpBody: Duration = .milliseconds(20_000)
-        /// Between requests of one connection.
-        package var httpIdle: Duration = .milliseconds(60_000)
+        /// Between requests of one connection; above the 60 s to 600 s of common load balancers.
+        package var httpIdle: Duration = .milliseconds(620_000)
+        /// How long a stopping node fails its health checks but still serves.
+        package var drain: Duration = .zero
         /// How long a stopping node hands over and drains before it exits anyway.
         package var shutdown: Duration = .milliseconds(5000)
         /// A disk on which a batch takes longer counts as stalled, and its node leads no more.

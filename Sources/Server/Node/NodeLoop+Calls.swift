@@ -145,7 +145,8 @@ extension NodeLoop {
         guard !heldPolls.isEmpty else { return }
         // A stopping node waits a moment for its probes, so that its calls can move.
         var isLeaving =
-            stopsBy.map { $0 <= now.advanced(by: configuration.timers.shutdown / 2) } ?? false
+            shutdown.deadline.map { $0 <= now.advanced(by: configuration.timers.shutdown / 2) }
+            ?? false
         if case .node = failover.destination { isLeaving = true }
         releasePolls(dueBy: isLeaving ? .distantFuture : now)
     }

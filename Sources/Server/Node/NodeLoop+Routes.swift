@@ -67,6 +67,7 @@ extension NodeLoop {
             case .backupLog(let name): try readBackupLog(name, request, exchange)
             case .livez: answer(exchange, plain(200, "alive\n"))
             case .readyz: answer(exchange, readiness())
+            case .routez: answer(exchange, routability())
             case .metrics: answer(exchange, metricsPage())
             }
         } catch {

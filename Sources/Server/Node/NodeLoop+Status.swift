@@ -100,14 +100,24 @@ extension NodeLoop {
         }
     }
 
-    func readiness() -> Response {
-        if stopsBy != nil { return Problem.stopping(retryAfter: 1).response }
+    /// Why no request should be sent here, with or without a quorum.
+    private var outOfService: Problem? {
+        if shutdown.isRequested { return .stopping(retryAfter: 1) }
         switch replica.condition {
-        case .quarantined, .rebuilding:
-            return Problem.quarantined(isRebuilding: replica.isRebuilding).response
-        case .excluded, .forming, .healthy, .damaged, .repairing: break
+        case .quarantined, .rebuilding: return .quarantined(isRebuilding: replica.isRebuilding)
+        case .excluded, .forming, .healthy, .damaged, .repairing: return admissionProblem
         }
-        if let problem = admissionProblem { return problem.response }
+    }
+
+    /// 200 while the node can answer repeats and queue status callbacks, which needs no quorum.
+    func routability() -> Response {
+        if let problem = outOfService { return problem.response }
+        if replica.isDiskStalled { return Problem.diskStalled(retryAfter: 2).response }
+        return plain(200, "serving\n")
+    }
+
+    func readiness() -> Response {
+        if let problem = outOfService { return problem.response }
         let depth = replica.intakeDepth(wall: wall)
         let intakeLine = depth.records > 0 ? depth.words + "\n" : ""
         guard replica.canCommit else {

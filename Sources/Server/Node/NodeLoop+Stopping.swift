@@ -3,19 +3,44 @@ import Raft
 import Reactor
 import Replica
 
-/// An orderly stop: no new connections, leadership handed over, what waits is answered.
+/// The phases of a graceful stop.
+enum Shutdown {
+    case notRequested
+    /// Health checks fail, so that load balancers turn away, but requests are still served.
+    case draining(until: Instant)
+    /// The port is closed; the node transfers leadership and answers what waits.
+    case stopping(by: Instant)
+
+    var isRequested: Bool { if case .notRequested = self { false } else { true } }
+    var deadline: Instant? { if case .stopping(let time) = self { time } else { nil } }
+}
+
 extension NodeLoop {
     func beginStopping(_ signal: Int32) {
-        guard stopsBy == nil else {
+        guard !shutdown.isRequested else {
             log.warning("node", "second stop signal; stopping at once")
             end(.stopped)
             return
         }
         log.info("node", "stopping", ["signal": .number(Int64(signal))])
-        let shutdown = configuration.timers.shutdown
-        stopsBy = now.advanced(by: shutdown)
+        shutdown = .draining(until: now.advanced(by: configuration.timers.drain))
+        http.endKeepAlive()
+        continueStopping()
+    }
+
+    func continueStopping() {
+        switch shutdown {
+        case .notRequested: break
+        case .draining(let end): if end <= now { closePort() }
+        case .stopping(let deadline): exitIfDone(by: deadline)
+        }
+    }
+
+    private func closePort() {
+        let limit = configuration.timers.shutdown
+        shutdown = .stopping(by: now.advanced(by: limit))
         // Whoever waits is told before the end, whatever has come of it.
-        replica.endHolds(by: now.advanced(by: shutdown * 4 / 5))
+        replica.endHolds(by: now.advanced(by: limit * 4 / 5))
         replica.reportRepeats(at: now)
         http.drain(serve)
         if replica.raft.role == .leader, configuration.peers.count > 1 {
@@ -32,12 +57,11 @@ extension NodeLoop {
         needsTurn = true
     }
 
-    func continueStopping() {
-        guard let stopsBy else { return }
+    private func exitIfDone(by deadline: Instant) {
         let isDrained =
             !transferIsUnderWay && replica.pendingRequests == 0 && http.connectionCount == 0
             && (!replica.hasUnreportedRepeats || !replica.canCommit)
-        guard isDrained || stopsBy <= now else { return }
+        guard isDrained || deadline <= now else { return }
         log.info(
             "node",
             "stopped",

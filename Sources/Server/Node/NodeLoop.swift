@@ -48,8 +48,7 @@ final class NodeLoop {
     /// Nanoseconds of this turn that went into what the disks have done: a merge copies its records there.
     private var mailTime: UInt64 = 0
     private var nextSweepAt: Instant
-    /// Set when the node is to stop: it hands over and drains until then.
-    var stopsBy: Instant?
+    var shutdown = Shutdown.notRequested
     var transferIsUnderWay = false
     /// Set once the loop is to end.
     private(set) var ending: Ending?
@@ -134,7 +133,7 @@ final class NodeLoop {
     /// Ends the loop with this turn; of several reasons the gravest counts.
     func end(_ reason: Ending) {
         // Who was told to stop does not begin again.
-        let reason = reason == .startsAnew && stopsBy != nil ? .stopped : reason
+        let reason = reason == .startsAnew && shutdown.isRequested ? .stopped : reason
         ending = max(ending ?? reason, reason)
     }
 
@@ -176,7 +175,7 @@ final class NodeLoop {
         takePeerEvents()
         takeAbandoned()
         if http.hasPipelined || hadPipelined && replica.hasQueuedRequests { needsTurn = true }
-        if stopsBy != nil { continueStopping() }
+        continueStopping()
     }
 
     /// A part of the replica's turn, done before it to be measured by itself.

@@ -45,6 +45,7 @@ final class HTTPServer {
     private let refusal: Response
     /// Nil once the server drains.
     private var acceptor: Acceptor?
+    private var offersKeepAlive = true
     private var connections = ConnectionTable()
     /// Connections with output to flush.
     private var dirty: [HTTPConnection] = []
@@ -118,6 +119,9 @@ final class HTTPServer {
 
     /// The context of a connection that closed with a request in flight.
     func nextAbandoned() -> UInt64? { abandoned.popLast() }
+
+    /// Closes each connection after its next response, so that no client reuses one as the node stops.
+    func endKeepAlive() { offersKeepAlive = false }
 
     /// Stops listening and closes idle connections; clients that have connected or sent a request get a response.
     func drain(_ sink: Sink) {
@@ -318,7 +322,7 @@ final class HTTPServer {
             fatalError("invariant broken: a response without a request")
         }
         let isLast = connection.inputHasEnded && connection.parser.bufferedByteCount == 0
-        let keepsAlive = pending.keepsAlive && !connection.isClosing && !isLast && acceptor != nil
+        let keepsAlive = pending.keepsAlive && !connection.isClosing && !isLast && offersKeepAlive
         write(response, keepsAlive: keepsAlive, isHead: pending.isHead, to: connection.stream)
         markDirty(connection)
         connection.phaseSince = now
@@ -405,7 +409,7 @@ final class HTTPServer {
     private func checkTimeout(_ connection: HTTPConnection, _ sink: Sink) {
         func isOver(_ limit: Duration) -> Bool { connection.phaseSince.advanced(by: limit) <= now }
         if let since = connection.blockedSince {
-            if since.advanced(by: timers.httpIdle) <= now { close(connection) }
+            if since.advanced(by: min(timers.httpIdle, .seconds(60))) <= now { close(connection) }
         } else if connection.pending != nil {
             return
         } else if connection.isClosing {

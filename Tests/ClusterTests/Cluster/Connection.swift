@@ -82,10 +82,12 @@ final class Connection {
     }
 
     /// The next response of the connection.
-    func receive(within limit: Duration = .seconds(15)) throws(Failure) -> Outcome {
+    func receive(within limit: Duration = .seconds(15), isHead: Bool = false) throws(Failure)
+        -> Outcome
+    {
         let deadline = ContinuousClock.now + limit
         while true {
-            switch parser.next() {
+            switch parser.next(headOnly: isHead) {
             case .response(let response, let keepsAlive):
                 hasReceivedPart = false
                 return .response(response, keepsAlive: keepsAlive)

@@ -41,7 +41,7 @@ struct RouteTests {
             RouteKind.allCases.filter { $0.template == kind.template }.flatMap(\.methods)
         )
         let allow = served.sorted().joined(separator: ", ")
-        for other in [Request.Method.delete, .head, .patch, .other("BREW")]
+        for other in [Request.Method.delete, .patch, .other("BREW")]
         where !served.contains(other.name) {
             let match = Route.match(other, path(kind)[...])
             #expect(match == .wrongMethod(allow: allow))
