@@ -1,7 +1,3 @@
-import Glibc
-import HTTP
-import Server
-
 /// What the scripts in `cluster/` are made of; they keep files and processes apart from shell.
 enum LocalCommands {
     static let all = [initialize, nodes, process, setProcess, waitFor, token, welcome]
@@ -13,6 +9,17 @@ enum LocalCommands {
     )
     private static let node = Command.Option(name: "--node", value: "N", help: "the node number")
 
+    /// The options that `LocalCluster.createIfMissing` reads.
+    static let creationOptions: [Command.Option] = [
+        directory,
+        .init(name: "--nodes", value: "N", help: "number of nodes, 1…9 (default 3)"),
+        .init(
+            name: "--base-port",
+            value: "P",
+            help: "HTTP on P+1…, peers on P+1001… (default 8100)"
+        ),
+    ]
+
     private static let initialize = Command(
         name: "local init",
         summary: "write the files of a cluster on this machine",
@@ -20,35 +27,9 @@ enum LocalCommands {
             Writes cluster.json, secrets.json5 and a configuration for each node. An existing cluster is
             left unchanged. Exits 2 if its size or ports differ from those requested.
             """,
-        options: [
-            directory,
-            .init(name: "--nodes", value: "N", help: "number of nodes, 1…9 (default 3)"),
-            .init(
-                name: "--base-port",
-                value: "P",
-                help: "HTTP on P+1…, peers on P+1001… (default 8100)"
-            ),
-        ]
+        options: creationOptions
     ) { arguments throws(CommandFailure) in
-        let cluster = try LocalCluster(arguments)
-        let count = try arguments.integer("--nodes", 1...LocalCluster.maxNodes)
-        let highest = 65_535 - LocalCluster.peerPortOffset - LocalCluster.maxNodes
-        let port = try arguments.integer("--base-port", 1...highest)
-        if ClusterFile.access(cluster.clusterFile) {
-            let file = try cluster.load()
-            let first = "http://127.0.0.1:\((port ?? 0) + 1)"
-            guard count == nil || count == file.nodes.count,
-                port == nil || first == file.nodes[0].http
-            else {
-                throw CommandFailure(
-                    .usage,
-                    "\(cluster.directory) holds a cluster of \(file.nodes.count) nodes, the first "
-                        + "at \(file.nodes[0].http); use --fresh to replace it"
-                )
-            }
-            return .done
-        }
-        try cluster.create(nodes: count ?? 3, basePort: port ?? 8100)
+        try LocalCluster(arguments).createIfMissing(arguments)
         return .done
     }
 
@@ -133,65 +114,13 @@ enum LocalCommands {
         if let number = try arguments.integer("--node", 1...LocalCluster.maxNodes) {
             members = [try file.node(number)]
         }
-        var waiting = members
-        var excludedSince: [Int: ContinuousClock.Instant] = [:]
-        let path = arguments.has("--alive") ? "/livez" : "/readyz"
-        let seconds = try arguments.integer("--timeout", 1...3600) ?? 30
-        let deadline = ContinuousClock.now + .seconds(seconds)
-        while true {
-            var reasons: [String] = []
-            var left: [ClusterFile.Node] = []
-            for node in members where cluster.process(of: node) == nil {
-                throw CommandFailure(
-                    .no,
-                    "node \(node.node) is not running; see \(cluster.data(of: node.node))/log"
-                )
-            }
-            for node in waiting {
-                guard let origin = node.origin else { continue }
-                do throws(HTTPClient.Failure) {
-                    let reply = try HTTPClient.send("GET", origin, path, within: .seconds(1))
-                    if reply.status == 200 { continue }
-                    reasons.append("node \(node.node): \(ClusterClient.problem(of: reply))")
-                } catch {
-                    reasons.append("node \(node.node): \(error)")
-                }
-                left.append(node)
-                guard let exclusion = exclusion(of: node, origin, file) else {
-                    excludedSince[node.node] = nil
-                    continue
-                }
-                let since = excludedSince[node.node] ?? .now
-                excludedSince[node.node] = since
-                // One that was let in lately may hear otherwise from a peer that lags.
-                guard since + .seconds(1) > .now else {
-                    throw CommandFailure(.no, "node \(node.node) is excluded: \(exclusion)")
-                }
-            }
-            if left.isEmpty { return .done }
-            waiting = left
-            guard ContinuousClock.now < deadline else {
-                throw CommandFailure(
-                    .no,
-                    "not ready after \(seconds) s: \(reasons.joined(separator: "; "))"
-                )
-            }
-            usleep(50_000)
-        }
-    }
-
-    /// Why the cluster does not take a node, as the node says itself; `nil` if it does not say so.
-    private static func exclusion(
-        of node: ClusterFile.Node,
-        _ origin: WebOrigin,
-        _ file: ClusterFile
-    ) -> String? {
-        let reply = try? file.get("/v1/cluster", from: origin, within: .seconds(1))
-        guard let reply, reply.status == 200, let view: ClusterView = JSON.decode(reply.body),
-            let own = view.nodes.first(where: { $0.node == node.node }),
-            own.condition == "excluded"
-        else { return nil }
-        return own.refused ?? "the cluster does not accept its data directory"
+        try cluster.wait(
+            for: members,
+            of: file,
+            path: arguments.has("--alive") ? "/livez" : "/readyz",
+            seconds: try arguments.integer("--timeout", 1...3600) ?? 30
+        )
+        return .done
     }
 
     private static let token = Command(
@@ -223,36 +152,7 @@ enum LocalCommands {
         ],
         isForScripts: true
     ) { arguments throws(CommandFailure) in
-        let cluster = try LocalCluster(arguments)
-        let file = try cluster.load()
-        let verdict = arguments.value("--command") ?? "verdict"
-        let rows = file.nodes.map { node in
-            [
-                "\(node.node)", node.region, node.http, node.peer,
-                cluster.process(of: node).map { "\($0)" } ?? "-",
-            ]
-        }
-        let table = Terminal.table(["node", "region", "http", "peer", "pid"], rows, right: [0, 4])
-        let body =
-            #"{"flow":"login","challenge":{"digits":"482913"},"#
-            + #""targets":{"verified":"https://bank.example/ivr/ok"}}"#
-        Terminal.print(
-            """
-            \(table)
-            A first request:
-              curl -i -X PUT \(file.nodes[0].http)/v1/attempts/va_1 \\
-                -H "Authorization: Bearer $(\(verdict) local token ingest --dir \(cluster.directory))" \\
-                -H 'Content-Type: application/json' \\
-                -d '\(body)'
-
-            More:
-              \(verdict) status --cluster \(cluster.clusterFile)
-              \(verdict) --help
-            """
-        )
-        if let advice = UpgradeSummary(ClusterSummary(asking: file, within: .seconds(1))).advice {
-            Terminal.print("\nNote: \(advice)")
-        }
+        try LocalCluster(arguments).printWelcome(command: arguments.value("--command") ?? "verdict")
         return .done
     }
 

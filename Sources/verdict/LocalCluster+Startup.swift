@@ -1,0 +1,123 @@
+import Glibc
+import HTTP
+import Server
+
+// The steps that bring a local cluster up.
+extension LocalCluster {
+    /// Creates the cluster, or checks that the existing one matches the options.
+    func createIfMissing(_ arguments: Arguments) throws(CommandFailure) {
+        let count = try arguments.integer("--nodes", 1...LocalCluster.maxNodes)
+        let highest = 65_535 - LocalCluster.peerPortOffset - LocalCluster.maxNodes
+        let port = try arguments.integer("--base-port", 1...highest)
+        if ClusterFile.access(clusterFile) {
+            let file = try load()
+            let first = "http://127.0.0.1:\((port ?? 0) + 1)"
+            guard count == nil || count == file.nodes.count,
+                port == nil || first == file.nodes[0].http
+            else {
+                throw CommandFailure(
+                    .usage,
+                    "\(directory) holds a cluster of \(file.nodes.count) nodes, the first "
+                        + "at \(file.nodes[0].http); use --fresh to replace it"
+                )
+            }
+            return
+        }
+        try create(nodes: count ?? 3, basePort: port ?? 8100)
+    }
+
+    /// Polls `path` on each of `members` until all have responded with 200.
+    func wait(for members: [ClusterFile.Node], of file: ClusterFile, path: String, seconds: Int)
+        throws(CommandFailure)
+    {
+        var waiting = members
+        var excludedSince: [Int: ContinuousClock.Instant] = [:]
+        let deadline = ContinuousClock.now + .seconds(seconds)
+        while true {
+            var reasons: [String] = []
+            var left: [ClusterFile.Node] = []
+            for node in members where process(of: node) == nil {
+                throw CommandFailure(
+                    .no,
+                    "node \(node.node) is not running; see \(data(of: node.node))/log"
+                )
+            }
+            for node in waiting {
+                guard let origin = node.origin else { continue }
+                do throws(HTTPClient.Failure) {
+                    let reply = try HTTPClient.send("GET", origin, path, within: .seconds(1))
+                    if reply.status == 200 { continue }
+                    reasons.append("node \(node.node): \(ClusterClient.problem(of: reply))")
+                } catch {
+                    reasons.append("node \(node.node): \(error)")
+                }
+                left.append(node)
+                guard let exclusion = exclusion(of: node, origin, file) else {
+                    excludedSince[node.node] = nil
+                    continue
+                }
+                let since = excludedSince[node.node] ?? .now
+                excludedSince[node.node] = since
+                // One that was let in lately may hear otherwise from a peer that lags.
+                guard since + .seconds(1) > .now else {
+                    throw CommandFailure(.no, "node \(node.node) is excluded: \(exclusion)")
+                }
+            }
+            if left.isEmpty { return }
+            waiting = left
+            guard ContinuousClock.now < deadline else {
+                throw CommandFailure(
+                    .no,
+                    "not ready after \(seconds) s: \(reasons.joined(separator: "; "))"
+                )
+            }
+            usleep(50_000)
+        }
+    }
+
+    /// Why the cluster does not take a node, as the node says itself; `nil` if it does not say so.
+    private func exclusion(
+        of node: ClusterFile.Node,
+        _ origin: WebOrigin,
+        _ file: ClusterFile
+    ) -> String? {
+        let reply = try? file.get("/v1/cluster", from: origin, within: .seconds(1))
+        guard let reply, reply.status == 200, let view: ClusterView = JSON.decode(reply.body),
+            let own = view.nodes.first(where: { $0.node == node.node }),
+            own.condition == "excluded"
+        else { return nil }
+        return own.refused ?? "the cluster does not accept its data directory"
+    }
+
+    /// Prints the nodes' addresses and a first request; `verdict` is how the user runs this program.
+    func printWelcome(command verdict: String) throws(CommandFailure) {
+        let file = try load()
+        let rows = file.nodes.map { node in
+            [
+                "\(node.node)", node.region, node.http, node.peer,
+                process(of: node).map { "\($0)" } ?? "-",
+            ]
+        }
+        let table = Terminal.table(["node", "region", "http", "peer", "pid"], rows, right: [0, 4])
+        let body =
+            #"{"flow":"login","challenge":{"digits":"482913"},"#
+            + #""targets":{"verified":"https://bank.example/ivr/ok"}}"#
+        Terminal.print(
+            """
+            \(table)
+            A first request:
+              curl -i -X PUT \(file.nodes[0].http)/v1/attempts/va_1 \\
+                -H "Authorization: Bearer $(\(verdict) local token ingest --dir \(directory))" \\
+                -H 'Content-Type: application/json' \\
+                -d '\(body)'
+
+            More:
+              \(verdict) status --cluster \(clusterFile)
+              \(verdict) --help
+            """
+        )
+        if let advice = UpgradeSummary(ClusterSummary(asking: file, within: .seconds(1))).advice {
+            Terminal.print("\nNote: \(advice)")
+        }
+    }
+}
