@@ -42,6 +42,7 @@ let package = Package(
             pkgConfig: "openssl",
             providers: [.apt(["libssl-dev"])]
         ),
+        .systemLibrary(name: "CLibSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
 
         // Pure: no clock, file, socket, thread or global randomness.
         room("Digest", ["COpenSSL", "CCRC32C"]),
@@ -72,19 +73,20 @@ let package = Package(
         ),
 
         // Effects.
-        room("Reactor", ["CLinux", "Journal"]),
+        room("TLS", ["CLibSSL"]),
+        room("Reactor", ["CLinux", "Journal", "TLS"]),
         room(
             "Server",
             [
                 "Raft", "Verification", "Journal", "Store", "Replica", "Digest", "HTTP",
-                "Providers", "Reactor", "Requests",
+                "Providers", "Reactor", "Requests", "TLS",
             ]
         ),
         .executableTarget(
             name: "verdict",
             dependencies: [
                 "Server", "Reactor", "Journal", "Store", "HTTP", "Digest", "Providers", "Raft",
-                "Replica", "Simulator", "Chaos", "Verification", "Backup",
+                "Replica", "Simulator", "Chaos", "Verification", "Backup", "TLS",
             ],
             swiftSettings: strict
         ),
@@ -112,13 +114,17 @@ let package = Package(
         ),
         tests(of: "Simulator", ["Simulator"]),
         tests(of: "Chaos", ["Chaos"]),
+        tests(of: "TLS", ["TLS"]),
         tests(of: "Reactor", ["Reactor", "CLinux", "Journal", "Raft"]),
         tests(of: "Server", ["Server", "HTTP", "Providers", "Verification"]),
 
         // Real processes of the command, whole clusters of them.
         tests(
             of: "Cluster",
-            ["verdict", "Server", "HTTP", "Providers", "Digest"],
+            [
+                "verdict", "Server", "HTTP", "Providers", "Digest", "Reactor", "TLS", "Raft",
+                "Replica",
+            ],
             resources: [.copy("Fixtures")]
         ),
 

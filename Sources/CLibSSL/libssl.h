@@ -1,0 +1,44 @@
+#pragma once
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+
+// Swift imports neither function-like macros nor variadic functions.
+
+static const uint64_t clibssl_options =
+    SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_CIPHER_SERVER_PREFERENCE;
+
+static inline EVP_PKEY *clibssl_generate_p256(void) { return EVP_EC_gen("P-256"); }
+
+/// The certificate's URI name with this index, or NULL; the caller frees it with ASN1_STRING_free.
+static inline ASN1_STRING *clibssl_copy_uri(const X509 *certificate, int index) {
+    GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
+    ASN1_STRING *found = NULL;
+    for (int at = 0; at < sk_GENERAL_NAME_num(names) && !found; at++) {
+        GENERAL_NAME *name = sk_GENERAL_NAME_value(names, at);
+        if (name->type == GEN_URI && index-- == 0) found = ASN1_STRING_dup(name->d.uniformResourceIdentifier);
+    }
+    GENERAL_NAMES_free(names);
+    return found;
+}
+
+/// Verifies a certificate against a context's authorities for a purpose; returns an X509_V_ code.
+static inline int clibssl_verify(
+    SSL_CTX *context, X509 *certificate, STACK_OF(X509) *chain, int purpose, unsigned long flags) {
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    int code = X509_V_ERR_OUT_OF_MEM;
+    if (check && X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context), certificate, chain)) {
+        X509_STORE_CTX_set_purpose(check, purpose);
+        X509_STORE_CTX_set_flags(check, flags);
+        code = X509_verify_cert(check) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(check);
+    }
+    X509_STORE_CTX_free(check);
+    return code;
+}
+
+static inline STACK_OF(X509) *clibssl_own_chain(SSL_CTX *context) {
+    STACK_OF(X509) *chain = NULL;
+    SSL_CTX_get0_chain_certs(context, &chain);
+    return chain;
+}

@@ -1,0 +1,113 @@
+internal import CLibSSL
+
+/// An X.509 certificate; immutable, so OpenSSL lets threads share it.
+@safe package final class Certificate: Sendable {
+    nonisolated(unsafe) let pointer: OpaquePointer
+
+    init(owning pointer: OpaquePointer) { unsafe self.pointer = pointer }
+    deinit { unsafe X509_free(pointer) }
+
+    /// All certificates of a PEM file, in order; at least one.
+    package static func all(inPEM bytes: [UInt8]) throws(TLSError) -> [Certificate] {
+        let buffer = MemoryBuffer(bytes)
+        var found: [Certificate] = []
+        while let pointer = unsafe PEM_read_bio_X509(buffer.pointer, nil, noPassword, nil) {
+            found.append(unsafe Certificate(owning: pointer))
+        }
+        let isAtEnd = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE
+        try require(isAtEnd, "has a broken certificate")
+        ERR_clear_error()
+        guard !found.isEmpty else { throw TLSError("has no certificate in PEM format") }
+        return found
+    }
+
+    package var pem: String { unsafe MemoryBuffer.text { unsafe PEM_write_bio_X509($0, pointer) } }
+
+    /// Seconds since the Unix epoch.
+    package var validFrom: Int { unsafe seconds(X509_get0_notBefore(pointer)) }
+    package var validUntil: Int { unsafe seconds(X509_get0_notAfter(pointer)) }
+
+    /// The URIs among its subject alternative names.
+    package var uris: [String] {
+        var found: [String] = []
+        while found.count < 16, let uri = unsafe clibssl_copy_uri(pointer, Int32(found.count)) {
+            defer { unsafe ASN1_STRING_free(uri) }
+            let bytes = unsafe UnsafeBufferPointer(
+                start: ASN1_STRING_get0_data(uri),
+                count: Int(ASN1_STRING_length(uri))
+            )
+            found.append(unsafe String(decoding: bytes.prefix(256), as: UTF8.self))
+        }
+        return found
+    }
+
+    /// The subject's organization.
+    package var organization: String? {
+        var text = [CChar](repeating: 0, count: 256)
+        let subject = unsafe X509_get_subject_name(pointer)
+        let count = unsafe X509_NAME_get_text_by_NID(subject, NID_organizationName, &text, 256)
+        return count > 0 ? String(validating: text[..<Int(count)], as: UTF8.self) : nil
+    }
+
+    package func belongs(to key: PrivateKey) -> Bool {
+        defer { ERR_clear_error() }
+        return unsafe X509_check_private_key(pointer, key.pointer) == 1
+    }
+
+    private func seconds(_ time: UnsafePointer<ASN1_TIME>?) -> Int {
+        var parts = unsafe tm()
+        return unsafe ASN1_TIME_to_tm(time, &parts) == 1 ? timegm(&parts) : 0
+    }
+}
+
+/// A private key of any type that OpenSSL reads; immutable.
+@safe package final class PrivateKey: Sendable {
+    nonisolated(unsafe) let pointer: OpaquePointer
+
+    /// A new ECDSA P-256 key, which every TLS client supports.
+    package init() {
+        guard let pointer = unsafe clibssl_generate_p256() else {
+            fatalError("OpenSSL: cannot generate a key: \(TLSError.takeReason())")
+        }
+        unsafe self.pointer = pointer
+    }
+
+    package init(pem bytes: [UInt8]) throws(TLSError) {
+        let buffer = MemoryBuffer(bytes)
+        defer { withExtendedLifetime(buffer) { ERR_clear_error() } }
+        guard let pointer = unsafe PEM_read_bio_PrivateKey(buffer.pointer, nil, noPassword, nil)
+        else { throw TLSError("has no unencrypted private key in PEM format") }
+        unsafe self.pointer = pointer
+    }
+
+    deinit { unsafe EVP_PKEY_free(pointer) }
+
+    package var pem: String {
+        unsafe MemoryBuffer.text {
+            unsafe PEM_write_bio_PrivateKey($0, pointer, nil, nil, 0, nil, nil)
+        }
+    }
+}
+
+/// Without this callback OpenSSL would ask for a passphrase on the terminal.
+private func noPassword(
+    _: UnsafeMutablePointer<CChar>?,
+    _: Int32,
+    _: Int32,
+    _: UnsafeMutableRawPointer?
+) -> Int32 { -1 }
+
+/// A certificate, the intermediate ones that lead to an authority, and its key.
+package struct TLSIdentity: Sendable {
+    package let certificate: Certificate
+    package let intermediates: [Certificate]
+    package let key: PrivateKey
+
+    /// - Returns: nil unless the key belongs to the first certificate.
+    package init?(chain: [Certificate], key: PrivateKey) {
+        guard let first = chain.first, first.belongs(to: key) else { return nil }
+        certificate = first
+        intermediates = Array(chain.dropFirst())
+        self.key = key
+    }
+}

@@ -1,0 +1,100 @@
+internal import CLibSSL
+
+/// The settings that connections share; immutable once made, so OpenSSL lets threads share it.
+@safe package final class TLSContext: Sendable {
+    /// For TLS 1.2: forward secrecy and AEAD only. All suites of TLS 1.3 have both.
+    private static let ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20"
+
+    nonisolated(unsafe) let pointer: OpaquePointer
+
+    private init(minimumVersion: Int32) throws(TLSError) {
+        guard let pointer = unsafe SSL_CTX_new(TLS_method()) else {
+            throw TLSError("cannot set up TLS: \(TLSError.takeReason())")
+        }
+        unsafe self.pointer = pointer
+        unsafe SSL_CTX_set_options(pointer, clibssl_options)
+        unsafe SSL_CTX_set_security_level(pointer, 2)
+        control(SSL_CTRL_SET_MIN_PROTO_VERSION, minimumVersion)
+        control(SSL_CTRL_SET_SESS_CACHE_MODE, SSL_SESS_CACHE_OFF)
+        try require(unsafe SSL_CTX_set_cipher_list(pointer, Self.ciphers) == 1, "cannot set up TLS")
+    }
+
+    deinit { unsafe SSL_CTX_free(pointer) }
+
+    /// For HTTPS servers: TLS 1.2 and 1.3, without client certificates.
+    package static func server(_ identity: TLSIdentity) throws(TLSError) -> TLSContext {
+        let context = try TLSContext(minimumVersion: TLS1_2_VERSION)
+        try context.present(identity)
+        // Thousands of connections may be idle.
+        context.control(SSL_CTRL_MODE, Int32(SSL_MODE_RELEASE_BUFFERS))
+        return context
+    }
+
+    /// For HTTPS clients; without `authorities` it trusts the system's.
+    package static func client(trusting authorities: [Certificate]?) throws(TLSError) -> TLSContext
+    {
+        let context = try TLSContext(minimumVersion: TLS1_2_VERSION)
+        if authorities == nil { unsafe SSL_CTX_set_default_verify_paths(context.pointer) }
+        try context.trust(authorities ?? [])
+        return context
+    }
+
+    /// For clients that send no secret and would accept the same answer in plaintext.
+    package static func unverifiedClient() throws(TLSError) -> TLSContext {
+        try TLSContext(minimumVersion: TLS1_2_VERSION)
+    }
+
+    /// For both ends of mutual TLS 1.3; fails if the other end would refuse `identity`.
+    package static func mutual(_ identity: TLSIdentity, trusting authorities: [Certificate])
+        throws(TLSError) -> TLSContext
+    {
+        let context = try TLSContext(minimumVersion: TLS1_3_VERSION)
+        try context.present(identity)
+        try context.trust(authorities)
+        // No resumption: every connection shows a certificate that is valid now.
+        unsafe SSL_CTX_set_num_tickets(context.pointer, 0)
+        context.control(SSL_CTRL_SET_MAX_CERT_LIST, 32 * 1024)
+        let chain = unsafe clibssl_own_chain(context.pointer)
+        for purpose in [X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT] {
+            let own = unsafe identity.certificate.pointer
+            let code = unsafe clibssl_verify(context.pointer, own, chain, purpose, 0)
+            ERR_clear_error()
+            guard code == X509_V_OK else {
+                throw TLSError("is not accepted by the CA: \(TLSError.verification(Int(code)))")
+            }
+        }
+        return context
+    }
+
+    private func present(_ identity: TLSIdentity) throws(TLSError) {
+        try require(
+            unsafe SSL_CTX_use_certificate(pointer, identity.certificate.pointer) == 1
+                && SSL_CTX_use_PrivateKey(pointer, identity.key.pointer) == 1,
+            "cannot be used"
+        )
+        for certificate in identity.intermediates {
+            let raw = unsafe UnsafeMutableRawPointer(certificate.pointer)
+            try require(
+                unsafe SSL_CTX_ctrl(pointer, SSL_CTRL_CHAIN_CERT, 1, raw) == 1,
+                "has an intermediate certificate that cannot be used"
+            )
+        }
+    }
+
+    private func trust(_ authorities: [Certificate]) throws(TLSError) {
+        unsafe SSL_CTX_set_verify(pointer, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nil)
+        let store = unsafe SSL_CTX_get_cert_store(pointer)
+        // An intermediate authority may be the anchor, so that its parent's other certificates are not trusted.
+        unsafe X509_STORE_set_flags(store, UInt(X509_V_FLAG_PARTIAL_CHAIN))
+        for authority in authorities {
+            try require(
+                unsafe X509_STORE_add_cert(store, authority.pointer) == 1,
+                "cannot trust the CA"
+            )
+        }
+    }
+
+    private func control(_ command: Int32, _ value: Int32) {
+        unsafe SSL_CTX_ctrl(pointer, command, Int(value), nil)
+    }
+}

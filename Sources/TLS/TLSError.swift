@@ -1,0 +1,26 @@
+internal import CLibSSL
+
+/// Why a certificate, a key or a handshake was refused.
+package struct TLSError: Error, Hashable, Sendable, CustomStringConvertible {
+    package var description: String
+
+    package init(_ description: String) { self.description = description }
+
+    /// OpenSSL's reason for the call that has just failed; clears this thread's error queue.
+    static func takeReason() -> String {
+        defer { ERR_clear_error() }
+        guard let text = unsafe ERR_reason_error_string(ERR_peek_error()) else {
+            return "unknown OpenSSL error"
+        }
+        return unsafe String(cString: text)
+    }
+
+    static func verification(_ code: Int) -> String {
+        unsafe String(cString: X509_verify_cert_error_string(code))
+    }
+}
+
+/// Throws OpenSSL's reason unless a call has succeeded.
+func require(_ hasSucceeded: Bool, _ failure: String) throws(TLSError) {
+    guard hasSucceeded else { throw TLSError("\(failure): \(TLSError.takeReason())") }
+}

@@ -1,0 +1,116 @@
+import TLS
+import Testing
+
+@Suite("TLS sessions")
+struct SessionTests {
+    private let authority: TLSIdentity
+    private let foreign: TLSIdentity
+
+    init() throws {
+        authority = try .authority(organization: "bank", days: 10)
+        foreign = try .authority(organization: "bank", days: 10)
+    }
+
+    private func node(_ uri: String, by issuer: TLSIdentity? = nil) throws -> TLSContext {
+        let issuer = issuer ?? authority
+        return try .mutual(
+            issuer.issue("node", names: [.uri(uri)], days: 1),
+            trusting: [issuer.certificate, authority.certificate]
+        )
+    }
+
+    /// Moves ciphertext in chunks of a size, and returns the plaintext.
+    @discardableResult
+    private func carry(from: TLSSession, to: TLSSession, chunk: Int = 4096) -> [UInt8] {
+        var (ciphertext, plaintext): ([UInt8], [UInt8]) = ([], [])
+        from.takeCiphertext(into: &ciphertext)
+        var buffer = [UInt8](repeating: 0, count: chunk + TLSSession.maxRecordBytes)
+        for start in stride(from: 0, to: ciphertext.count, by: chunk) {
+            let part = ciphertext[start...].prefix(chunk)
+            buffer.replaceSubrange(..<part.count, with: part)
+            let length = to.decrypt(&buffer, count: part.count)
+            plaintext += buffer[..<length]
+        }
+        return plaintext
+    }
+
+    private func connect(_ client: TLSContext, as role: TLSSession.Role, to server: TLSContext)
+        -> (client: TLSSession, server: TLSSession)
+    {
+        let ends = (TLSSession(client, as: role), TLSSession(server, as: .server))
+        for _ in 0..<3 {
+            carry(from: ends.0, to: ends.1)
+            carry(from: ends.1, to: ends.0)
+        }
+        return ends
+    }
+
+    @Test(
+        "all plaintext arrives, wherever the ciphertext is cut",
+        arguments: [7, 1000, 16_406, 70_000]
+    )
+    func transfer(chunk: Int) throws {
+        let (client, server) = connect(try node("n:1"), as: .peer(uri: "n:2"), to: try node("n:2"))
+        #expect(server.remoteURIs == ["n:1"])
+        let bytes = (0..<100_000).map { UInt8(truncatingIfNeeded: $0 &* 31) }
+        client.encrypt(bytes[..<5])
+        client.encrypt(bytes[5...])
+        client.finish()
+        #expect(carry(from: client, to: server, chunk: chunk) == bytes)
+        #expect(server.hasEnded && server.failure == nil)
+    }
+
+    @Test("a node is refused for another node's certificate, a foreign one or none")
+    func peers() throws {
+        let server = try node("n:2")
+        let wrong = connect(try node("n:1"), as: .peer(uri: "n:3"), to: server).client
+        #expect(!wrong.isEstablished)
+        #expect(wrong.failure?.description == "TLS: the certificate is for n:2, not n:3")
+        for client in [try node("n:1", by: foreign), try .unverifiedClient()] {
+            let ends = connect(client, as: .peer(uri: "n:2"), to: server)
+            #expect(!ends.server.isEstablished && ends.server.failure != nil)
+            #expect(ends.client.failure?.description.contains("refused by the other end") == true)
+        }
+    }
+
+    @Test(
+        "a client checks the server's name and dates",
+        arguments: [
+            ("a.example", 1, nil), ("a.example.", 1, nil), ("10.0.0.1", 1, nil), ("::1", 1, nil),
+            ("b.example", 1, "hostname mismatch"), ("10.0.0.2", 1, "IP address mismatch"),
+            ("a.example", -1, "certificate has expired"),
+        ] as [(String, Int, String?)]
+    )
+    func hosts(host: String, days: Int, fault: String?) throws {
+        let names: [TLSIdentity.Name] = [.dns("a.example"), .address("10.0.0.1"), .address("::1")]
+        let client = connect(
+            try .client(trusting: [authority.certificate]),
+            as: .client(host: host),
+            to: try .server(authority.issue("node", names: names, days: days))
+        ).client
+        #expect(client.failure?.description == fault.map { "TLS: bad certificate: \($0)" })
+        #expect(client.isEstablished == (fault == nil))
+    }
+
+    @Test("a session loses its trust when its authority is removed")
+    func removedAuthority() throws {
+        let both = try node("n:2", by: foreign)
+        let server = connect(try node("n:1", by: foreign), as: .peer(uri: "n:2"), to: both).server
+        #expect(server.isTrusted(by: both))
+        #expect(!server.isTrusted(by: try node("n:2")))
+    }
+
+    @Test("PEM is read back, and a cut or foreign file is refused")
+    func files() throws {
+        let text = Array((authority.certificate.pem + foreign.certificate.pem).utf8)
+        let read = try Certificate.all(inPEM: text)
+        #expect(read.map(\.organization) == ["bank", "bank"])
+        #expect(read[0].validUntil - read[0].validFrom >= 11 * 86_400)
+        let key = try PrivateKey(pem: Array(authority.key.pem.utf8))
+        #expect(read[0].belongs(to: key) && !read[1].belongs(to: key))
+        for bad in [[], Array(text.dropLast(60)), Array(authority.key.pem.utf8)] {
+            #expect(throws: TLSError.self) { try Certificate.all(inPEM: bad) }
+        }
+        #expect(throws: TLSError.self) { try PrivateKey(pem: text) }
+    }
+}
