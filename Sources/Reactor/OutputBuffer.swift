@@ -30,6 +30,14 @@ package struct OutputBuffer: Sendable {
         return nil
     }
 
+    /// Removes up to `limit` bytes from the front, and shows them to `body`.
+    mutating func take(atMost limit: Int, _ body: (ArraySlice<UInt8>) -> Void) {
+        let end = min(start + limit, bytes.count)
+        body(bytes[start..<end])
+        start = end
+        if isEmpty { removeAll() } else { compact() }
+    }
+
     /// Forgets what was not written.
     package mutating func removeAll() {
         start = 0

@@ -48,14 +48,21 @@ package enum Socket {
         )
     }
 
-    /// Reads what is there into a buffer, from its start.
+    /// Reads what is there into a buffer, from its start; `limit` bytes at most.
     package static func read(
         _ descriptor: borrowing FileDescriptor,
-        into buffer: inout [UInt8]
+        into buffer: inout [UInt8],
+        limit: Int = .max,
+        peeks: Bool = false
     ) -> Transfer {
         let number = descriptor.number
         let count = unsafe buffer.withUnsafeMutableBytes { bytes in
-            unsafe recv(number, bytes.baseAddress, bytes.count, 0)
+            unsafe recv(
+                number,
+                bytes.baseAddress,
+                min(limit, bytes.count),
+                peeks ? Int32(MSG_PEEK) : 0
+            )
         }
         return outcome(count)
     }
@@ -89,6 +96,24 @@ package enum Socket {
 }
 
 extension Socket {
+    /// The other end's address; nil once the connection is reset.
+    static func remoteAddress(_ descriptor: borrowing FileDescriptor) -> HostPort? {
+        let number = descriptor.number
+        var storage = sockaddr_storage()
+        var length = socklen_t(MemoryLayout<sockaddr_storage>.size)
+        var host = [CChar](repeating: 0, count: 64)
+        return unsafe withUnsafeMutableBytes(of: &storage) { raw in
+            let address = unsafe raw.baseAddress?.assumingMemoryBound(to: sockaddr.self)
+            guard unsafe getpeername(number, address, &length) == 0,
+                unsafe getnameinfo(address, length, &host, 64, nil, 0, NI_NUMERICHOST) == 0
+            else { return nil }
+            return HostPort(
+                host: String(decoding: host.prefix { $0 != 0 }.map { UInt8($0) }, as: UTF8.self),
+                port: unsafe UInt16(bigEndian: raw.load(fromByteOffset: 2, as: UInt16.self))
+            )
+        }
+    }
+
     /// Tells the other side that nothing more will be written; it can still be read from.
     package static func finishWriting(_ descriptor: borrowing FileDescriptor) {
         _ = shutdown(descriptor.number, Int32(SHUT_WR))

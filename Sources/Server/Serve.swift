@@ -13,9 +13,11 @@ private import Verification
 package func serve(configurationAt path: String) -> Int32 {
     let configuration: NodeConfiguration
     var secrets: Secrets
+    let tls: NodeTLS
     do throws(ConfigurationError) {
         configuration = try NodeConfiguration.load(path)
         secrets = try Secrets.load(configuration.secretsFile)
+        tls = try NodeTLS(configuration)
     } catch {
         writeToStandardError("\(error)\n")
         return 2
@@ -38,7 +40,7 @@ package func serve(configurationAt path: String) -> Int32 {
     }
     defer { lines.finish(within: .seconds(1)) }
     let log = Log(settings) { lines.write($0) }
-    for warning in configuration.warnings(with: secrets) {
+    for warning in configuration.warnings(with: secrets) + tls.warnings {
         log.warning("node", "check the configuration", ["finding": .text(warning)])
     }
     if !Allocator.avoidPauses() {
@@ -46,7 +48,7 @@ package func serve(configurationAt path: String) -> Int32 {
     }
     do {
         while true {
-            if let status = try run(configuration, &secrets, log).exitStatus { return status }
+            if let status = try run(configuration, &secrets, tls, log).exitStatus { return status }
         }
     } catch {
         let what = Log.Value.text(describe(error))
@@ -75,6 +77,7 @@ private func advice(on error: any Error, _ configuration: NodeConfiguration) -> 
 private func run(
     _ configuration: NodeConfiguration,
     _ secrets: inout Secrets,
+    _ tls: NodeTLS,
     _ log: Log
 ) throws -> Ending {
     // Before any other thread: they inherit the blocked signals.
@@ -124,6 +127,7 @@ private func run(
     let loop = try NodeLoop(
         configuration: configuration,
         secrets: secrets,
+        tls: tls,
         log: log,
         signals: signals,
         mailbox: mailbox,

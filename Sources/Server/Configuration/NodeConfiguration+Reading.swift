@@ -25,14 +25,16 @@ extension NodeConfiguration {
         let http = fields.listening("http")
         let peerListen = fields.listening("peer")
         if let http, http == peerListen { fields.report("peer", "must differ from http, \(http)") }
+        tls = TLSSettings(reading: fields, http: http, peer: peerListen)
+        let scheme = tls.http == nil ? "http" : "https"
         publicOrigins = fields.publicOrigins()
         peers = NodeConfiguration.readPeers(fields, node: node, region: region)
         // Where platforms call this node at its HTTP address, they call the others at theirs.
         if let own = peers.first(where: { [node] in $0.node == node }),
-            publicOrigins.contains(where: { $0.text == "http://\(own.http)" })
+            publicOrigins.contains(where: { $0.text == "\(scheme)://\(own.http)" })
         {
             for at in peers.indices where peers[at].publicOrigin == nil {
-                peers[at].publicOrigin = PublicOrigin("http://\(peers[at].http)")
+                peers[at].publicOrigin = PublicOrigin("\(scheme)://\(peers[at].http)")
             }
         }
 
@@ -69,6 +71,7 @@ extension NodeConfiguration {
 
         try document.finish()
         warnings = document.warnings
+        settings = if case .object(let members) = document.root { members } else { [:] }
         guard let http, let peerListen else {
             fatalError("an address is missing but was not reported")
         }
@@ -141,7 +144,7 @@ extension NodeConfiguration {
     }
 
     /// More voters only make a majority slower.
-    private static let maxNodes = 15
+    package static let maxNodes = 15
 }
 
 extension NodeConfiguration.Timers {
@@ -307,6 +310,6 @@ private func nameProblem(_ text: String) -> String? {
         ? nil : "must be 1–64 characters of A-Z a-z 0-9 . _ : -"
 }
 
-private func pathProblem(_ text: String) -> String? {
+func pathProblem(_ text: String) -> String? {
     text.isEmpty || text.utf8.contains(0) ? "must be a path" : nil
 }

@@ -104,6 +104,8 @@ package struct NodeConfiguration: Sendable {
     package var publicOrigins: [PublicOrigin]
     /// Where this node listens for its peers.
     package var peerListen: SocketAddress
+    /// As at start-up; `NodeTLS` has what is in use.
+    package var tls: TLSSettings
     /// All nodes of the cluster, this one included, sorted by number.
     package var peers: [Peer]
     /// Sorted by name; `default` is among them.
@@ -126,6 +128,18 @@ package struct NodeConfiguration: Sendable {
     /// The leader has the nodes compare their states this often; `nil`: never.
     package var digestInterval: Duration?
     var warnings: [ConfigurationError.Finding]
+    /// The file's top-level members, for telling which ones were edited.
+    var settings: [String: JSONNode]
+
+    /// The scheme of the nodes' `http` addresses.
+    package var scheme: String { tls.http == nil ? "http" : "https" }
+
+    /// The top-level settings that differ in a newer version of the file and take effect only at a restart.
+    func settingsNeedingRestart(in newer: NodeConfiguration) -> [String] {
+        let reloadable = ["peer_tls"] + (scheme == newer.scheme ? ["tls"] : [])
+        return Set(settings.keys).union(newer.settings.keys).subtracting(reloadable)
+            .filter { settings[$0] != newer.settings[$0] }.sorted()
+    }
 
     /// The flow of that name; `nil` names the default one.
     package func flow(named name: String?) -> FlowSettings? {
@@ -154,6 +168,7 @@ extension NodeConfiguration {
             node     \(node.number) (\(region))
             http     \(http), called as \(publicOrigins.map(\.text).joined(separator: ", "))
             peer     \(peerListen)
+            tls      \(scheme); between nodes \(tls.peer?.mode.rawValue ?? "off")
             nodes    \(nodes.joined(separator: ", "))
             data     \(dataDirectory)
             flows    \(flows.map { "\($0.name) (\($0.kind))" }.joined(separator: ", "))

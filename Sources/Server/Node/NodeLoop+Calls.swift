@@ -133,6 +133,7 @@ extension NodeLoop {
             do throws(SystemError) {
                 try Probe.start(
                     HostPort(peer.http),
+                    tls: tls.probeContext,
                     request: Array(request.utf8),
                     timeout: CallFailover.probeTimeout
                 ) { [mailbox] in

@@ -44,36 +44,9 @@ extension NodeLoop {
     func takeSignals() {
         while let signal = signals.next() {
             switch signal {
-            case SignalSource.hangUp: reloadSecrets()
+            case SignalSource.hangUp: reload()
             default: beginStopping(signal)
             }
-        }
-    }
-
-    /// Reads the secrets again; bad ones are refused whole and the old ones stay.
-    private func reloadSecrets() {
-        do throws(ConfigurationError) {
-            let fresh = try Secrets.load(configuration.secretsFile)
-            guard fresh.digestKey.bytes == secrets.digestKey.bytes else {
-                log.error(
-                    "node",
-                    "secrets not reloaded: digest_key differs, so no open attempt's code would match; restore the old key"
-                )
-                return
-            }
-            secrets = fresh
-            authorizer = Authorizer(fresh)
-            signer = ProofSigner(issuer: configuration.cluster, seeds: fresh.signingKeys)
-            log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
-            for warning in configuration.warnings(with: fresh) {
-                log.warning("node", "check the configuration", ["finding": .text(warning)])
-            }
-        } catch {
-            log.error(
-                "node",
-                "secrets not reloaded; the old ones stay in use",
-                ["error": .text("\(error)")]
-            )
         }
     }
 }

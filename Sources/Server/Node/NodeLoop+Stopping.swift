@@ -24,6 +24,7 @@ extension NodeLoop {
         }
         log.info("node", "stopping", ["signal": .number(Int64(signal))])
         shutdown = .draining(until: now.advanced(by: configuration.timers.drain))
+        ServiceManager.notify(.stopping)
         http.endKeepAlive()
         continueStopping()
     }

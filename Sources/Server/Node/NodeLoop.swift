@@ -18,6 +18,7 @@ final class NodeLoop {
 
     let configuration: NodeConfiguration
     var secrets: Secrets
+    let tls: NodeTLS
     var authorizer: Authorizer
     var bodies: BodyReader
     var signer: ProofSigner
@@ -58,6 +59,7 @@ final class NodeLoop {
     init(
         configuration: NodeConfiguration,
         secrets: Secrets,
+        tls: NodeTLS,
         log: Log,
         signals: consuming SignalSource,
         mailbox: Mailbox<LoopMessage>,
@@ -67,6 +69,7 @@ final class NodeLoop {
     ) throws(SystemError) {
         self.configuration = configuration
         self.secrets = secrets
+        self.tls = tls
         self.log = log
         self.signals = signals
         self.mailbox = mailbox
@@ -84,10 +87,18 @@ final class NodeLoop {
         self.bodies = NodeLoop.makeBodyReader(configuration, flows, secrets)
         poller = try Poller()
         let refusal = Problem.overloaded(retryAfter: 1).response
-        http = try HTTPServer(configuration, refusal: refusal, poller: poller, log: log, at: now)
+        http = try HTTPServer(
+            configuration,
+            refusal: refusal,
+            tls: tls,
+            poller: poller,
+            log: log,
+            at: now
+        )
         peers = try PeerTransport(
             configuration,
             incarnation: incarnation,
+            tls: tls,
             poller: poller,
             mailbox: mailbox,
             log: log,
@@ -111,6 +122,7 @@ final class NodeLoop {
                 "last_index": .number(Int64(replica.raft.lastIndex.number)),
             ]
         )
+        ServiceManager.notify(.ready)
         while true {
             try poller.wait(nanoseconds: timeout(), into: &events)
             readClocks()

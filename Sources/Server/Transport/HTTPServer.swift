@@ -1,6 +1,7 @@
 import HTTP
 import Raft
 import Reactor
+import TLS
 
 /// HTTP/1.1 connections: limits, timeouts, pipelining and backpressure; it knows nothing about routes.
 ///
@@ -18,6 +19,7 @@ final class HTTPServer {
         var refused: UInt64 = 0
         var bytesReceived: UInt64 = 0
         var bytesSent: UInt64 = 0
+        var handshakeFailures: UInt64 = 0
     }
 
     /// Descriptors that clients never get: 64 each for the log and the state, 256 for the peer port and the rest.
@@ -37,6 +39,8 @@ final class HTTPServer {
     private(set) var counters = Counters()
     private let poller: Poller
     private let log: Log
+    private let tls: NodeTLS
+    private var handshakeLines = LineLimit(perSecond: 5)
     private let timers: NodeConfiguration.Timers
     private var limits = MessageLimits()
     private let maxConnections: Int
@@ -60,12 +64,14 @@ final class HTTPServer {
     init(
         _ configuration: NodeConfiguration,
         refusal: Response,
+        tls: NodeTLS,
         poller: Poller,
         log: Log,
         at now: Instant
     ) throws(SystemError) {
         self.poller = poller
         self.log = log
+        self.tls = tls
         self.refusal = refusal
         self.now = now
         nextEvictionAt = now
@@ -102,6 +108,10 @@ final class HTTPServer {
     var connectionCount: Int { connections.count }
     /// Whether `servePipelined` has work.
     var hasPipelined: Bool { !ready.isEmpty }
+
+    func remoteAddress(of context: UInt64) -> String? {
+        connections.find(context)?.stream.remoteAddress?.description
+    }
 
     func setTime(_ now: Instant, wallMilliseconds: UInt64) {
         self.now = now
@@ -153,12 +163,16 @@ final class HTTPServer {
                 )
                 if connections.count < maxConnections {
                     counters.accepted += 1
+                    if let session = tls.httpSession() { stream.startTLS(session) }
                     connections.insert(
                         HTTPConnection(stream, context: context, limits: limits, at: now)
                     )
                 } else {
                     counters.refused += 1
-                    write(refusal, keepsAlive: false, isHead: false, to: stream)
+                    // A handshake only to refuse would add to the overload.
+                    if tls.settings.http == nil {
+                        write(refusal, keepsAlive: false, isHead: false, to: stream)
+                    }
                     _ = stream.flush()
                     stream.close()
                 }
@@ -213,6 +227,10 @@ final class HTTPServer {
             parse(connection, sink)
             watchInput(connection)
         case .wouldBlock: break
+        case .closed where connection.stream.isHandshaking:
+            failHandshake(connection, "closed by the client")
+        case .failed(let code) where connection.stream.isHandshaking:
+            failHandshake(connection, connection.stream.describeFailure(of: "read", code: code))
         case .closed:
             // The client may have closed its side only: its requests are still answered.
             connection.inputHasEnded = true
@@ -220,6 +238,27 @@ final class HTTPServer {
             parse(connection, sink)
         case .failed: close(connection)
         }
+    }
+
+    private func failHandshake(
+        _ connection: HTTPConnection,
+        _ reason: String,
+        isTimeout: Bool = false
+    ) {
+        close(connection)
+        // A load balancer's TCP check connects and leaves.
+        guard isTimeout || connection.stream.tls?.hasReceived == true else { return }
+        counters.handshakeFailures += 1
+        guard handshakeLines.allows(at: now) else { return }
+        log.warning(
+            "http",
+            "TLS handshake failed; connection closed",
+            [
+                "address": .text(connection.stream.remoteAddress?.description ?? "unknown"),
+                "reason": .text(reason),
+                "left_out_before": .count(handshakeLines.takeLeftOut()),
+            ]
+        )
     }
 
     /// Reads from a client unless too many of its bytes are waiting.
@@ -408,7 +447,9 @@ final class HTTPServer {
 
     private func checkTimeout(_ connection: HTTPConnection, _ sink: Sink) {
         func isOver(_ limit: Duration) -> Bool { connection.phaseSince.advanced(by: limit) <= now }
-        if let since = connection.blockedSince {
+        if connection.stream.isHandshaking {
+            if isOver(timers.httpHead) { failHandshake(connection, "timed out", isTimeout: true) }
+        } else if let since = connection.blockedSince {
             if since.advanced(by: min(timers.httpIdle, .seconds(60))) <= now { close(connection) }
         } else if connection.pending != nil {
             return

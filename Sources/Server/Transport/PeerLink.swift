@@ -29,6 +29,8 @@ final class PeerLink {
     /// The last failure that was logged, so that each is logged once.
     var loggedFailure: String?
     var bytesSent: UInt64 = 0
+    /// Over all connections that the peer has made.
+    var bytesReceived: UInt64 = 0
 
     static let firstBackoff = Duration.milliseconds(20)
     static let longestBackoff = Duration.milliseconds(1000)
@@ -67,7 +69,8 @@ final class InboundPeer {
     /// Set once its hello is accepted.
     var peer: NodeID?
     var decoder = FrameDecoder()
-    var bytesReceived: UInt64 = 0
+    /// Whether its first byte has come, which tells TLS from plaintext.
+    var hasBegun = false
 
     init(_ stream: ByteStream, slot: Int, generation: UInt64, at now: Instant) {
         self.stream = stream

@@ -1,6 +1,7 @@
 import Raft
 import Reactor
 import Replica
+import TLS
 
 /// TCP between nodes: each node connects to each other one, says hello, and sends over that connection only.
 ///
@@ -30,6 +31,8 @@ final class PeerTransport {
 
     /// Peers that were refused because of their data directory.
     private(set) var refusedPeers: UInt64 = 0
+    private(set) var handshakeFailures: UInt64 = 0
+    private let tls: NodeTLS
     private let cluster: String
     private let node: NodeID
     private let incarnation: UInt64
@@ -53,6 +56,7 @@ final class PeerTransport {
     init(
         _ configuration: NodeConfiguration,
         incarnation: UInt64,
+        tls: NodeTLS,
         poller: Poller,
         mailbox: Mailbox<LoopMessage>,
         log: Log,
@@ -61,6 +65,7 @@ final class PeerTransport {
         cluster = configuration.cluster
         node = configuration.node
         self.incarnation = incarnation
+        self.tls = tls
         self.poller = poller
         self.mailbox = mailbox
         self.log = log
@@ -89,7 +94,7 @@ final class PeerTransport {
                 roundTripNanoseconds: nil,
                 clockOffsetMilliseconds: nil,
                 bytesSent: link.bytesSent,
-                bytesReceived: connection(from: link.peer)?.bytesReceived ?? 0,
+                bytesReceived: link.bytesReceived,
                 queuedBytes: UInt64(link.stream?.output.count ?? 0)
             )
         }
@@ -131,6 +136,19 @@ final class PeerTransport {
         let reason = "peer was readmitted with a new data directory"
         if let connection = connection(from: peer) { close(connection, reason) }
         if let link = link(to: peer), link.isUp { fail(link, reason) }
+    }
+
+    /// Closes the connections that reloaded TLS settings would refuse; they are dialled again.
+    func applyTLSSettings() {
+        let reason = "peer_tls has changed"
+        for link in links {
+            guard let stream = link.stream else { continue }
+            if !tls.stillAllows(stream.tls, isOutbound: true) { fail(link, reason) }
+        }
+        for case let connection? in inbound
+        where connection.hasBegun && !tls.stillAllows(connection.stream.tls, isOutbound: false) {
+            close(connection, reason)
+        }
     }
 
     /// Closes connections that have not identified themselves in time.
@@ -217,6 +235,7 @@ final class PeerTransport {
             guard code == 0 else {
                 return fail(link, SystemError("connect", code: code).description)
             }
+            if let session = tls.session(dialing: link.peer) { stream.startTLS(session) }
             link.state = .greeting(since: now)
             return events.append(.opened(link.peer))
         }
@@ -295,7 +314,7 @@ final class PeerTransport {
         case .failed(let code):
             fail(
                 link,
-                SystemError(call, code: code).description,
+                link.stream?.describeFailure(of: call, code: code) ?? "",
                 isBroken: SystemError.meansReset(code)
             )
         case .bytes, .wouldBlock, nil: break
@@ -304,6 +323,7 @@ final class PeerTransport {
 
     /// Takes a link down and schedules the next try.
     private func fail(_ link: PeerLink, _ reason: String, isBroken: Bool = false) {
+        if !link.isUp, link.stream?.tls?.failure != nil { handshakeFailures += 1 }
         if link.isUp { events.append(.disconnected(link.peer, isBroken: isBroken)) }
         if link.isUp || link.loggedFailure != reason {
             log.warning(
@@ -336,6 +356,8 @@ final class PeerTransport {
             do throws(SystemError) {
                 let token = PollToken.make(.peerInbound, slot: slot, generation: generation)
                 let stream = try ByteStream(descriptor, poller: poller, token: token)
+                // Looked up now, since a reset erases it.
+                _ = stream.remoteAddress
                 inbound[slot] = InboundPeer(stream, slot: slot, generation: generation, at: now)
             } catch {
                 return log.error(
@@ -366,14 +388,30 @@ final class PeerTransport {
         guard let connection = inbound[PollToken.slot(token)],
             connection.generation == PollToken.generation(token)
         else { return }
+        if !connection.hasBegun, let byte = connection.stream.peek() {
+            connection.hasBegun = true
+            do throws(TLSError) {
+                if let session = try tls.session(acceptingFirstByte: byte) {
+                    connection.stream.startTLS(session)
+                }
+            } catch {
+                handshakeFailures += 1
+                return close(connection, error.description)
+            }
+        }
         switch connection.stream.read(into: &readBuffer) {
         case .bytes(let count):
-            connection.bytesReceived += UInt64(count)
+            if let peer = connection.peer { link(to: peer)?.bytesReceived += UInt64(count) }
             connection.decoder.feed(readBuffer[..<count])
             source = .inbound(connection)
         case .wouldBlock: break
-        case .closed: close(connection, nil)
-        case .failed(let code): close(connection, SystemError("read", code: code).description)
+        case .closed:
+            close(
+                connection,
+                connection.stream.isHandshaking ? "closed during the TLS handshake" : nil
+            )
+        case .failed(let code):
+            close(connection, connection.stream.describeFailure(of: "read", code: code))
         }
     }
 
@@ -382,6 +420,11 @@ final class PeerTransport {
             switch (try connection.decoder.next(), connection.peer) {
             case (.message(let message), let peer?): return .message(message, from: peer)
             case (.hello(let hello), nil):
+                if let reason = tls.objection(to: connection.stream.tls, speakingFor: hello.from) {
+                    handshakeFailures += 1
+                    close(connection, reason)
+                    return nil
+                }
                 if let reason = mismatch(in: hello) {
                     refuse(connection, reason, .other, isLogged: true)
                     return nil
@@ -460,6 +503,7 @@ final class PeerTransport {
     private func close(_ connection: InboundPeer, _ reason: String?) {
         connection.stream.close()
         inbound[connection.slot] = nil
+        if connection.stream.isHandshaking { handshakeFailures += 1 }
         if case .inbound(let current) = source, current === connection { source = nil }
         guard let reason, connection.peer != nil || unidentifiedLines.allows(at: now) else {
             return
@@ -469,6 +513,7 @@ final class PeerTransport {
             "connection refused or closed",
             [
                 "peer": .number(Int64(connection.hello?.from.number ?? 0)),
+                "address": .text(connection.stream.remoteAddress?.description ?? "unknown"),
                 "reason": .text(reason),
                 "left_out_before": .number(Int64(unidentifiedLines.takeLeftOut())),
             ]
