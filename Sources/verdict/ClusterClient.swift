@@ -59,6 +59,7 @@ struct ClusterClient {
                     target,
                     headers: headers,
                     body: body,
+                    trust: file.trust,
                     within: timeout
                 )
                 if takesRefusals || reply.status < 500 { return reply }

@@ -1,6 +1,8 @@
 import FoundationEssentials
 import HTTP
+import Reactor
 import Server
+import TLS
 
 /// A `cluster.json`: where the nodes of a cluster are, and what its callers need to be let in.
 package struct ClusterFile: Codable, Sendable {
@@ -34,10 +36,33 @@ package struct ClusterFile: Codable, Sendable {
             self.data = data
         }
     }
+    /// Each is optional, so that a person holds only the tokens that they need.
     struct Tokens: Codable, Sendable {
-        var ingest: String
-        var read: String
-        var operate: String
+        private var byRole: [String: String]
+
+        init(_ byRole: [String: String]) { self.byRole = byRole }
+        init(from decoder: any Decoder) throws { byRole = try [String: String](from: decoder) }
+        func encode(to encoder: any Encoder) throws { try byRole.encode(to: encoder) }
+
+        var ingest: String { get throws(CommandFailure) { try token("ingest") } }
+        var read: String { get throws(CommandFailure) { try token("read") } }
+        var operate: String { get throws(CommandFailure) { try token("operate") } }
+
+        private func token(_ role: String) throws(CommandFailure) -> String {
+            guard let token = byRole[role] else {
+                throw CommandFailure(
+                    .usage,
+                    "this command needs tokens.\(role) in the cluster file"
+                )
+            }
+            guard token.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
+                throw CommandFailure(
+                    .usage,
+                    "tokens.\(role) in the cluster file has a space, a line break or a non-ASCII character"
+                )
+            }
+            return token
+        }
     }
     struct Providers: Codable, Sendable {
         struct Twilio: Codable, Sendable {
@@ -47,7 +72,13 @@ package struct ClusterFile: Codable, Sendable {
     }
     package var nodes: [Node]
     var tokens: Tokens
-    var providers: Providers
+    var providers: Providers?
+    /// The authority of the nodes' HTTPS certificates, relative to the file's own directory; else the system's are used.
+    var ca: String?
+    /// Made from `ca` by `load`.
+    var trust: TLSContext?
+
+    private enum CodingKeys: CodingKey { case nodes, tokens, providers, ca }
 
     static let defaultPath = ".verdict/cluster.json"
 
@@ -65,15 +96,15 @@ package struct ClusterFile: Codable, Sendable {
     static func access(_ path: String) -> Bool { FileManager.default.fileExists(atPath: path) }
 
     package static func load(_ path: String) throws(CommandFailure) -> ClusterFile {
-        let bytes: [UInt8]
+        let source: ConfigurationFile
         do throws(ConfigurationError) {
-            bytes = try ConfigurationFile(reading: path).bytes
+            source = try ConfigurationFile(reading: path)
         } catch {
             throw CommandFailure(.usage, "\(error)")
         }
-        let file: ClusterFile
+        var file: ClusterFile
         do {
-            file = try JSONDecoder().decode(ClusterFile.self, from: Data(bytes))
+            file = try JSONDecoder().decode(ClusterFile.self, from: Data(source.bytes))
         } catch {
             throw CommandFailure(.usage, "\(path): is not a cluster file: \(fault(error))")
         }
@@ -81,10 +112,18 @@ package struct ClusterFile: Codable, Sendable {
         for node in file.nodes where WebOrigin(node.http) == nil {
             throw CommandFailure(.usage, "\(path): node \(node.node): http is not an origin")
         }
+        if file.nodes.contains(where: { $0.origin?.isSecure == true }) {
+            do {
+                let authorities = try file.ca.map { try PEMFiles.certificates(source.resolve($0)) }
+                file.trust = try .client(trusting: authorities)
+            } catch {
+                throw CommandFailure(.usage, "\(path): ca: \(error)")
+            }
+        }
         return file
     }
 
-    /// What a decoder found wrong, with its place, such as `nodes[0].public is missing`.
+    /// What a decoder found wrong, with its place, such as `nodes[0].http is missing`.
     private static func fault(_ error: any Error) -> String {
         guard let error = error as? DecodingError else { return "\(error)" }
         switch error {
@@ -125,7 +164,7 @@ package struct ClusterFile: Codable, Sendable {
     }
 
     func twilioSecret() throws(CommandFailure) -> String {
-        if let secret = providers.twilio?.secret { return secret }
+        if let secret = providers?.twilio?.secret { return secret }
         throw CommandFailure(.usage, "the cluster file has no Twilio secret to sign with")
     }
 
@@ -133,22 +172,51 @@ package struct ClusterFile: Codable, Sendable {
     func get(_ target: String, from origin: WebOrigin, within timeout: Duration) throws(HTTPClient
         .Failure) -> Response
     {
-        let headers = [("Authorization", "Bearer \(tokens.read)")]
-        return try HTTPClient.send("GET", origin, target, headers: headers, within: timeout)
+        let token: String
+        do { token = try tokens.read } catch {
+            throw HTTPClient.Failure(description: error.message)
+        }
+        let headers = [("Authorization", "Bearer \(token)")]
+        return try HTTPClient.send(
+            "GET",
+            origin,
+            target,
+            headers: headers,
+            trust: trust,
+            within: timeout
+        )
     }
 
-    /// The file's bytes, as `load` reads them; a stopped node has `"pid": null`.
-    func encoded() throws -> [UInt8] {
+    /// The file's text, as `load` reads it; a stopped node has `"pid": null`.
+    func text() throws(CommandFailure) -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
-        return Array(try encoder.encode(self)) + [UInt8(ascii: "\n")]
+        do {
+            return String(decoding: try encoder.encode(self), as: UTF8.self) + "\n"
+        } catch {
+            throw CommandFailure(.no, "cannot write the cluster file: \(error)")
+        }
     }
 }
 
 extension ClusterFile.Node {
     var origin: WebOrigin? { WebOrigin(http) }
-    /// The host and port of a plain HTTP origin.
-    var host: String { String(http.dropFirst("http://".count)) }
+    /// The host and port of `http`.
+    var host: String { origin.map { $0.address.description } ?? "" }
+
+    /// Only the number and the origin are required.
+    package init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        node = try container.decode(Int.self, forKey: .node)
+        http = try container.decode(String.self, forKey: .http)
+        region = try container.decodeIfPresent(String.self, forKey: .region) ?? ""
+        `public` = try container.decodeIfPresent(String.self, forKey: .public) ?? http
+        peer = try container.decodeIfPresent(String.self, forKey: .peer) ?? ""
+        pid = try container.decodeIfPresent(Int32.self, forKey: .pid)
+        data = try container.decodeIfPresent(String.self, forKey: .data) ?? ""
+    }
+
+    private enum CodingKeys: CodingKey { case node, region, http, `public`, peer, pid, data }
 
     // Written out so that a stopped node's `pid` is there as null rather than absent.
     package func encode(to encoder: any Encoder) throws {

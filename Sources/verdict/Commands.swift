@@ -10,6 +10,7 @@ package enum Commands {
             RegionCommand.command, InspectCommand.command, BackupCommand.command,
             RestoreCommand.command,
         ]
+        + [InitCommand.command] + CertificateCommands.all
         + AttemptCommands.all + MemberCommands.all + UpgradeCommands.all + LocalCommands.all
 
     package static func run(_ words: [String]) -> ExitStatus {

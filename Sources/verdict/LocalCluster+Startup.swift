@@ -11,9 +11,10 @@ extension LocalCluster {
         let port = try arguments.integer("--base-port", 1...highest)
         if ClusterFile.access(clusterFile) {
             let file = try load()
-            let first = "http://127.0.0.1:\((port ?? 0) + 1)"
+            let first = file.nodes[0].origin
             guard count == nil || count == file.nodes.count,
-                port == nil || first == file.nodes[0].http
+                port == nil || first?.port == UInt16((port ?? 0) + 1),
+                !arguments.has("--tls") || first?.isSecure == true
             else {
                 throw CommandFailure(
                     .usage,
@@ -23,7 +24,7 @@ extension LocalCluster {
             }
             return
         }
-        try create(nodes: count ?? 3, basePort: port ?? 8100)
+        try create(nodes: count ?? 3, basePort: port ?? 8100, servesHTTPS: arguments.has("--tls"))
     }
 
     /// Polls `path` on each of `members` until all have responded with 200.
@@ -45,7 +46,13 @@ extension LocalCluster {
             for node in waiting {
                 guard let origin = node.origin else { continue }
                 do throws(HTTPClient.Failure) {
-                    let reply = try HTTPClient.send("GET", origin, path, within: .seconds(1))
+                    let reply = try HTTPClient.send(
+                        "GET",
+                        origin,
+                        path,
+                        trust: file.trust,
+                        within: .seconds(1)
+                    )
                     if reply.status == 200 { continue }
                     reasons.append("node \(node.node): \(ClusterClient.problem(of: reply))")
                 } catch {
@@ -99,6 +106,7 @@ extension LocalCluster {
             ]
         }
         let table = Terminal.table(["node", "region", "http", "peer", "pid"], rows, right: [0, 4])
+        let trust = file.ca.map { " --cacert \(directory)/\($0)" } ?? ""
         let body =
             #"{"flow":"login","challenge":{"digits":"482913"},"#
             + #""targets":{"verified":"https://bank.example/ivr/ok"}}"#
@@ -106,7 +114,7 @@ extension LocalCluster {
             """
             \(table)
             A first request:
-              curl -i -X PUT \(file.nodes[0].http)/v1/attempts/va_1 \\
+              curl -i\(trust) -X PUT \(file.nodes[0].http)/v1/attempts/va_1 \\
                 -H "Authorization: Bearer $(\(verdict) local token ingest --dir \(directory))" \\
                 -H 'Content-Type: application/json' \\
                 -d '\(body)'

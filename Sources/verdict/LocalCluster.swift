@@ -12,6 +12,8 @@ struct LocalCluster {
     var clusterFile: String { "\(directory)/cluster.json" }
     var secretsFile: String { "\(directory)/secrets.json5" }
     func configuration(of node: Int) -> String { "\(directory)/node-\(node).json5" }
+    /// The path of a node's certificate and key, without `.pem` or `.key`.
+    func keyPairStem(of node: Int) -> String { "\(directory)/node-\(node)" }
     func data(of node: Int) -> String { "\(directory)/node-\(node)" }
 
     static let maxNodes = 9
@@ -39,16 +41,23 @@ struct LocalCluster {
         return try ClusterFile.load(clusterFile)
     }
 
-    /// Writes all files, with secrets drawn at random.
-    func create(nodes count: Int, basePort: Int) throws(CommandFailure) {
-        let secrets = LocalSecrets()
+    /// Writes all files, with secrets drawn at random; the nodes always use TLS among themselves.
+    ///
+    /// - Returns: the cluster's name.
+    @discardableResult
+    func create(nodes count: Int, basePort: Int, servesHTTPS: Bool = false) throws(CommandFailure)
+        -> String
+    {
+        let (secrets, twilio) = (NewSecrets(), randomHex(bytes: 16))
         let name = "local-\(randomHex(bytes: 4))"
+        let authority = try ClusterAuthority(creatingFor: name)
+        let scheme = servesHTTPS ? "https" : "http"
         let nodes = (1...count).map { number in
             ClusterFile.Node(
                 node: number,
                 region: LocalCluster.regions[number - 1],
-                http: "http://127.0.0.1:\(basePort + number)",
-                public: "http://127.0.0.1:\(basePort + number)",
+                http: "\(scheme)://127.0.0.1:\(basePort + number)",
+                public: "\(scheme)://127.0.0.1:\(basePort + number)",
                 peer: "127.0.0.1:\(basePort + LocalCluster.peerPortOffset + number)",
                 pid: nil,
                 data: "node-\(number)"
@@ -61,32 +70,31 @@ struct LocalCluster {
               },
             """
         try makeDirectory(directory)
-        try write(secrets.document, to: secretsFile, mode: 0o600)
+        try write(secrets.document(twilio: twilio), to: secretsFile, mode: 0o600)
+        try authority.files(in: directory).replace()
         for node in nodes {
+            try authority.issue(
+                node: node.node,
+                hosts: ["127.0.0.1", "localhost"],
+                days: ClusterAuthority.days
+            )
+            .files(at: keyPairStem(of: node.node)).replace()
             try makeDirectory(data(of: node.node))
             try configure(node, of: nodes, cluster: name, writer: "cluster/up", settings: flows)
         }
         try save(
             ClusterFile(
                 nodes: nodes,
-                tokens: .init(
-                    ingest: secrets.ingest,
-                    read: secrets.read,
-                    operate: secrets.operate
-                ),
-                providers: .init(twilio: .init(secret: secrets.twilio))
+                tokens: secrets.tokens,
+                providers: .init(twilio: .init(secret: twilio)),
+                ca: servesHTTPS ? "ca.pem" : nil
             )
         )
+        return name
     }
 
     func save(_ file: ClusterFile) throws(CommandFailure) {
-        let text: String
-        do {
-            text = String(decoding: try file.encoded(), as: UTF8.self)
-        } catch {
-            throw CommandFailure(.no, "\(clusterFile): cannot be written: \(error)")
-        }
-        try write(text, to: clusterFile, mode: 0o600)
+        try write(try file.text(), to: clusterFile, mode: 0o600)
     }
 
     /// Does something while no other command of this directory changes its files.
@@ -125,6 +133,8 @@ struct LocalCluster {
             "    { node: \(peer.node), region: \"\(peer.region)\", peer: \"\(peer.peer)\", "
                 + "http: \"\(peer.host)\" },"
         }
+        let keyPair = #"certificate: "node-\#(node.node).pem", key: "node-\#(node.node).key""#
+        let https = node.origin?.isSecure == true ? "\n  tls: { \(keyPair) }," : ""
         let text = """
             // Node \(node.node) of a cluster on one machine, written by \(writer).
             {
@@ -134,9 +144,10 @@ struct LocalCluster {
               data: "\(node.data)", // relative to this file
               secrets: "secrets.json5",
 
-              http: "\(node.host)",
+              http: "\(node.host)",\(https)
               public: "\(node.public)", // what platforms call and sign
               peer: "\(node.peer)",
+              peer_tls: { mode: "require", ca: "ca.pem", \(keyPair) },
               peers: [
             \(peers.joined(separator: "\n"))
               ],
@@ -147,35 +158,6 @@ struct LocalCluster {
 
             """
         try write(text, to: configuration(of: node.node), mode: 0o644)
-    }
-}
-
-/// The secrets of a cluster on this machine.
-private struct LocalSecrets {
-    let ingest = randomHex(bytes: 24)
-    let read = randomHex(bytes: 24)
-    let operate = randomHex(bytes: 24)
-    let twilio = randomHex(bytes: 16)
-    let digestKey = randomHex(bytes: 32)
-    let signingKey = randomHex(bytes: 32)
-
-    var document: String {
-        """
-        // The secrets of this cluster, drawn at random by cluster/up; the same for all its nodes.
-        {
-          tokens: {
-            ingest: ["\(ingest)"],
-            read: ["\(read)"],
-            operate: ["\(operate)"],
-          },
-          digest_key: "\(digestKey)", // never to be changed
-          signing_keys: ["\(signingKey)"], // for proofs; the first one signs
-          providers: {
-            twilio: { secrets: ["\(twilio)"] },
-          },
-        }
-
-        """
     }
 }
 

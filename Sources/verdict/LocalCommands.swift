@@ -18,14 +18,15 @@ enum LocalCommands {
             value: "P",
             help: "HTTP on P+1…, peers on P+1001… (default 8100)"
         ),
+        .init(name: "--tls", help: "serve HTTPS, with certificates from DIR/ca.pem"),
     ]
 
     private static let initialize = Command(
         name: "local init",
         summary: "write the files of a cluster on this machine",
         details: """
-            Writes cluster.json, secrets.json5 and a configuration for each node. An existing cluster is
-            left unchanged. Exits 2 if its size or ports differ from those requested.
+            Writes cluster.json, secrets.json5, a CA, and a configuration and a certificate for each node. An
+            existing cluster is left unchanged. Exits 2 if it differs from the one requested.
             """,
         options: creationOptions
     ) { arguments throws(CommandFailure) in
@@ -131,9 +132,9 @@ enum LocalCommands {
     ) { arguments throws(CommandFailure) in
         let tokens = try LocalCluster(arguments).load().tokens
         switch arguments.operands[0] {
-        case "ingest": Terminal.print(tokens.ingest)
-        case "read": Terminal.print(tokens.read)
-        case "operate": Terminal.print(tokens.operate)
+        case "ingest": Terminal.print(try tokens.ingest)
+        case "read": Terminal.print(try tokens.read)
+        case "operate": Terminal.print(try tokens.operate)
         default: throw arguments.failure("ROLE must be ingest, read or operate")
         }
         return .done

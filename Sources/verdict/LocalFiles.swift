@@ -1,4 +1,5 @@
 import Glibc
+import Reactor
 import Server
 
 // What the commands for clusters on this machine need of the file system.
@@ -12,14 +13,17 @@ func currentDirectory() -> String {
 /// Makes a directory; one that is there already is fine.
 func makeDirectory(_ path: String) throws(CommandFailure) {
     guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST else {
-        throw CommandFailure(.no, "\(path): cannot be created: errno \(errno)")
+        throw CommandFailure(
+            .no,
+            SystemError("\(path): cannot be created", code: errno).description
+        )
     }
 }
 
 /// Replaces a file in one step, so that no reader sees half of it.
 func write(_ text: String, to path: String, mode: mode_t) throws(CommandFailure) {
     func failure(_ what: String) -> CommandFailure {
-        CommandFailure(.no, "\(path): \(what): errno \(errno)")
+        CommandFailure(.no, SystemError("\(path): \(what)", code: errno).description)
     }
     // The file is never readable by others, not even for a moment.
     let temporary = "\(path).\(getpid()).new"

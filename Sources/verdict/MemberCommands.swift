@@ -19,6 +19,7 @@ enum MemberCommands {
         let node = try number(arguments)
         let client = try ClusterClient(arguments)
         _ = try client.file.node(node)
+        _ = try (client.file.tokens.read, client.file.tokens.operate)
         let cluster = ClusterSummary(asking: client.file, within: client.timeout)
         guard let leader = cluster.leader else {
             throw CommandFailure(cluster.status, cluster.head)

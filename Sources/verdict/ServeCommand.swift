@@ -7,7 +7,7 @@ enum ServeCommand {
         summary: "run a node",
         details: """
             Runs until SIGTERM. On SIGTERM the node transfers leadership, drains its requests and exits.
-            SIGHUP reloads the secrets file.
+            SIGHUP reloads the secrets file, the certificates and peer_tls.
             """,
         options: [.init(name: "--config", value: "FILE", help: "the node's configuration")]
     ) { arguments throws(CommandFailure) in
@@ -23,21 +23,23 @@ enum CheckConfigCommand {
         operands: ["FILE"],
         summary: "validate a configuration file",
         details: """
-            Checks a node's configuration and its secrets file. Prints each error as FILE:LINE: FIELD: PROBLEM
-            and exits 2. If there is no error, prints a summary and exits 0. Warnings, such as a prompt
-            without a translation, do not change the exit status.
+            Checks a node's configuration, secrets and certificates. Prints each error as
+            FILE:LINE: FIELD: PROBLEM and exits 2. If there is no error, prints a summary and exits 0.
+            Warnings, such as a certificate that expires soon, do not change the exit status.
             """
     ) { arguments throws(CommandFailure) in
         let configuration: NodeConfiguration
         let secrets: Secrets
+        let tls: NodeTLS
         do throws(ConfigurationError) {
             configuration = try NodeConfiguration.load(arguments.operands[0])
             secrets = try Secrets.load(configuration.secretsFile)
+            tls = try NodeTLS(configuration)
         } catch {
             Terminal.error("\(error)")
             return .usage
         }
-        for warning in configuration.warnings(with: secrets) {
+        for warning in configuration.warnings(with: secrets) + tls.warnings {
             Terminal.error("warning: \(warning)")
         }
         let twilio = secrets.providers["twilio"] == nil ? "not set" : "set"

@@ -19,6 +19,7 @@ enum StatusCommand {
         ]
     ) { arguments throws(CommandFailure) in
         let file = try ClusterFile.load(arguments)
+        _ = try file.tokens.read
         let timeout = Duration.seconds(try arguments.integer("--timeout", 1...600) ?? 1)
         let summary = ClusterSummary(asking: file, within: timeout)
         Terminal.print(arguments.has("--json") ? try JSON.text(summary) : summary.table)

@@ -64,6 +64,7 @@ enum UpgradeCommands {
     private struct Finished: Decodable { var level: Int }
 
     private static func ask(_ client: ClusterClient) throws(CommandFailure) -> ClusterSummary {
+        _ = try client.file.tokens.read
         let cluster = ClusterSummary(asking: client.file, within: client.timeout)
         guard cluster.nodes.contains(where: \.answers) else {
             throw CommandFailure(cluster.status, cluster.head)

@@ -11,9 +11,10 @@ func withCluster(
     nodes: Int = 3,
     timers: String = LocalCluster.quickTimers,
     starts: Bool = true,
+    https: Bool = false,
     _ scenario: (LocalCluster) throws -> Void
 ) throws {
-    let cluster = try LocalCluster(nodes: nodes, timers: timers, starts: starts)
+    let cluster = try LocalCluster(nodes: nodes, timers: timers, starts: starts, https: https)
     do {
         try scenario(cluster)
     } catch {

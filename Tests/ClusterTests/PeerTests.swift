@@ -7,7 +7,8 @@ extension ClusterTests {
     struct Peers {
         @Test("garbage closes the link with a log line, and the node lives")
         func garbage() throws {
-            try withCluster(nodes: 1) { cluster in
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.startInPlaintext()
                 let pieces: [[UInt8]] = [
                     Array("GET / HTTP/1.1\r\nHost: node\r\n\r\n".utf8),
                     [UInt8](repeating: 0xff, count: 4096),
@@ -49,7 +50,8 @@ extension ClusterTests {
 
         @Test("a frame of another version is refused by its version")
         func otherVersion() throws {
-            try withCluster(nodes: 1) { cluster in
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.startInPlaintext()
                 let connection = try Connection(port: cluster.peerPort(1))
                 try connection.send(Array("VDCT".utf8) + [9] + [UInt8](repeating: 0, count: 11))
                 #expect(try connection.isClosed())
@@ -63,7 +65,8 @@ extension ClusterTests {
 
         @Test("a stranger's endless frame is cut off, long before it fills the memory")
         func endlessFrame() throws {
-            try withCluster(nodes: 1) { cluster in
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.startInPlaintext()
                 let connection = try Connection(port: cluster.peerPort(1))
                 // A good header, of a body of 16 MiB that never ends.
                 let covered: [UInt8] = [5, 3, 0, 0, 0, 0, 0, 1]
@@ -87,8 +90,10 @@ extension ClusterTests {
 
         @Test("a node of another cluster is refused, and both logs say why")
         func otherCluster() throws {
-            try withCluster { cluster in
+            try withCluster(starts: false) { cluster in
+                try cluster.startInPlaintext()
                 let other = try LocalCluster(nodes: 2, starts: false)
+                try other.setPeerTLS(nil, at: 1)
                 let target = try cluster.member(2).peer
                 let own = try other.member(2).peer
                 try other.edit(other.configuration(of: 1)) {

@@ -56,11 +56,14 @@ struct LocalClusterTests {
     func modes() throws {
         let directory = try TemporaryDirectory()
         #expect(directory.local("init", "--nodes", "1") == .done)
-        for name in ["cluster.json", "secrets.json5"] {
+        for name in ["cluster.json", "secrets.json5", "ca.key", "node-1.key"] {
             _ = try ConfigurationFile(reading: "\(directory.path)/\(name)", isSecret: true)
         }
         #expect(
-            try directory.files == ["cluster.json", "node-1", "node-1.json5", "secrets.json5"]
+            try directory.files == [
+                "ca.key", "ca.pem", "cluster.json", "node-1", "node-1.json5", "node-1.key",
+                "node-1.pem", "secrets.json5",
+            ]
         )
     }
 
@@ -111,8 +114,8 @@ struct LocalClusterTests {
         "a cluster file that lacks something is refused with what and where",
         arguments: [
             (
-                #"{"nodes": [{"node": 1, "region": "r", "http": "http://h:1"}]}"#,
-                "nodes[0].public is missing"
+                #"{"nodes": [{"node": 1, "region": "r"}]}"#,
+                "nodes[0].http is missing"
             ),
             (#"{"nodes": []}"#, "tokens is missing"),
             (#"{"nodes": [{"node": "1"}]}"#, "nodes[0].node is not a number"),

@@ -18,7 +18,12 @@ final class LocalCluster {
 
     /// Writes the files of a cluster and, unless told otherwise, starts it and waits until every
     /// node can commit.
-    init(nodes count: Int = 3, timers: String = quickTimers, starts: Bool = true) throws {
+    init(
+        nodes count: Int = 3,
+        timers: String = quickTimers,
+        starts: Bool = true,
+        https: Bool = false
+    ) throws {
         ports = try PortReservation()
         let manager = FileManager.default
         directory = manager.temporaryDirectory.path + "/verdict-cluster-\(UUID().uuidString)"
@@ -29,14 +34,11 @@ final class LocalCluster {
             providers: .init(twilio: .init(secret: ""))
         )
         let made = try command(
-            "local",
-            "init",
-            "--dir",
-            directory,
-            "--nodes",
-            "\(count)",
-            "--base-port",
-            "\(ports.base)"
+            [
+                "local", "init", "--dir", directory, "--nodes", "\(count)", "--base-port",
+                "\(ports.base)",
+            ]
+                + (https ? ["--tls"] : [])
         )
         guard made.status == 0 else { throw Child.Failure(description: made.errors) }
         document = try JSONDecoder().decode(
@@ -164,6 +166,25 @@ final class LocalCluster {
                 text.replacingFirst("journal: {", with: "state: { \(state) }, journal: {")
             }
         }
+    }
+
+    /// Sets a node's `peer_tls` mode in its file; nil turns the setting into a comment.
+    func setPeerTLS(_ mode: String?, at node: Int) throws {
+        try edit(configuration(of: node)) { text in
+            text.replacing(
+                /(\/\/ )?peer_tls: \{ mode: "\w+"/,
+                with: "\(mode == nil ? "// " : "")peer_tls: { mode: \"\(mode ?? "off")\""
+            )
+        }
+    }
+
+    /// Starts all nodes without TLS between them.
+    func startInPlaintext() throws {
+        for node in numbers {
+            try setPeerTLS(nil, at: node)
+            try start(node)
+        }
+        try awaitReady()
     }
 
     /// Names in a node's data directory.

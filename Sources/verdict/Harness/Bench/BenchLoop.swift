@@ -1,17 +1,18 @@
 import Glibc
 import Reactor
+import TLS
 
 /// The closed loop: each connection has one request under way, always.
 final class BenchLoop {
+    typealias Target = (address: ResolvedAddress, host: String, trust: TLSContext?)
+
     private final class Connection {
         let node: Int
         let slot: Int
-        var descriptor: FileDescriptorBox?
+        var stream: ByteStream?
         var isConnected = false
-        var output = OutputBuffer()
         /// The start of an answer whose end has not come yet.
         var input: [UInt8] = []
-        var interest: Poller.Interest = []
         var job: BenchSchedule.Job?
         /// When what is waited for began: the connecting, or this try of the request.
         var since: UInt64 = 0
@@ -31,7 +32,7 @@ final class BenchLoop {
 
     private var workload: BenchWorkload
     private var schedule: BenchSchedule
-    private let addresses: [ResolvedAddress]
+    private let addresses: [Target]
     private var connections: [Connection] = []
     private var poller: Poller
     private var events: [Poller.Event] = []
@@ -48,7 +49,7 @@ final class BenchLoop {
     init(
         workload: BenchWorkload,
         name: BenchWorkload.Name,
-        addresses: [ResolvedAddress],
+        addresses: [Target],
         connections count: Int,
         prepared: Int,
         seed: UInt64
@@ -116,7 +117,7 @@ final class BenchLoop {
 
     private func advance(_ connection: Connection, _ now: UInt64) {
         guard connection.restsUntil <= now else { return }
-        guard connection.descriptor != nil else {
+        guard connection.stream != nil else {
             connect(connection, now)
             return
         }
@@ -133,6 +134,7 @@ final class BenchLoop {
     }
 
     private func send(_ job: BenchSchedule.Job, on connection: Connection, _ now: UInt64) {
+        guard let stream = connection.stream else { return }
         var job = job
         if job.firstSentAt == nil { job.firstSentAt = now }
         connection.job = job
@@ -141,32 +143,26 @@ final class BenchLoop {
             job.kind,
             attempt: job.attempt,
             node: connection.node,
-            to: &connection.output.bytes
+            to: &stream.output.bytes
         )
         write(connection)
     }
 
     private func write(_ connection: Connection) {
-        guard let descriptor = connection.descriptor else { return }
-        switch connection.output.write(to: descriptor.descriptor) {
-        case nil: watch(connection, .read)
-        case .wouldBlock: watch(connection, [.read, .write])
+        switch connection.stream?.flush().stop {
+        case nil, .wouldBlock: break
         default: fail(connection, \.resets)
         }
     }
 
     private func connect(_ connection: Connection, _ now: UInt64) {
         do throws(SystemError) {
-            let descriptor = FileDescriptorBox(
-                try Socket.connect(to: addresses[connection.node])
-            )
-            try poller.add(
-                descriptor.descriptor,
+            connection.stream = try ByteStream(
+                try Socket.connect(to: addresses[connection.node].address),
+                poller: poller,
                 token: UInt64(connection.slot),
-                interest: .write
+                interest: [.read, .write]
             )
-            connection.descriptor = descriptor
-            connection.interest = .write
             connection.since = now
         } catch {
             // Not the node's fault: too many connections for this machine.
@@ -178,21 +174,21 @@ final class BenchLoop {
 
     private func take(_ event: Poller.Event) {
         let connection = connections[Int(event.token)]
-        guard let descriptor = connection.descriptor else { return }
+        guard let stream = connection.stream else { return }
         if !connection.isConnected {
             guard event.isWritable else { return }
-            guard Socket.connectionError(descriptor.descriptor) == 0 else {
-                fail(connection, \.refused)
-                return
-            }
+            guard stream.connectionError == 0 else { return fail(connection, \.refused) }
             connection.isConnected = true
-            watch(connection, .read)
-            advance(connection, Clock.monotonic())
-            return
+            let target = addresses[connection.node]
+            if let trust = target.trust {
+                stream.startTLS(TLSSession(trust, as: .client(host: target.host)))
+            }
+            write(connection)
+            return advance(connection, Clock.monotonic())
         }
-        if event.isWritable, !connection.output.isEmpty { write(connection) }
-        guard event.isReadable, connection.descriptor != nil else { return }
-        switch Socket.read(descriptor.descriptor, into: &buffer) {
+        if event.isWritable { write(connection) }
+        guard event.isReadable, connection.stream != nil else { return }
+        switch stream.read(into: &buffer) {
         case .bytes(let count): received(connection, count)
         case .wouldBlock: break
         case .closed, .failed:
@@ -282,30 +278,13 @@ final class BenchLoop {
     }
 
     private func close(_ connection: Connection) {
-        if let descriptor = connection.descriptor { poller.remove(descriptor.descriptor) }
-        connection.descriptor = nil
+        connection.stream?.close()
+        connection.stream = nil
         connection.isConnected = false
-        connection.output.removeAll()
         connection.input.removeAll(keepingCapacity: true)
         if let job = connection.job {
             connection.job = nil
             schedule.retry(job, after: connection.node)
-        }
-    }
-
-    private func watch(_ connection: Connection, _ interest: Poller.Interest) {
-        guard connection.interest != interest, let descriptor = connection.descriptor else {
-            return
-        }
-        connection.interest = interest
-        do throws(SystemError) {
-            try poller.modify(
-                descriptor.descriptor,
-                token: UInt64(connection.slot),
-                interest: interest
-            )
-        } catch {
-            fail(connection, \.resets)
         }
     }
 }

@@ -23,15 +23,14 @@ struct BenchRun {
         self.file = file
         self.settings = settings
         let origins = file.nodes.compactMap(\.origin)
-        if let secure = origins.first(where: \.isSecure) {
-            throw CommandFailure(.usage, "\(secure): https is not supported here")
-        }
+        // The read-back needs it, and would miss it only after the run.
+        _ = try file.tokens.read
         workload = try BenchWorkload(file, name: "bench")
         do throws(SystemError) {
-            var addresses: [ResolvedAddress] = []
+            var addresses: [BenchLoop.Target] = []
             for origin in origins {
-                let place = HostPort(host: origin.host, port: origin.port ?? 80)
-                addresses.append(try ResolvedAddress.find(place))
+                let address = try ResolvedAddress.find(origin.address)
+                addresses.append((address, origin.host, origin.isSecure ? file.trust : nil))
             }
             loop = try BenchLoop(
                 workload: workload,

@@ -221,7 +221,7 @@ extension BenchWorkload {
         self.init(
             hosts: file.nodes.compactMap(\.origin).map(HTTPClient.authority),
             origins: file.nodes.map(\.public),
-            ingestToken: file.tokens.ingest,
+            ingestToken: try file.tokens.ingest,
             twilioSecret: try file.twilioSecret(),
             prefix: "\(name)-\(randomHex(bytes: 4))"
         )

@@ -106,8 +106,7 @@ final class ChaosNodes {
                 chaos: { kind: "code", digits: 6, tries: 3, grace: \(AttemptScript.grace) },
               },
             """
-        let name = "chaos-\(directory.split(separator: "/").last ?? "run")"
-        try cluster.configure(name: name, settings: settings) { $0.data = data(of: $0.node) }
+        try cluster.configure(settings: settings) { $0.data = data(of: $0.node) }
     }
 
     // MARK: Processes

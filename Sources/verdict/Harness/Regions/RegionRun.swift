@@ -93,7 +93,7 @@ final class RegionRun: HarnessRun {
               timers: { commit_inference: \(infers) },
               placement: { move_leader: \(settings.leader == .best), stable_seconds: 2 },
             """
-        try nodes.configure(name: name, settings: lines) { $0.region = matrix.regions[$0.node - 1] }
+        try nodes.configure(settings: lines) { $0.region = matrix.regions[$0.node - 1] }
         for node in 1...nodes.count { try nodes.start(node) }
         let requests = try HarnessRequests(nodes.file)
         let monitor = ClusterMonitor(loop, requests, addresses: nodes.addresses)

@@ -5,14 +5,14 @@ import Digest
 struct HarnessRequests {
     private let hosts: [String]
     private let origins: [String]
-    private let tokens: ClusterFile.Tokens
+    private let tokens: (ingest: String, read: String, operate: String)
     private let key: HMACKey
     private static let account = "AC" + String(repeating: "0", count: 32)
 
     init(_ file: ClusterFile) throws(CommandFailure) {
         hosts = file.nodes.map(\.host)
         origins = file.nodes.map(\.public)
-        tokens = file.tokens
+        tokens = try (file.tokens.ingest, file.tokens.read, file.tokens.operate)
         key = HMACKey(algorithm: .sha1, key: Array(try file.twilioSecret().utf8))
     }
 

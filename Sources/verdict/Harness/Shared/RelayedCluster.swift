@@ -8,6 +8,7 @@ final class RelayedCluster {
     let addresses: [ResolvedAddress]
     private(set) var relays: [Relay] = []
     private let local: LocalCluster
+    private let name: String
     private let binary: String
     private var processes: [Int: HarnessProcess] = [:]
 
@@ -17,7 +18,7 @@ final class RelayedCluster {
         self.binary = binary
         local = LocalCluster(directory: directory)
         let base = try RelayedCluster.freeBasePort(nodes: count)
-        try local.create(nodes: count, basePort: base)
+        name = try local.create(nodes: count, basePort: base)
         file = try local.load()
         addresses = (1...count).compactMap { ResolvedAddress.numeric(loopback(base + $0)) }
         do throws(SystemError) {
@@ -61,7 +62,7 @@ final class RelayedCluster {
     /// Configures each node to reach its peers through the relays.
     ///
     /// `settings` are extra configuration lines. `adjust` may change a node's region or data directory.
-    func configure(name: String, settings: String, adjust: (inout ClusterFile.Node) -> Void)
+    func configure(settings: String, adjust: (inout ClusterFile.Node) -> Void)
         throws(CommandFailure)
     {
         for number in 1...count {
@@ -73,7 +74,7 @@ final class RelayedCluster {
             try local.configure(
                 nodes[number - 1],
                 of: nodes,
-                cluster: String(name.prefix(60)),
+                cluster: name,
                 writer: "a harness",
                 settings: settings
             )

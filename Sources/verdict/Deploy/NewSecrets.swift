@@ -1,0 +1,33 @@
+/// A new cluster's secrets, drawn at random.
+struct NewSecrets {
+    private let ingest = randomHex(bytes: 24)
+    private let read = randomHex(bytes: 24)
+    private let operate = randomHex(bytes: 24)
+    private let digestKey = randomHex(bytes: 32)
+    private let signingKey = randomHex(bytes: 32)
+
+    var tokens: ClusterFile.Tokens { .init(["ingest": ingest, "read": read, "operate": operate]) }
+
+    /// The secrets file; without a Twilio secret it shows where that belongs.
+    func document(twilio: String?) -> String {
+        let provider =
+            twilio.map { "twilio: { secrets: [\"\($0)\"] }," }
+            ?? "// twilio: { secrets: [\"the account's Auth Token\"] },"
+        return """
+            // The secrets of this cluster, drawn at random; the same for all its nodes.
+            {
+              tokens: {
+                ingest: ["\(ingest)"],
+                read: ["\(read)"],
+                operate: ["\(operate)"],
+              },
+              digest_key: "\(digestKey)", // never to be changed
+              signing_keys: ["\(signingKey)"], // for proofs; the first one signs
+              providers: {
+                \(provider)
+              },
+            }
+
+            """
+    }
+}

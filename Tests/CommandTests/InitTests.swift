@@ -1,0 +1,106 @@
+import FoundationEssentials
+import Providers
+import Server
+import Testing
+import verdict
+
+@Suite("verdict init and certificates")
+final class InitTests {
+    private let root = FileManager.default.temporaryDirectory.path + "/verdict-\(UUID().uuidString)"
+    private var directory: String { root + "/prod" }
+    private let nodes = [
+        "--node", "us=10.0.0.1", "--node", "eu=EU.example.", "--node", "ap=fd00::3",
+    ]
+
+    deinit { try? FileManager.default.removeItem(atPath: root) }
+
+    private func run(_ command: String, _ words: [String]) -> verdict.ExitStatus {
+        Commands.run(command.split(separator: " ").map(String.init) + ["--dir", directory] + words)
+    }
+    private func bytes(_ name: String) throws -> [UInt8] {
+        try ConfigurationFile(reading: "\(directory)/\(name)").bytes
+    }
+
+    @Test("each node's directory works by itself, wherever it is copied, and without warnings")
+    func complete() throws {
+        #expect(
+            run(
+                "init",
+                ["--cluster", "prod", "--allow-target", "https://bank.example/ivr/"] + nodes
+            ) == .done
+        )
+        for (node, listens) in [(1, "10.0.0.1:8443"), (2, "0.0.0.0:8443"), (3, "[fd00::3]:8443")] {
+            let copy = "\(root)/host-\(node)"
+            try FileManager.default.moveItem(atPath: "\(directory)/node-\(node)", toPath: copy)
+            let configuration = try NodeConfiguration.load("\(copy)/verdict.json5")
+            let secrets = try Secrets.load(configuration.secretsFile)
+            #expect(
+                try configuration.warnings(with: secrets) + NodeTLS(configuration).warnings == []
+            )
+            #expect(
+                configuration.http.description == listens
+                    && configuration.tls.peer?.mode == .require
+            )
+            #expect(configuration.peers.map(\.publicOrigin?.text).first == "https://10.0.0.1:8443")
+            #expect(configuration.allowedTargets.refusal(of: "https://bank.example/ivr/ok") == nil)
+            #expect(!FileManager.default.fileExists(atPath: "\(copy)/ca.key"))
+        }
+        #expect(
+            try ClusterFile.load("\(directory)/cluster.json").nodes.map(\.region) == [
+                "us", "eu", "ap",
+            ]
+        )
+    }
+
+    @Test("nothing is overwritten, except by the command that renews a certificate")
+    func overwriting() throws {
+        #expect(run("init", ["--cluster", "prod"] + nodes) == .done)
+        let kept = ["ca.key", "node-1/secrets.json5", "node-2/node.pem"]
+        let (before, old) = try (kept.map(bytes), bytes("node-1/node.pem"))
+        #expect(run("init", ["--cluster", "prod"] + nodes) == .no)
+        #expect(run("certificate ca", ["--cluster", "prod"]) == .no)
+        #expect(run("certificate issue", ["--node", "1", "--host", "a.example"]) == .done)
+        #expect(try kept.map(bytes) == before && bytes("node-1/node.pem") != old)
+        #expect(Commands.run(["check-config", "\(directory)/node-1/verdict.json5"]) == .done)
+    }
+
+    @Test(
+        "bad arguments write nothing",
+        arguments: [
+            [], ["--node", "10.0.0.1"], ["--node", "us=10.0.0.1:80"], ["--node", "u\"s=a.example"],
+            ["--node", "us=0.0.0.0"], ["--node", "us=a,URI:b"],
+            ["--node", "us=a", "--node", "eu=A"],
+            ["--node", "us=a", "--peer-port", "8443"],
+            ["--node", "us=a", "--allow-target", "bank"],
+        ]
+    )
+    func badArguments(words: [String]) {
+        #expect(run("init", ["--cluster", "prod"] + words) == .usage)
+        #expect(!FileManager.default.fileExists(atPath: root))
+    }
+
+    @Test("a port that is open to the network without TLS gets a warning")
+    func warnings() throws {
+        #expect(run("init", ["--cluster", "prod"] + nodes) == .done)
+        let path = "\(directory)/node-1/verdict.json5"
+        let text = String(decoding: try bytes("node-1/verdict.json5"), as: UTF8.self)
+            .replacing("  tls:", with: "// tls:").replacing("\"require\"", with: "\"dial\"")
+        let configuration = try NodeConfiguration(
+            reading: ConfigurationFile(path: path, bytes: Array(text.utf8))
+        )
+        let warnings = configuration.warnings(with: try Secrets.load(configuration.secretsFile))
+        #expect(warnings.count { $0.contains("is not on loopback") } == 2)
+    }
+
+    @Test("a command needs only the token that it uses")
+    func readOnlyClusterFile() throws {
+        try FileManager.default.createDirectory(atPath: root, withIntermediateDirectories: true)
+        let path = "\(root)/support.json"
+        let text =
+            #"{"nodes":[{"node":1,"region":"us","http":"http://127.0.0.1:1"}],"tokens":{"read":"r"}}"#
+        try Data(text.utf8).write(to: URL(filePath: path))
+        #expect(Commands.run(["status", "--cluster", path]) == .unreachable)
+        #expect(Commands.run(["attempt", "show", "va_1", "--cluster", path]) == .unreachable)
+        #expect(Commands.run(["lead", "1", "--cluster", path]) == .usage)
+    }
+}
