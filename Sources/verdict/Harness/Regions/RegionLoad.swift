@@ -176,6 +176,8 @@ final class RegionLoad {
             case .unanswered: failure = "unanswered"
             case .answered(let response) where [503, 408].contains(response.status):
                 failure = "\(response.status)"
+            case .answered(let response) where response.headers.first("verdict-pending") == "hold":
+                failure = "hold"
             case .answered(let response):
                 if let problem = judge(response) {
                     if self.wrong.count < 100 {
