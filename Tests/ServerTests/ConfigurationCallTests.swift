@@ -105,6 +105,7 @@ struct ConfigurationCallTests {
     )
     func warnings() throws {
         var lines = ConfigurationFixture.lines
+        lines[8] = "peer: '127.0.0.1:9101',"
         #expect(try ConfigurationFixture.read(lines).warnings(with: SecretsFixture.read()).isEmpty)
         lines[18] =
             "language: 'de-DE', voice: 'Polly.Vicki', prompt: 'Code?', hold_prompt: 'Moment.', proof: true,"
