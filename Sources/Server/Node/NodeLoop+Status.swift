@@ -148,6 +148,21 @@ extension NodeLoop {
     }
 
     func metricsPage() -> Response {
+        collectCounters()
+        return Response(
+            status: 200,
+            contentType: PrometheusText.contentType,
+            body: metrics.text(gauges())
+        )
+    }
+
+    /// The totals that the next loop of this process continues from.
+    func finalMetricsHistory() -> MetricsHistory {
+        collectCounters()
+        return metrics.finalHistory(gauges())
+    }
+
+    private func collectCounters() {
         let counters = replica.counters
         metrics.connectionsAccepted = http.counters.accepted
         metrics.connectionsRefused = http.counters.refused
@@ -165,11 +180,6 @@ extension NodeLoop {
         metrics.timesOutOfRoom = counters.timesOutOfRoom
         metrics.unstoredEntries = replica.raft.unstoredEntries
         metrics.setOutcomes { replica.machine.counters.attempts(in: $0) }
-        return Response(
-            status: 200,
-            contentType: PrometheusText.contentType,
-            body: metrics.text(gauges())
-        )
     }
 
     private func gauges() -> Gauges {
@@ -230,7 +240,9 @@ extension NodeLoop {
         gauges.digestIndex = replica.machine.digest.marks.last?.index.number ?? 0
         gauges.digestsChecked = replica.machine.counters.checkedDigests
         gauges.digestsUnchecked = replica.machine.counters.uncheckedDigests
-        gauges.uptimeSeconds = now.nanoseconds(since: startedAt) / 1_000_000_000
+        gauges.isReady = readiness().status == 200
+        gauges.isRoutable = routability().status == 200
+        gauges.process = .measure()
         gauges.peers = peers.gauges.map { link in
             var link = link
             let state = replica.peerStates.first { $0.node.number == link.node }

@@ -99,7 +99,6 @@ package struct Gauges: Sendable {
     package var isDiskStalled = false
     /// How long the batch under way has taken so far.
     package var diskWaitNanoseconds: UInt64 = 0
-    package var uptimeSeconds: UInt64 = 0
     package var clockCorrectionMilliseconds: Int64 = 0
     package var missingEntries: UInt64 = 0
     /// The name of what this node is fit for; see `NodeCondition`.
@@ -111,6 +110,14 @@ package struct Gauges: Sendable {
     package var digestsChecked: UInt64 = 0
     package var digestsUnchecked: UInt64 = 0
     package var peers: [Peer] = []
+    /// Whether `/readyz` and `/routez` return 200.
+    package var isReady = false
+    package var isRoutable = false
+    /// Unix times; `use` is `http`, `peer` or `ca`.
+    package var certificateExpiries: [(use: String, seconds: UInt64)] = []
+    package var clientExpiries: [(client: String, seconds: UInt64)] = []
+    package var lastReloadSucceeded = true
+    package var process = ProcessUsage()
 
     package init(node: UInt32, region: String, version: String) {
         self.node = node

@@ -79,6 +79,12 @@ package struct Metrics {
     /// Times that no majority of the nodes had the same digest.
     package var digestDisputes: UInt64 = 0
 
+    package var httpHandshakeFailures: UInt64 = 0
+    package var peerHandshakeFailures: UInt64 = 0
+
+    /// What earlier loops of this process counted; the page adds it.
+    package var history = MetricsHistory()
+
     package init() {}
 
     package mutating func answered(_ route: RouteKind, status: Int, nanoseconds: UInt64) {
@@ -133,12 +139,11 @@ package struct RequestCounters {
         values[row * RequestCounters.columns + column] += 1
     }
 
-    /// Calls `body` with each series that has counted something.
+    /// Calls `body` with every series: `rate()` misses the first event of one that appears with it.
     func forEach(_ body: (_ route: String, _ status: String, UInt64) -> Void) {
         for row in 0...RouteKind.allCases.count {
             for column in 0..<RequestCounters.columns {
                 let value = values[row * RequestCounters.columns + column]
-                guard value > 0 else { continue }
                 let route = row == 0 ? "none" : RouteKind.allCases[row - 1].name
                 let isListed = column < RequestCounters.statuses.count
                 body(route, isListed ? String(RequestCounters.statuses[column]) : "other", value)

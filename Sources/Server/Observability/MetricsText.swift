@@ -1,7 +1,21 @@
 extension Metrics {
     /// Everything in the Prometheus text format.
     package func text(_ gauges: Gauges) -> [UInt8] {
-        var text = PrometheusText()
+        var text = PrometheusText(continuing: history.totals)
+        write(gauges, &text)
+        return text.bytes
+    }
+
+    /// The history for the loop that replaces this one.
+    package func finalHistory(_ gauges: Gauges) -> MetricsHistory {
+        var text = PrometheusText(continuing: history.totals, recordsTotals: true)
+        write(gauges, &text)
+        var next = history
+        next.totals = text.totals
+        return next
+    }
+
+    private func write(_ gauges: Gauges, _ text: inout PrometheusText) {
         text.begin(
             "verdict_build_info",
             .gauge,
@@ -16,8 +30,15 @@ extension Metrics {
         )
         text.gauge(
             "verdict_uptime_seconds",
-            gauges.uptimeSeconds,
+            history.uptimeSeconds,
             "Time since the process started."
+        )
+        text.gauge("verdict_ready", gauges.isReady ? 1 : 0, "1 while /readyz returns 200.")
+        text.gauge("verdict_routable", gauges.isRoutable ? 1 : 0, "1 while /routez returns 200.")
+        text.gauge(
+            "verdict_cluster_nodes",
+            UInt64(gauges.peers.count + 1),
+            "Configured nodes, including this one."
         )
         writeHTTP(gauges, &text)
         writeDecisions(gauges, &text)
@@ -29,7 +50,8 @@ extension Metrics {
         writeIntake(gauges, &text)
         writeIntegrity(gauges, &text)
         Metrics.writePeers(gauges.peers, &text)
-        return text.bytes
+        writeCredentials(gauges, &text)
+        writeProcess(gauges.process, &text)
     }
 
     private func writeHTTP(_ gauges: Gauges, _ text: inout PrometheusText) {
@@ -99,7 +121,8 @@ extension Metrics {
         text.begin(
             "verdict_outcomes_total",
             .counter,
-            help: "Stored attempts in a terminal state, by state."
+            help: "Attempts decided in the whole cluster, by state.",
+            carry: .highest
         )
         for label in OutcomeLabel.allCases {
             text.sample([("state", "\(label)")], outcomes[label])
@@ -223,7 +246,8 @@ extension Metrics {
         text.begin(
             "verdict_loop_turn_longest_seconds",
             .gauge,
-            help: "Longest event loop iteration since startup."
+            help: "Longest event loop iteration since startup.",
+            carry: .highest
         )
         text.sample([], nanoseconds: longestTurn)
         text.begin(
@@ -236,7 +260,8 @@ extension Metrics {
             "verdict_replica_turn_longest_seconds",
             .gauge,
             help:
-                "Longest time in one loop iteration on consensus, checkpoints and compaction since startup."
+                "Longest time in one loop iteration on consensus, checkpoints and compaction since startup.",
+            carry: .highest
         )
         text.sample([], nanoseconds: longestReplicaTurn)
     }
@@ -319,16 +344,20 @@ extension Metrics {
             gauges.digestIndex,
             "Log index of the newest state digest kept for comparison."
         )
-        text.counter(
+        text.begin(
             "verdict_digest_checks_total",
-            gauges.digestsChecked,
-            "State digests compared with the agreed digest."
+            .counter,
+            help: "State digests compared with the agreed digest.",
+            carry: .highest
         )
-        text.counter(
+        text.sample(gauges.digestsChecked)
+        text.begin(
             "verdict_digest_unchecked_total",
-            gauges.digestsUnchecked,
-            "Agreed digests not compared because the local digest was no longer kept."
+            .counter,
+            help: "Agreed digests not compared because the local digest was no longer kept.",
+            carry: .highest
         )
+        text.sample(gauges.digestsUnchecked)
         text.counter(
             "verdict_digest_disputes_total",
             digestDisputes,

@@ -4,16 +4,34 @@ package struct PrometheusText {
         case counter, gauge, histogram
     }
 
+    /// How a series continues from its value in an earlier loop of this process.
+    enum Carry {
+        /// Each loop counts from 0; the default for counters and histograms.
+        case sum
+        /// The source outlives the loop, but may go back, as the state does when it is rebuilt.
+        case highest
+    }
+
     package static let contentType = "text/plain; version=0.0.4; charset=utf-8"
 
     package private(set) var bytes: [UInt8] = []
+    /// The earlier value of each cumulative series; with `recordsTotals`, the value written here.
+    private(set) var totals: [[UInt8]: UInt64]
+    private let recordsTotals: Bool
     private var family = ""
+    private var carry: Carry?
+    private var sampleStart = 0
 
-    package init(reserving capacity: Int = 64 * 1024) { bytes.reserveCapacity(capacity) }
+    init(continuing totals: [[UInt8]: UInt64], recordsTotals: Bool = false) {
+        self.totals = totals
+        self.recordsTotals = recordsTotals
+        bytes.reserveCapacity(192 * 1024)
+    }
 
     /// Begins a family; the samples that follow belong to it.
-    package mutating func begin(_ name: String, _ kind: Kind, help: String) {
+    mutating func begin(_ name: String, _ kind: Kind, help: String, carry: Carry? = nil) {
         family = name
+        self.carry = carry ?? (kind == .gauge ? nil : .sum)
         bytes.append(contentsOf: "# HELP \(name) ".utf8)
         appendEscaped(help, quotes: false)
         bytes.append(contentsOf: "\n# TYPE \(name) \(kind.rawValue)\n".utf8)
@@ -23,14 +41,13 @@ package struct PrometheusText {
 
     package mutating func sample(_ labels: [(String, String)], _ value: UInt64) {
         beginSample("", labels)
-        bytes.append(contentsOf: "\(value)\n".utf8)
+        endSample(value)
     }
 
     /// A sample in seconds.
     package mutating func sample(_ labels: [(String, String)], nanoseconds: UInt64) {
         beginSample("", labels)
-        appendSeconds(nanoseconds)
-        bytes.append(UInt8(ascii: "\n"))
+        endSample(nanoseconds: nanoseconds)
     }
 
     /// A sample in seconds, which may be less than none.
@@ -54,13 +71,33 @@ package struct PrometheusText {
             } else {
                 bytes.append(contentsOf: "+Inf".utf8)
             }
-            bytes.append(contentsOf: "\"} \(total)\n".utf8)
+            bytes.append(contentsOf: "\"} ".utf8)
+            endSample(total)
         }
         beginSample("_sum", labels)
-        appendSeconds(histogram.sum)
-        bytes.append(UInt8(ascii: "\n"))
+        endSample(nanoseconds: histogram.sum)
         beginSample("_count", labels)
-        bytes.append(contentsOf: "\(histogram.count)\n".utf8)
+        endSample(histogram.count)
+    }
+
+    private mutating func endSample(_ value: UInt64) {
+        let value = continued(value)
+        bytes.append(contentsOf: "\(value)\n".utf8)
+    }
+
+    private mutating func endSample(nanoseconds: UInt64) {
+        appendSeconds(continued(nanoseconds))
+        bytes.append(UInt8(ascii: "\n"))
+    }
+
+    /// The value to show for the series whose name and labels were just written.
+    private mutating func continued(_ value: UInt64) -> UInt64 {
+        guard let carry, recordsTotals || !totals.isEmpty else { return value }
+        let series = Array(bytes[sampleStart...])
+        let earlier = totals[series] ?? 0
+        let total = carry == .sum ? earlier &+ value : max(earlier, value)
+        if recordsTotals { totals[series] = total }
+        return total
     }
 
     private mutating func beginSample(
@@ -68,6 +105,7 @@ package struct PrometheusText {
         _ labels: [(String, String)],
         closing: Bool = true
     ) {
+        sampleStart = bytes.count
         bytes.append(contentsOf: family.utf8)
         bytes.append(contentsOf: suffix.utf8)
         var separator = UInt8(ascii: "{")

@@ -111,7 +111,7 @@ struct MetricsTests {
     func shape() throws {
         let (metrics, gauges) = busy()
         for (name, family) in try rendered(metrics, gauges).families {
-            #expect(name.hasPrefix("verdict_"))
+            #expect(name.hasPrefix("verdict_") || name.hasPrefix("process_"))
             #expect((family.kind == "counter") == name.hasSuffix("_total"), "\(name)")
             guard family.kind == "histogram" else { continue }
             #expect(name.hasSuffix("_seconds"))
@@ -134,6 +134,65 @@ struct MetricsTests {
                 }
             }
         }
+    }
+
+    @Test("every series of a counter exists at 0 before its first event")
+    func startAtZero() throws {
+        let (metrics, gauges) = busy()
+        var idle = Gauges(node: 1, region: "r", version: "0.1")
+        idle.peers = gauges.peers
+        let fresh = try rendered(Metrics(), idle)
+        for family in try rendered(metrics, gauges).families.values where family.kind == "counter" {
+            for sample in family.samples {
+                let same = fresh.families[sample.name]?.samples.first { $0.labels == sample.labels }
+                #expect(same?.value == 0, "\(sample)")
+            }
+        }
+    }
+
+    @Test("a new loop continues every counter, and does not count the state's twice")
+    func continued() throws {
+        let (first, gauges) = busy()
+        var second = Metrics()
+        second.history = first.finalHistory(gauges)
+        var rebuilding = Gauges(node: 1, region: "r", version: "0.1")
+        rebuilding.peers = gauges.peers
+        let empty = try rendered(second, rebuilding)
+        for (name, family) in try rendered(first, gauges).families where family.kind != "gauge" {
+            #expect(empty.families[name]?.samples.map(\.value) == family.samples.map(\.value))
+        }
+        #expect(empty.value("verdict_loop_turn_longest_seconds") == 0.012)
+        #expect(empty.value("verdict_raft_term") == 0)
+
+        var third = first
+        third.history = second.finalHistory(rebuilding)
+        let text = try rendered(third, gauges)
+        #expect(text.value("verdict_callbacks_total", ["disposition": "accepted"]) == 4)
+        #expect(text.value("verdict_scrub_bytes_total", ["files": "log"]) == 1400)
+        #expect(text.value("verdict_journal_sync_duration_seconds_sum") == 0.00046)
+        #expect(text.value("verdict_outcomes_total", ["state": "verified"]) == 1)
+    }
+
+    @Test("expiry times, handshake failures and a failed reload are reported")
+    func credentials() throws {
+        var (metrics, gauges) = busy()
+        #expect(try rendered(metrics, gauges).value("verdict_last_reload_successful") == 1)
+        gauges.certificateExpiries = [("http", 1_800_000_000), ("ca", 1_900_000_000)]
+        gauges.clientExpiries = [("ivr", 1_850_000_000)]
+        gauges.lastReloadSucceeded = false
+        metrics.peerHandshakeFailures = 2
+        let text = try rendered(metrics, gauges)
+        #expect(text.value("verdict_certificate_expiry_timestamp_seconds", ["use": "ca"]) == 1.9e9)
+        #expect(text.value("verdict_client_expiry_timestamp_seconds", ["client": "ivr"]) == 1.85e9)
+        #expect(text.value("verdict_tls_handshake_failures_total", ["port": "peer"]) == 2)
+        #expect(text.value("verdict_tls_handshake_failures_total", ["port": "http"]) == 0)
+        #expect(text.value("verdict_last_reload_successful") == 0)
+    }
+
+    @Test("the count for older kernels finds the open descriptors")
+    func pollsDescriptors() throws {
+        #expect(ProcessUsage.pollDescriptors(below: 3) == 3)
+        #expect((3..<1000).contains(try #require(ProcessUsage.pollDescriptors(below: 1000))))
     }
 
     @Test("the reader of this test refuses what a scraper would")
