@@ -46,9 +46,11 @@ package func serve(configurationAt path: String) -> Int32 {
     if !Allocator.avoidPauses() {
         log.warning("node", "cannot tune the allocator; checkpoints may delay responses")
     }
+    var history = MetricsHistory()
     do {
         while true {
-            if let status = try run(configuration, &secrets, tls, log).exitStatus { return status }
+            let ending = try run(configuration, &secrets, tls, &history, log)
+            if let status = ending.exitStatus { return status }
         }
     } catch {
         let what = Log.Value.text(describe(error))
@@ -78,6 +80,7 @@ private func run(
     _ configuration: NodeConfiguration,
     _ secrets: inout Secrets,
     _ tls: NodeTLS,
+    _ history: inout MetricsHistory,
     _ log: Log
 ) throws -> Ending {
     // Before any other thread: they inherit the blocked signals.
@@ -135,7 +138,9 @@ private func run(
         replica: replica,
         at: now
     )
+    loop.metrics.history = history
     var ending = try loop.run()
+    if ending == .startsAnew { history = loop.finalMetricsHistory() }
     // A signal may have changed them since the process began.
     secrets = loop.secrets
     // Whatever the disk has is good for a start: a process that ends need not wait for the rest.
