@@ -116,7 +116,7 @@ let package = Package(
         tests(of: "Chaos", ["Chaos"]),
         tests(of: "TLS", ["TLS"]),
         tests(of: "Reactor", ["Reactor", "CLinux", "Journal", "Raft"]),
-        tests(of: "Server", ["Server", "HTTP", "Providers", "Verification"]),
+        tests(of: "Server", ["Server", "HTTP", "Providers", "Raft", "Verification"]),
 
         // Real processes of the command, whole clusters of them.
         tests(

@@ -28,6 +28,7 @@ final class NodeLoop {
     let flows: [String: ConfiguredFlow]
     let log: Log
     var metrics = Metrics()
+    private var quorumLog = QuorumLog()
 
     private let poller: Poller
     let signals: SignalSource
@@ -40,7 +41,6 @@ final class NodeLoop {
 
     private(set) var now: Instant
     private(set) var wall: WallTime
-    let startedAt: Instant
 
     private var events: [Poller.Event] = []
     private var mail: [LoopMessage] = []
@@ -77,7 +77,6 @@ final class NodeLoop {
         let incarnation = replica.configuration.incarnation
         self.replica = replica
         self.now = now
-        self.startedAt = now
         self.wall = WallTime(milliseconds: Clock.wallMilliseconds())
         self.nextSweepAt = now
         self.authorizer = Authorizer(secrets)
@@ -304,6 +303,7 @@ final class NodeLoop {
     /// Closes what took too long; every 250 ms.
     private func sweep() {
         nextSweepAt = now.advanced(by: .milliseconds(250))
+        quorumLog.observe(canCommit: replica.canCommit, at: now, log: log)
         // A node that accepts no connections is of no use.
         if !http.tick(serve) || !peers.tick() { end(.failed) }
     }
