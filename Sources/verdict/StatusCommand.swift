@@ -10,7 +10,8 @@ enum StatusCommand {
         details: """
             Queries every node. Each row is the node's own report, except "reachable" and "rtt", which are the
             leader's. "disk" is good, stalled (a write is not completing), reserve (no space for new attempts)
-            or full. Lines below the table report callbacks queued in an intake, clock skew and log gaps.
+            or full. Lines below the table report callbacks queued in an intake, clock skew, log gaps and settings
+            that differ between nodes.
             Exits 0 if there is a leader, 1 if there is none or the token is refused, 3 if no node responds.
             """,
         options: [
@@ -64,6 +65,8 @@ package struct ClusterView: Decodable, Sendable {
     /// Older nodes do not say.
     var retention: Retention?
     var level: Int?
+    /// Fingerprints of its settings, by name.
+    var configuration: [String: String]?
     /// The node that would lead best, and the mean of a decision with this leader and that one.
     var best_leader: Int?
     var decision_ms: Double?
@@ -105,6 +108,8 @@ package struct ClusterSummary: Encodable, Sendable {
         var version: String?
         var supported_level: Int?
         var level: Int?
+        /// The settings in which it differs from most nodes; `nil` if it reports none.
+        package var configuration_differs: [String]?
     }
     /// Of the highest term that a node knows of.
     package var leader: Int?
@@ -126,6 +131,9 @@ package struct ClusterSummary: Encodable, Sendable {
         leader = answers.first { $0.view.term == term && $0.view.leader != nil }?.view.leader
         // The leader exchanges heartbeats with all; another node only with the leader.
         let judge = answers.first { $0.node == leader } ?? answers.first
+        var fingerprints: [Int: [String: String]] = [:]
+        for (node, view) in answers { fingerprints[node] = view.configuration }
+        let differences = ConfigurationDrift.differences(fingerprints)
         for member in members {
             var row = Node(node: member.node, region: member.region, answers: false)
             if let answer = answers.first(where: { $0.node == member.node }) {
@@ -148,6 +156,7 @@ package struct ClusterSummary: Encodable, Sendable {
                 row.supported_level = own?.supported_level ?? 1
                 row.level = answer.view.level ?? 1
             }
+            row.configuration_differs = differences[member.node]
             row.problem = failures[member.node]
             row.refuses_token = refusingToken.contains(member.node)
             let seen = judge?.view.nodes.first { $0.node == member.node }
@@ -272,6 +281,10 @@ package struct ClusterSummary: Encodable, Sendable {
                 let entries = missing == 1 ? "entry" : "entries"
                 text += "\nnode \(node.node) lacks \(missing) \(entries) of the log, "
                 text += "and is fetching from its peers"
+            }
+            if let settings = node.configuration_differs, !settings.isEmpty {
+                text += "\nnode \(node.node): its configuration differs from other nodes' in "
+                text += settings.joined(separator: ", ")
             }
             // A node that is shut out says of each other one what its own line says.
             let isEcho =

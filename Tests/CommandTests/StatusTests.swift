@@ -70,6 +70,44 @@ struct StatusTests {
         )
     }
 
+    /// Node N reports the Nth of these fingerprints; `null` is an older release.
+    private func compared(_ fingerprints: String...) throws -> ClusterSummary {
+        let answers = try fingerprints.enumerated().map { offset, own in
+            (offset + 1, try view(#"{"leader":1,"term":4,"nodes":[],"configuration":\#(own)}"#))
+        }
+        return ClusterSummary(members, answers: answers, failures: [:])
+    }
+
+    @Test("a setting that a node changes, lacks or adds is named, and the exit status stays")
+    func configurationDiffers() throws {
+        let usual = #"{"allowed_targets":"a","flows.app":"b","peers":"c"}"#
+        let odd = #"{"allowed_targets":"x","flows.new":"b","peers":"c"}"#
+        let summary = try compared(usual, odd, usual)
+        #expect(
+            summary.table.hasSuffix(
+                "\nnode 2: its configuration differs from other nodes' in "
+                    + "allowed_targets, flows.app, flows.new"
+            )
+        )
+        #expect(summary.nodes.map(\.configuration_differs?.count) == [0, 3, 0])
+        #expect(summary.status == .done)
+    }
+
+    @Test("without a majority every node is named, but not an older release")
+    func configurationTie() throws {
+        let summary = try compared(#"{"peers":"a"}"#, "null", #"{"peers":"b"}"#)
+        #expect(summary.nodes.map(\.configuration_differs) == [["peers"], nil, ["peers"]])
+        #expect(try !compared(#"{"peers":"a"}"#, "null", "null").table.contains("differs"))
+    }
+
+    @Test("another digest_key does not make the other secrets look different")
+    func digestKeyDiffers() throws {
+        let usual = #"{"secrets.digest_key":"a","secrets.tokens.read":"b"}"#
+        let odd = #"{"secrets.digest_key":"x","secrets.tokens.read":"y"}"#
+        let summary = try compared(usual, usual, odd)
+        #expect(summary.nodes[2].configuration_differs == ["secrets.digest_key"])
+    }
+
     @Test("a node that takes no part shows why, not its role")
     func excluded() throws {
         let view = try view(

@@ -127,6 +127,8 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
     package var retention: Retention
     /// The feature level, as of what the answering node has applied.
     package var level: UInt8 = 1
+    /// Fingerprints of the answering node's settings that should be equal on all nodes, by name.
+    package var configuration: [String: String] = [:]
 
     package init(
         leader: UInt32?,
@@ -199,6 +201,10 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
             json.endObject()
         }
         json.endArray()
+        json.key("configuration")
+        json.beginObject()
+        for (name, fingerprint) in configuration.sorted(by: <) { json.member(name, fingerprint) }
+        json.endObject()
         json.endObject()
         return json.bytes
     }

@@ -46,6 +46,11 @@ extension Secrets {
         platforms.close()
         fields.close()
         try document.finish()
+        fingerprints = Secrets.fingerprints(
+            of: document.root,
+            digestKey: digestKey,
+            signingKeys: signingKeys
+        )
     }
 }
 

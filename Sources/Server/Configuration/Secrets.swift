@@ -16,6 +16,8 @@ package struct Secrets: Sendable, CustomStringConvertible, CustomReflectable {
     package var signingKeys: [Secret]
     /// The platforms whose secrets are configured, by name.
     package var providers: [String: any Provider] = [:]
+    /// For comparing nodes, by setting; they reveal nothing of the secrets.
+    package var fingerprints: [String: String] = [:]
 
     package var description: String {
         "Secrets(tokens: \(tokens.ingest.count) ingest, \(tokens.read.count) read, "

@@ -83,6 +83,7 @@ extension NodeLoop {
         body.decisionMilliseconds = placement.mean.map(milliseconds)
         body.bestDecisionMilliseconds = placement.bestMean.map(milliseconds)
         body.electionTimeoutMilliseconds = milliseconds(replica.raft.timing.electionTimeout)
+        body.configuration = configuration.fingerprints.merging(secrets.fingerprints) { $1 }
         return body
     }
 

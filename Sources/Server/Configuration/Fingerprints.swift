@@ -1,0 +1,86 @@
+import Digest
+import Providers
+import Raft
+import Verification
+
+// Fingerprints of the settings that should be equal on all nodes, by name; `verdict status` compares
+// them. Releases must agree on them during an upgrade: never change an encoding, and leave a setting
+// that is added later out while it is unset.
+
+extension NodeConfiguration {
+    package var fingerprints: [String: String] {
+        var values: [String: [String]] = [
+            "cluster": [cluster],
+            "peers": peers.map { "\($0.node.number) \($0.region)" },
+            "allowed_targets": Set(allowedTargets.prefixes.map(\.description)).sorted(),
+            "limits.head_bytes": ["\(limits.headBytes)"],
+            "limits.body_bytes": ["\(limits.bodyBytes)"],
+            "placement.move_leader": ["\(movesLeader)"],
+            "digest.check_seconds": ["\(digestInterval?.components.seconds ?? 0)"],
+        ]
+        if let kept = state.retention {
+            values["state.retention_days"] = ["\(kept.retentionSeconds)"]
+            values["state.forget_after_days"] = kept.forgetAfterSeconds.map { ["\($0)"] }
+        }
+        for flow in flows {
+            values["flows.\(flow.name)"] =
+                [Hex.string(flow.definition.canonicalBytes), "\(flow.hasProof)"]
+                + flow.targets.map { "\($0.state.rawValue) \($0.url)" }
+        }
+        return values.mapValues { shortened(SHA256.hash(of: Array(joined($0).utf8))) }
+    }
+}
+
+extension Secrets {
+    /// The fingerprint without whose agreement those of the other secrets cannot be compared.
+    package static let keyFingerprintName = "secrets.digest_key"
+
+    /// Keyed with `digest_key`, so that a reader cannot test guesses of a secret against them.
+    static func fingerprints(
+        of file: JSONNode,
+        digestKey: Secret,
+        signingKeys: [Secret]
+    ) -> [String: String] {
+        guard case .object(let sections) = file else { return [:] }
+        var values = [keyFingerprintName: ""]
+        // Keys have two spellings, and the first signing key is special.
+        if !signingKeys.isEmpty {
+            values["secrets.signing_keys"] = joined(signingKeys.map { Hex.string($0.bytes) })
+        }
+        for case (let section, .object(let members)) in sections {
+            for (name, value) in members { values["secrets.\(section).\(name)"] = value.canonical }
+        }
+        let key = HMACKey(algorithm: .sha256, key: digestKey.bytes)
+        // No attempt ID has a space, so no message here is that of a code's digest.
+        return Dictionary(
+            uniqueKeysWithValues: values.map { name, value in
+                (name, shortened(key.authenticate(Array("fingerprint of \(name) \(value)".utf8))))
+            }
+        )
+    }
+}
+
+extension JSONNode {
+    /// A text that ignores the order of members and of list items; `nil` for an empty value.
+    fileprivate var canonical: String? {
+        let parts: [String] =
+            switch self {
+            case .null, .unreadable: []
+            case .bool(let value): ["\(value)"]
+            case .integer(let value): ["\(value)"]
+            case .number(let value): ["\(value)"]
+            case .string(let text): [text]
+            case .array(let items): items.compactMap(\.canonical)
+            case .object(let members):
+                members.compactMap { name, value in value.canonical.map { joined([name, $0]) } }
+            }
+        return parts.isEmpty
+            ? nil : joined(parts.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) })
+    }
+}
+
+private func joined(_ parts: [String]) -> String {
+    parts.map { "\($0.utf8.count):\($0)" }.joined()
+}
+
+private func shortened(_ hash: [UInt8]) -> String { Hex.string(Array(hash.prefix(8))) }
