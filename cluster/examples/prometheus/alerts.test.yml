@@ -1,0 +1,370 @@
+# Run with: promtool test rules alerts.test.yml
+#
+# Series have one sample a minute. Instance a is in trouble, and instance b must stay quiet.
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: "VerdictNoMajority: two of three nodes are enough, one is not"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_ready{job="verdict",instance="a"}', values: 1x5}
+      - {series: 'verdict_ready{job="verdict",instance="b"}', values: 1 1 0x3}
+      - {series: 'verdict_ready{job="verdict",instance="c"}', values: 0x5}
+      - {series: 'verdict_cluster_nodes{job="verdict",instance="a"}', values: 3x5}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNoMajority", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 2m, expr: *firing, exp_samples: []}
+      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{}', value: 1}]}
+
+  - name: "VerdictNoMajority: no node responds"
+    interval: 1m
+    input_series:
+      - {series: 'up{job="verdict",instance="a"}', values: 0x2}
+      - {series: 'up{job="verdict",instance="b"}', values: 1 1 0 0}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNoMajority", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{}', value: 1}]}
+
+  - name: "VerdictNodeDown: a restart is tolerated"
+    interval: 1m
+    input_series:
+      - {series: 'up{job="verdict",instance="a"}', values: 0x5}
+      - {series: 'up{job="verdict",instance="b"}', values: 1 0 1x3}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNodeDown", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 2m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictNodeRestarting: three restarts, but not one"
+    interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{job="verdict",instance="a"}', values: 1 2 3 4}
+      - {series: 'process_start_time_seconds{job="verdict",instance="b"}', values: 1 2 2 2}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNodeRestarting", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictNodeNotReady: one node is not ready"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_ready{job="verdict",instance="a"}', values: 0x9}
+      - {series: 'verdict_ready{job="verdict",instance="b"}', values: 1x9}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNodeNotReady", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictNodeUnhealthy: one node is excluded"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_node_condition{condition="excluded",job="verdict",instance="a"}', values: 1x9}
+      - {series: 'verdict_node_condition{condition="excluded",job="verdict",instance="b"}', values: 0x9}
+      - {series: 'verdict_node_condition{condition="healthy",job="verdict",instance="a"}', values: 0x9}
+      - {series: 'verdict_node_condition{condition="healthy",job="verdict",instance="b"}', values: 1x9}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNodeUnhealthy", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictPeerDisconnected: one link is down"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_peer_connected{peer="3",job="verdict",instance="a"}', values: 0x9}
+      - {series: 'verdict_peer_connected{peer="3",job="verdict",instance="b"}', values: 1x9}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictPeerDisconnected", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictLeaderUnstable: a rolling restart is tolerated"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_raft_leader_changes_total{job="verdict",instance="a"}', values: 0+1x15}
+      - {series: 'verdict_raft_leader_changes_total{job="verdict",instance="b"}', values: 0+1x4 4x10}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictLeaderUnstable", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 15m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictRequestsFailing: failed health checks do not count"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_http_requests_total{route="callback",status="200",job="verdict",instance="a"}', values: 0+90x9}
+      - {series: 'verdict_http_requests_total{route="callback",status="200",job="verdict",instance="b"}', values: 0+99x9}
+      - {series: 'verdict_http_requests_total{route="callback",status="503",job="verdict",instance="a"}', values: 0+10x9}
+      - {series: 'verdict_http_requests_total{route="callback",status="503",job="verdict",instance="b"}', values: 0+1x9}
+      - {series: 'verdict_http_requests_total{route="readyz",status="503",job="verdict",instance="b"}', values: 0+60x9}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictRequestsFailing", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictSignaturesFailing: a stray forgery is tolerated"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_http_requests_total{route="platform_callback",status="200",job="verdict",instance="a"}', values: 0x9}
+      - {series: 'verdict_http_requests_total{route="platform_callback",status="200",job="verdict",instance="b"}', values: 0+50x9}
+      - {series: 'verdict_http_requests_total{route="platform_callback",status="403",job="verdict",instance="a"}', values: 0+5x9}
+      - {series: 'verdict_http_requests_total{route="platform_callback",status="403",job="verdict",instance="b"}', values: 0+1x9}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictSignaturesFailing", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictCommitsSlow: a tenth of the commits is slow"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_commit_duration_seconds_bucket{le="0.536870912",job="verdict",instance="a"}', values: 0+90x15}
+      - {series: 'verdict_commit_duration_seconds_bucket{le="0.536870912",job="verdict",instance="b"}', values: 0+100x15}
+      - {series: 'verdict_commit_duration_seconds_bucket{le="2.147483648",job="verdict",instance="a"}', values: 0+100x15}
+      - {series: 'verdict_commit_duration_seconds_bucket{le="2.147483648",job="verdict",instance="b"}', values: 0+100x15}
+      - {series: 'verdict_commit_duration_seconds_bucket{le="+Inf",job="verdict",instance="a"}', values: 0+100x15}
+      - {series: 'verdict_commit_duration_seconds_bucket{le="+Inf",job="verdict",instance="b"}', values: 0+100x15}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictCommitsSlow", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 12m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictConnectionsRefused: one refusal"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_http_connections_refused_total{job="verdict",instance="a"}', values: 0x4 1x100}
+      - {series: 'verdict_http_connections_refused_total{job="verdict",instance="b"}', values: 7x99}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictConnectionsRefused", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+      - {eval_time: 20m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictDiskFull: the reserve is in use"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_disk_room{room="enough",job="verdict",instance="a"}', values: 1 0x5}
+      - {series: 'verdict_disk_room{room="enough",job="verdict",instance="b"}', values: 1x6}
+      - {series: 'verdict_disk_room{room="reserve",job="verdict",instance="a"}', values: 0 1x5}
+      - {series: 'verdict_disk_room{room="reserve",job="verdict",instance="b"}', values: 0x6}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictDiskFull", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 2m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictDiskStalled: a write hangs now"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_disk_stalled{job="verdict",instance="a"}', values: 0 1}
+      - {series: 'verdict_disk_stalled{job="verdict",instance="b"}', values: 0 0}
+    promql_expr_test:
+      - eval_time: 0m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictDiskStalled", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 1m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictDiskStalled: stalls recur between scrapes"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_disk_stalls_total{job="verdict",instance="a"}', values: 0+1x10}
+      - {series: 'verdict_disk_stalls_total{job="verdict",instance="b"}', values: 0x4 1x100}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictDiskStalled", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 10m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictCorruptionFound: in the log"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_journal_damages_total{job="verdict",instance="a"}', values: 0x4 1x100}
+      - {series: 'verdict_journal_damages_total{job="verdict",instance="b"}', values: 7x99}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictCorruptionFound", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+      - {eval_time: 70m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictCorruptionFound: by scrubbing"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_scrub_damages_total{files="state",job="verdict",instance="a"}', values: 0x4 1x100}
+      - {series: 'verdict_scrub_damages_total{files="state",job="verdict",instance="b"}', values: 7x99}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictCorruptionFound", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictCheckpointFailed: one failure"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_state_failures_total{job="verdict",instance="a"}', values: 0x4 1x100}
+      - {series: 'verdict_state_failures_total{job="verdict",instance="b"}', values: 7x99}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictCheckpointFailed", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+      - {eval_time: 25m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictLogIncomplete: progress is tolerated"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_log_missing_entries{job="verdict",instance="a"}', values: 50x20}
+      - {series: 'verdict_log_missing_entries{job="verdict",instance="b"}', values: 50-1x20}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictLogIncomplete", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 17m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictIntakeOld: a callback waits for over a minute"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_intake_oldest_seconds{job="verdict",instance="a"}', values: 0+60x3}
+      - {series: 'verdict_intake_oldest_seconds{job="verdict",instance="b"}', values: 0 30 0}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictIntakeOld", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 2m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictCallbacksLost: by corruption"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_intake_damages_total{job="verdict",instance="a"}', values: 0x4 1x100}
+      - {series: 'verdict_intake_damages_total{job="verdict",instance="b"}', values: 7x99}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictCallbacksLost", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+      - {eval_time: 70m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictCallbacksLost: by refusal"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_intake_not_recorded_total{job="verdict",instance="a"}', values: 0x4 1x100}
+      - {series: 'verdict_intake_not_recorded_total{job="verdict",instance="b"}', values: 7x99}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictCallbacksLost", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictNodeDiverged: one node is quarantined"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_node_condition{condition="quarantined",job="verdict",instance="a"}', values: 0 1}
+      - {series: 'verdict_node_condition{condition="quarantined",job="verdict",instance="b"}', values: 0 0}
+    promql_expr_test:
+      - eval_time: 0m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNodeDiverged", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 1m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictStateDisputed: one dispute"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_digest_disputes_total{job="verdict",instance="a"}', values: 0x4 1x100}
+      - {series: 'verdict_digest_disputes_total{job="verdict",instance="b"}', values: 7x99}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictStateDisputed", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+      - {eval_time: 25m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictClockSkew: against the majority"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_clock_correction_seconds{job="verdict",instance="a"}', values: -30x9}
+      - {series: 'verdict_clock_correction_seconds{job="verdict",instance="b"}', values: 0x9}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictClockSkew", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictClockSkew: against one peer"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_peer_clock_offset_seconds{peer="3",job="verdict",instance="a"}', values: -2x9}
+      - {series: 'verdict_peer_clock_offset_seconds{peer="3",job="verdict",instance="b"}', values: 0.2x9}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictClockSkew", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictCertificateExpiring: 21 days are left after two minutes"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_certificate_expiry_timestamp_seconds{use="peer",job="verdict",instance="a"}', values: 1814520x5}
+      - {series: 'verdict_certificate_expiry_timestamp_seconds{use="peer",job="verdict",instance="b"}', values: 7776000x5}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictCertificateExpiring", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictCertificateExpiryImminent: it is renewed after four minutes"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_certificate_expiry_timestamp_seconds{use="http",job="verdict",instance="a"}', values: 259320x3 7776000}
+      - {series: 'verdict_certificate_expiry_timestamp_seconds{use="http",job="verdict",instance="b"}', values: 864000x5}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictCertificateExpiryImminent", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+      - {eval_time: 4m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictClientExpiring: one alert for all nodes"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_client_expiry_timestamp_seconds{client="ivr",job="verdict",instance="a"}', values: 1209720x5}
+      - {series: 'verdict_client_expiry_timestamp_seconds{client="ivr",job="verdict",instance="b"}', values: 1209720x5}
+      - {series: 'verdict_client_expiry_timestamp_seconds{client="app",job="verdict",instance="a"}', values: 7776000x5}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictClientExpiring", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{}', value: 1}]}
+
+  - name: "VerdictReloadFailed: a corrected mistake is tolerated"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_last_reload_successful{job="verdict",instance="a"}', values: 0x9}
+      - {series: 'verdict_last_reload_successful{job="verdict",instance="b"}', values: 0 0 1x7}
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictReloadFailed", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictPeerHandshakesFailing: the public port does not count"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_tls_handshake_failures_total{port="peer",job="verdict",instance="a"}', values: 0+9x15}
+      - {series: 'verdict_tls_handshake_failures_total{port="peer",job="verdict",instance="b"}', values: 0x4 1x100}
+      - {series: 'verdict_tls_handshake_failures_total{port="http",job="verdict",instance="b"}', values: 0+9x15}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictPeerHandshakesFailing", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 12m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}

@@ -1,0 +1,215 @@
+# Prometheus alert rules for Verdict. They expect one scrape job per cluster, whose name starts with "verdict".
+#
+# Each runbook_url is relative to Verdict's repository. To make it a link, put the address of your copy in front:
+#   sed -i 's|runbook_url: docs/|runbook_url: https://git.example/verdict/docs/|' alerts.yml
+groups:
+  - name: verdict-availability
+    rules:
+      - alert: VerdictNoMajority
+        expr: |
+          sum by (job) (verdict_ready) * 2 <= max by (job) (verdict_cluster_nodes)
+          or max by (job) (up{job=~"verdict.*"}) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Fewer than a majority of the nodes are ready, so nothing new may be decided."
+          runbook_url: docs/troubleshooting.md#requests-fail
+
+      - alert: VerdictNodeDown
+        expr: up{job=~"verdict.*"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not respond to scrapes."
+          runbook_url: docs/troubleshooting.md#a-node-exits
+
+      - alert: VerdictNodeRestarting
+        expr: changes(process_start_time_seconds{job=~"verdict.*"}[30m]) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} restarted {{ $value }} times in 30 minutes."
+          runbook_url: docs/troubleshooting.md#a-node-exits
+
+      - alert: VerdictNodeNotReady
+        expr: verdict_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot commit."
+          runbook_url: docs/troubleshooting.md#requests-fail
+
+      - alert: VerdictNodeUnhealthy
+        expr: verdict_node_condition{condition!~"healthy|quarantined"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is {{ $labels.condition }}."
+          runbook_url: docs/troubleshooting.md#node-conditions
+
+      - alert: VerdictPeerDisconnected
+        expr: verdict_peer_connected == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no link to node {{ $labels.peer }}."
+          runbook_url: docs/troubleshooting.md#network
+
+      - alert: VerdictLeaderUnstable
+        expr: increase(verdict_raft_leader_changes_total[15m]) > 6
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} saw more than 6 leader changes in 15 minutes."
+          runbook_url: docs/troubleshooting.md#network
+
+  - name: verdict-requests
+    rules:
+      - alert: VerdictRequestsFailing
+        expr: |
+          sum by (job, instance) (rate(verdict_http_requests_total{
+            route=~"open_attempt|show_attempt|callback|platform_callback|timeline", status=~"5.."}[5m]))
+          / sum by (job, instance) (rate(verdict_http_requests_total{
+            route=~"open_attempt|show_attempt|callback|platform_callback|timeline"}[5m])) > 0.05
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests."
+          runbook_url: docs/troubleshooting.md#requests-fail
+
+      - alert: VerdictSignaturesFailing
+        expr: |
+          sum by (job, instance) (rate(verdict_http_requests_total{route="platform_callback", status="403"}[5m]))
+          / sum by (job, instance) (rate(verdict_http_requests_total{route="platform_callback"}[5m])) > 0.1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses the signature of {{ $value | humanizePercentage }} of platform callbacks."
+          runbook_url: docs/troubleshooting.md#requests-fail
+
+      - alert: VerdictCommitsSlow
+        expr: histogram_quantile(0.99, rate(verdict_commit_duration_seconds_bucket[5m])) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} for a commit at the 99th percentile."
+          runbook_url: docs/troubleshooting.md#network
+
+      - alert: VerdictConnectionsRefused
+        expr: increase(verdict_http_connections_refused_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has reached its connection limit."
+          runbook_url: docs/troubleshooting.md#requests-fail
+
+  - name: verdict-storage
+    rules:
+      - alert: VerdictDiskFull
+        expr: verdict_disk_room{room="enough"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no space for another log segment."
+          runbook_url: docs/troubleshooting.md#disks
+
+      - alert: VerdictDiskStalled
+        expr: verdict_disk_stalled == 1 or increase(verdict_disk_stalls_total[10m]) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "Writes hang on the disk of {{ $labels.instance }}."
+          runbook_url: docs/troubleshooting.md#disks
+
+      - alert: VerdictCorruptionFound
+        expr: increase(verdict_journal_damages_total[1h]) > 0 or increase(verdict_scrub_damages_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} found corruption on its disk."
+          runbook_url: docs/troubleshooting.md#disks
+
+      - alert: VerdictCheckpointFailed
+        expr: increase(verdict_state_failures_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} could not write a checkpoint or compact its state."
+          runbook_url: docs/troubleshooting.md#disks
+
+      - alert: VerdictLogIncomplete
+        expr: verdict_log_missing_entries > 0 and delta(verdict_log_missing_entries[10m]) >= 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot fetch {{ $value }} missing log entries."
+          runbook_url: docs/troubleshooting.md#disks
+
+      - alert: VerdictIntakeOld
+        expr: verdict_intake_oldest_seconds > 60
+        labels: {severity: warning}
+        annotations:
+          summary: "Acknowledged callbacks exist only on {{ $labels.instance }}."
+          runbook_url: docs/troubleshooting.md#intake
+
+      - alert: VerdictCallbacksLost
+        expr: increase(verdict_intake_damages_total[1h]) > 0 or increase(verdict_intake_not_recorded_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} may have lost an acknowledged status callback."
+          runbook_url: docs/troubleshooting.md#intake
+
+      - alert: VerdictNodeDiverged
+        expr: verdict_node_condition{condition="quarantined"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The state of {{ $labels.instance }} differs from the majority's."
+          runbook_url: docs/troubleshooting.md#a-node-has-diverged
+
+      - alert: VerdictStateDisputed
+        expr: increase(verdict_digest_disputes_total[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "No majority of the nodes agrees on the state."
+          runbook_url: docs/troubleshooting.md#a-node-has-diverged
+
+      - alert: VerdictClockSkew
+        expr: abs(verdict_clock_correction_seconds) > 0 or abs(verdict_peer_clock_offset_seconds) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from a peer's by {{ $value | humanizeDuration }}."
+          runbook_url: docs/troubleshooting.md#clocks
+
+  - name: verdict-credentials
+    rules:
+      - alert: VerdictCertificateExpiring
+        expr: verdict_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} has less than 21 days left."
+          runbook_url: docs/troubleshooting.md#certificates-and-clients
+
+      - alert: VerdictCertificateExpiryImminent
+        expr: verdict_certificate_expiry_timestamp_seconds - time() < 3 * 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} has less than 3 days left."
+          runbook_url: docs/troubleshooting.md#certificates-and-clients
+
+      - alert: VerdictClientExpiring
+        expr: min by (job, client) (verdict_client_expiry_timestamp_seconds) - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "Client {{ $labels.client }} has less than 14 days left."
+          runbook_url: docs/troubleshooting.md#certificates-and-clients
+
+      - alert: VerdictReloadFailed
+        expr: verdict_last_reload_successful == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refused its new secrets or certificates, and may fail to restart."
+          runbook_url: docs/troubleshooting.md#certificates-and-clients
+
+      - alert: VerdictPeerHandshakesFailing
+        expr: rate(verdict_tls_handshake_failures_total{port="peer"}[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "TLS handshakes with peers keep failing at {{ $labels.instance }}."
+          runbook_url: docs/troubleshooting.md#certificates-and-clients
