@@ -26,8 +26,10 @@ struct ScriptTests {
     }
 
     private static func scripts() throws -> [String] {
-        let cluster = try Repository.entries("cluster").filter { !$0.contains(".") }
-        return cluster.map { "cluster/\($0)" } + ["Tests/run", "Tests/soak", ".ci/run"]
+        let cluster = try Repository.files(under: "cluster").map(\.path).filter {
+            !$0.contains(".") && $0.split(separator: "/").count == 2
+        }
+        return cluster + ["Tests/run", "Tests/soak", "Tests/interop", ".ci/run"]
     }
 
     @Test("the scripts that others rely on are there")

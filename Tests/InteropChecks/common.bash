@@ -1,0 +1,36 @@
+# shellcheck shell=bash
+# Sourced by the checks, which Tests/interop runs at the repository root with VERDICT_BINARY set.
+set -euo pipefail
+
+as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
+
+# Runs a command, and once more with fresh package lists if it fails.
+with_package_lists() { "$@" || { as_root apt-get update -qq && "$@"; }; }
+
+# need PACKAGE…: installs the Debian packages that are missing. For a server, use need_server.
+need() {
+    local package missing=()
+    for package in "$@"; do
+        [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
+    done
+    [ ${#missing[@]} -gt 0 ] || return 0
+    with_package_lists as_root env DEBIAN_FRONTEND=noninteractive \
+        apt-get install -y -qq --no-install-recommends -o DPkg::Lock::Timeout=120 "${missing[@]}"
+}
+
+# need_server PACKAGE: unpacks a Debian package and its missing dependencies into .build-interop, and adds its programs
+# to PATH. Installing it would enable and start a service.
+need_server() {
+    local root=$PWD/.build-interop/packages/$1 libraries
+    [ -d "$root" ] || with_package_lists unpack "$1" "$root"
+    libraries=$root/usr/lib/$(uname -m)-linux-gnu:$root/usr/lib
+    export PATH=$root/usr/sbin:$root/usr/bin:$PATH LD_LIBRARY_PATH=$libraries${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
+}
+
+unpack() (
+    rm -rf "$2.new" && mkdir -p "$2.new" && cd "$2.new" || exit
+    apt-get install --simulate --reinstall --no-install-recommends "$1" | awk '$1 == "Inst" { print $2 }' |
+        xargs apt-get download -qq "$1" || exit
+    for archive in *.deb; do dpkg-deb --extract "$archive" . && rm "$archive" || exit; done
+    mv "$2.new" "$2"
+)

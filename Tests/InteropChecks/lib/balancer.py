@@ -1,0 +1,213 @@
+"""Restarts every node under load behind an example load balancer; no request may fail.
+
+Usage: balancer.py haproxy|nginx
+"""
+
+import base64
+import contextlib
+import grp
+import hmac
+import http.client
+import json
+import os
+import pwd
+import signal
+import ssl
+import subprocess
+import sys
+import threading
+import time
+import urllib.parse
+from collections import Counter
+from collections.abc import Iterator
+from concurrent import futures
+from pathlib import Path
+
+from cluster import NODES, Cluster, local_cluster, substitute, wait_until
+
+CODE = "48291377"
+TARGET = "https://bank.example/ok"
+USER = pwd.getpwuid(os.getuid()).pw_name
+GROUP = grp.getgrgid(os.getgid()).gr_name
+
+
+def start_haproxy(cluster: Cluster, certificate: Path, key: Path) -> None:
+    both = cluster.directory / "front-with-key.pem"
+    both.write_text(certificate.read_text() + key.read_text())
+    local = {
+        "user haproxy": f"user {USER}",
+        "group haproxy": f"group {GROUP}",
+        "bind :443": f"bind 127.0.0.1:{cluster.port}",
+        "/etc/haproxy/verdict.example.pem": str(both),
+        "/etc/haproxy/verdict-ca.pem": str(cluster.ca),
+    }
+    path = cluster.directory / "haproxy.cfg"
+    path.write_text(substitute(Path("cluster/examples/haproxy.cfg").read_text(), local | cluster.addresses))
+    cluster.run("balancer", "haproxy", "-db", "-f", path)
+
+
+def start_nginx(cluster: Cluster, certificate: Path, key: Path) -> None:
+    kinds = ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
+    local = {
+        "user www-data": f"user {USER} {GROUP}",
+        "listen 443": f"listen 127.0.0.1:{cluster.port}",
+        "/run/": f"{cluster.directory}/",
+        "/var/log/nginx/": f"{cluster.directory}/balancer-",
+        "/etc/nginx/verdict.example.pem": str(certificate),
+        "/etc/nginx/verdict.example.key": str(key),
+        "/etc/nginx/verdict-ca.pem": str(cluster.ca),
+        "http {": "http {" + "".join(f" {kind}_temp_path {cluster.directory}/{kind};" for kind in kinds),
+    }
+    path = cluster.directory / "nginx.conf"
+    path.write_text(substitute(Path("cluster/examples/nginx.conf").read_text(), local | cluster.addresses))
+    cluster.run("balancer", "nginx", "-e", "stderr", "-c", path, "-g", "daemon off;")
+
+
+class Client:
+    """An application and a platform on one connection to the balancer. It never retries."""
+
+    def __init__(self, cluster: Cluster, tls: ssl.SSLContext) -> None:
+        self.origin = f"https://127.0.0.1:{cluster.port}"
+        self.tokens = cluster.file["tokens"]
+        self.secret = cluster.file["providers"]["twilio"]["secret"]
+        self.connection = http.client.HTTPSConnection("127.0.0.1", cluster.port, timeout=60, context=tls)
+        self.responses: Counter[str | None] = Counter()
+
+    def send(self, method: str, path: str, headers: dict[str, str], body: str | None = None) -> tuple[int, str]:
+        try:
+            self.connection.request(method, path, body, headers)
+            response = self.connection.getresponse()
+            text = response.read().decode()
+        except (OSError, http.client.HTTPException):
+            self.connection.close()
+            raise
+        self.responses[response.getheader("Verdict-Node")] += 1
+        return response.status, text
+
+    def call(self, scope: str, method: str, path: str, body: str | None = None) -> dict[str, object]:
+        headers = {"Authorization": f"Bearer {self.tokens[scope]}", "Content-Type": "application/json"}
+        status, text = self.send(method, path, headers, body)
+        assert status in (200, 201), f"{method} {path}: {status} {text}"
+        return json.loads(text)
+
+    def ring(self, attempt: str) -> None:
+        # Padded almost to the body limit, which a retry must cover too.
+        body = '{"event": "ringing", "call": "c"}'.ljust(60_000)
+        self.call("ingest", "POST", f"/v1/attempts/{attempt}/callbacks", body)
+
+    def enter_code(self, attempt: str) -> None:
+        """Sends the digits in the query, which the balancer must pass on unchanged and must not log."""
+        call = "CA" + attempt.encode().hex().rjust(32, "0")
+        fields = {"step": 1, "AccountSid": "AC" + "0" * 32, "CallSid": call, "CallStatus": "in-progress"}
+        query = urllib.parse.urlencode(fields | {"Digits": CODE, "From": "+15550100"})
+        path = f"/v1/callbacks/twilio/{attempt}?{query}"
+        signature = base64.b64encode(hmac.digest(self.secret.encode(), (self.origin + path).encode(), "sha1"))
+        status, text = self.send("GET", path, {"X-Twilio-Signature": signature.decode()})
+        assert status == 200 and TARGET in text, f"{path}: {status} {text}"
+
+    def verify(self, attempt: str) -> None:
+        path = f"/v1/attempts/{attempt}"
+        opening = json.dumps({"flow": "login", "challenge": {"digits": CODE}, "targets": {"verified": TARGET}})
+        self.call("ingest", "PUT", path, opening)
+        self.ring(attempt)
+        self.enter_code(attempt)
+        assert self.call("read", "GET", path)["state"] == "verified", attempt
+
+
+@contextlib.contextmanager
+def load(clients: list[Client]) -> Iterator[None]:
+    failures: list[BaseException] = []
+    done = threading.Event()
+
+    def work(number: int, client: Client) -> None:
+        count = 0
+        while not done.wait(0.02):
+            count += 1
+            try:
+                client.verify(f"va_{number}_{count}")
+            except (AssertionError, KeyError, ValueError, OSError, http.client.HTTPException) as error:
+                failures.append(error)
+
+    threads = [threading.Thread(target=work, args=pair) for pair in enumerate(clients)]
+    for thread in threads:
+        thread.start()
+    try:
+        yield
+    finally:
+        done.set()
+        for thread in threads:
+            thread.join()
+        assert not failures, f"{len(failures)} requests failed; the first: {failures[:5]}"
+
+
+def check_private_paths(client: Client) -> None:
+    paths = "/ /metrics /livez /readyz /routez /v1/cluster /v1/cluster/leader /v1/backups //metrics"
+    client.responses.clear()
+    for path in [*paths.split(), "/v1/backups/..%2fattempts%2fa"]:
+        assert client.send("GET", path, {})[0] == 404, path
+    assert set(client.responses) == {None}, "a private path reached a node"
+
+
+def restart_all(cluster: Cluster, clients: list[Client]) -> None:
+    def await_traffic(node: int) -> None:
+        def served() -> int:
+            return sum(client.responses[str(node)] for client in clients)
+
+        before = served()
+        wait_until(f"the balancer uses node {node}", lambda: served() >= before + 10)
+
+    for node in NODES:
+        await_traffic(node)
+    for node in NODES:
+        assert cluster.stop(node, signal.SIGTERM) == 0
+        cluster.start(node)
+        await_traffic(node)
+
+
+def crash(cluster: Cluster, tls: ssl.SSLContext) -> None:
+    """Kills node 1 while it holds POSTs, which balancers do not retry by default."""
+    cluster.processes["node-1"].send_signal(signal.SIGSTOP)
+    with futures.ThreadPoolExecutor(12) as pool:
+        posts = [pool.submit(Client(cluster, tls).ring, "va_first") for _ in range(12)]
+        futures.wait(posts, timeout=1)
+        cluster.stop(1, signal.SIGKILL)
+        for post in posts:
+            post.result()
+
+
+def main(balancer: str) -> None:
+    with local_cluster() as cluster:
+        certificate, key = cluster.directory / "front.pem", cluster.directory / "front.key"
+        request = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=front -addext subjectAltName=IP:127.0.0.1"
+        subprocess.run([*request.split(), "-out", certificate, "-keyout", key], check=True, capture_output=True)
+        tls = ssl.create_default_context(cafile=certificate)
+        client, *clients = (Client(cluster, tls) for _ in range(5))
+        # The rest of the node's own `public` line becomes a comment.
+        cluster.configure({"\n  public:": f'\n  timers: {{drain_ms: 3000}}, public: "{client.origin}", //'})
+        cluster.start(*NODES)
+        {"haproxy": start_haproxy, "nginx": start_nginx}[balancer](cluster, certificate, key)
+        wait_until("the balancer serves", lambda: client.send("GET", "/.well-known/jwks.json", {})[0] == 200)
+        check_private_paths(client)
+        client.verify("va_first")
+        client.connection.close()
+
+        with load(clients):
+            restart_all(cluster, clients)
+            crash(cluster, tls)
+        print("responses by node:", dict(sum((each.responses for each in clients), Counter())))
+
+        cluster.stop(2, signal.SIGKILL)
+        wait_until("node 3 has no majority", lambda: cluster.get(3, "/readyz")[0] == 503)
+        # Repeats still succeed, for longer than a health check would need to remove the last node.
+        for _ in range(30):
+            client.enter_code("va_first")
+            time.sleep(0.1)
+
+        logs = "".join(path.read_text() for path in cluster.directory.glob("balancer*.log"))
+        assert "/v1/callbacks/twilio/va_first" in logs and CODE not in logs
+        if balancer == "haproxy":
+            assert "Layer7 wrong status, code: 503" in logs, "HAProxy saw no node drain"
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])

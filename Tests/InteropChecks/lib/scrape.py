@@ -1,0 +1,68 @@
+"""Runs Prometheus with the example configuration against a real cluster."""
+
+import http.client
+import json
+import shutil
+import subprocess
+import urllib.parse
+from contextlib import closing
+from pathlib import Path
+
+from cluster import NODES, local_cluster, substitute, wait_until
+
+EXAMPLES = Path("cluster/examples")
+
+
+def query(port: int, expression: str) -> list[object]:
+    with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=10)) as connection:
+        connection.request("GET", "/api/v1/query?" + urllib.parse.urlencode({"query": expression}))
+        response = connection.getresponse()
+        body = response.read()
+    if response.status == 503:
+        raise ConnectionError("Prometheus is still starting")
+    assert response.status == 200, f"{expression}: {body!r}"
+    return json.loads(body)["data"]["result"]
+
+
+def dashboard_queries() -> list[str]:
+    text = substitute(
+        (EXAMPLES / "grafana/verdict.json").read_text(),
+        {"$job": "verdict", "$instance": ".*", "$__rate_interval": "1m"},
+    )
+    return [target["expr"] for panel in json.loads(text)["panels"] for target in panel.get("targets", [])]
+
+
+def main() -> None:
+    with local_cluster() as cluster:
+        shutil.copy(EXAMPLES / "prometheus/alerts.yml", cluster.directory)
+        configuration = cluster.directory / "prometheus.yml"
+        example = (EXAMPLES / "prometheus/prometheus.yml").read_text()
+        configuration.write_text(substitute(example, cluster.addresses | {"15s": "1s"}))
+        cluster.start(*NODES)
+        subprocess.run(["promtool", "check", "metrics"], input=cluster.get(1, "/metrics")[1], check=True)
+        cluster.run(
+            "prometheus",
+            "prometheus",
+            f"--config.file={configuration}",
+            f"--storage.tsdb.path={cluster.directory}/tsdb",
+            f"--web.listen-address=127.0.0.1:{cluster.port}",
+        )
+
+        def returns(count: int, expression: str) -> None:
+            wait_until(f"{expression} has {count} series", lambda: len(query(cluster.port, expression)) == count)
+
+        returns(3, "min_over_time(verdict_ready[3s]) == 1 and count_over_time(verdict_ready[1m]) > 2")
+        returns(0, "ALERTS")
+        for expression in dashboard_queries():
+            # An idle cluster has no errors, and none of its clients expires.
+            if not expression.endswith("> 0") and "verdict_client_expiry" not in expression:
+                wait_until(f"{expression} has data", lambda e=expression: query(cluster.port, e))
+            else:
+                query(cluster.port, expression)
+        for node in (1, 2):
+            cluster.stop(node, 9)
+        returns(1, 'ALERTS{alertname="VerdictNoMajority"}')
+
+
+if __name__ == "__main__":
+    main()
