@@ -170,6 +170,8 @@ extension NodeLoop {
         metrics.httpBytesReceived = http.counters.bytesReceived
         metrics.httpBytesSent = http.counters.bytesSent
         metrics.refusedPeers = peers.refusedPeers
+        metrics.httpHandshakeFailures = http.counters.handshakeFailures
+        metrics.peerHandshakeFailures = peers.handshakeFailures
         metrics.proposals = counters.proposed
         metrics.forwards = counters.forwardedOut
         metrics.proposedAgain = counters.sentAgain
@@ -244,6 +246,7 @@ extension NodeLoop {
         gauges.isReady = readiness().status == 200
         gauges.isRoutable = routability().status == 200
         gauges.process = .measure()
+        gauges.certificateExpiries = tls.expiries.map { ($0.use, UInt64(clamping: $0.seconds)) }
         gauges.peers = peers.gauges.map { link in
             var link = link
             let state = replica.peerStates.first { $0.node.number == link.node }
