@@ -39,7 +39,9 @@ package enum IdempotencyKey {
 package enum BearerToken {
     /// The token's bytes, to be compared in constant time.
     ///
-    /// - Returns: `nil` for another scheme or a token that is not `token68`.
+    /// Any visible ASCII is taken, not only `token68`, since the secrets file allows it.
+    ///
+    /// - Returns: `nil` for another scheme or other characters.
     package static func parse(_ value: ArraySlice<UInt8>) -> [UInt8]? {
         let scheme = Array("bearer".utf8)
         guard value.count > scheme.count,
@@ -47,19 +49,7 @@ package enum BearerToken {
             value[value.startIndex + scheme.count] == .space
         else { return nil }
         let token = value.dropFirst(scheme.count).drop { $0 == .space }
-        var padding = false
-        for byte in token {
-            switch byte {
-            case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-                UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "."),
-                UInt8(ascii: "_"), UInt8(ascii: "~"), UInt8(ascii: "+"), UInt8(ascii: "/"):
-                guard !padding else { return nil }
-            case UInt8(ascii: "="): padding = true
-            default: return nil
-            }
-        }
-        guard let first = token.first, first != UInt8(ascii: "=") else { return nil }
-        return Array(token)
+        return !token.isEmpty && token.allSatisfy(\.isVisible) ? Array(token) : nil
     }
 
     package static func parse(_ value: String) -> [UInt8]? { parse(Array(value.utf8)[...]) }

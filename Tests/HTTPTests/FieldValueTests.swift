@@ -28,10 +28,10 @@ import Testing
     @Test("a bearer token is taken out, whatever the scheme's case")
     func bearer() {
         #expect(BearerToken.parse("Bearer abc.DEF-_~+/1==") == Array("abc.DEF-_~+/1==".utf8))
+        #expect(BearerToken.parse("Bearer =a!#$@=b") == Array("=a!#$@=b".utf8))
         #expect(BearerToken.parse("bEARER  x") == Array("x".utf8))
         for bad in [
-            "", "Bearer", "Bearer ", "Basic abc", "Bearerabc", "Bearer a b", "Bearer =",
-            "Bearer a=b",
+            "", "Bearer", "Bearer ", "Basic abc", "Bearerabc", "Bearer a b", "Bearer é",
         ] {
             #expect(BearerToken.parse(bad) == nil, "\(bad)")
         }
