@@ -147,7 +147,8 @@ extension AttemptRecord {
             triesUsed: triesUsed
         )
         line.check = check
-        if level > .one { line.answeredBy = callback.answeredBy }
+        // A level-1 record can store neither.
+        if level > .one { line.answeredBy = callback.answeredBy } else { line.origin.client = nil }
         callbacks.append(line)
         bytes += callback.variableBytes
         counts.callbacks += 1

@@ -174,6 +174,7 @@ extension AttemptRecord {
         line.receivedAt = origin.receivedAt
         line.region = origin.region
         line.node = origin.node
+        line.client = origin.client
         line.repeats = openRepeats.count
         line.lastRepeatAt = openRepeats.lastAt
         return line
@@ -213,6 +214,7 @@ extension AttemptRecord {
         line.occurredAt = record.occurredAt
         line.region = record.origin.region
         line.node = record.origin.node
+        line.client = record.origin.client
         line.provider = record.provider
         line.key = record.key
         line.call = record.call

@@ -130,6 +130,11 @@ struct ByteReader {
         try flag(field) ? try text(field) : nil
     }
 
+    mutating func textOrEmpty(_ field: String) throws(CommandDecodeError) -> String? {
+        let text = try text(field)
+        return text.isEmpty ? nil : text
+    }
+
     mutating func wallTime() throws(CommandDecodeError) -> WallTime {
         WallTime(milliseconds: try fixed())
     }

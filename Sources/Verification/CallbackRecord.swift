@@ -95,7 +95,7 @@ struct CallbackRecord: Sendable {
     let status: EndStatus?
     let outcome: ClaimedOutcome?
     let occurredAt: WallTime?
-    let origin: Origin
+    var origin: Origin
     let index: EntryIndex
     let at: LogTime
     let disposition: Disposition

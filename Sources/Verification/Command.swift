@@ -390,6 +390,10 @@ package struct Callback: Hashable, Sendable {
     package var answeredBy: AnsweredBy?
     /// The platform sent the call here because a URL that is not Verdict's failed.
     package var isFallback = false
+    /// The flow that the sender was authorized for, if it is limited to flows.
+    ///
+    /// The receiving node may be so far behind that the ID now names an attempt of another flow.
+    package var requiredFlow: String?
 
     /// The provider of callbacks in Verdict's own form.
     package static let ownProvider = "verdict"

@@ -173,6 +173,7 @@ extension OpenAttempt {
         bytes.append(optionalText: call)
         bytes.append(orZero: codeShape)
         bytes.append(optionalText: proofKey)
+        bytes.append(text: origin.client ?? "")
     }
 
     fileprivate init(level: FeatureLevel, from reader: inout ByteReader) throws(CommandDecodeError)
@@ -203,6 +204,7 @@ extension OpenAttempt {
         call = try reader.optionalText("call")
         codeShape = try reader.rawOrZero("code shape")
         proofKey = try reader.optionalText("proof key")
+        origin.client = try reader.textOrEmpty("client")
     }
 }
 
@@ -253,6 +255,8 @@ extension Callback {
         bytes.append(orZero: shape)
         bytes.append(orZero: answeredBy)
         bytes.append(isFallback ? 1 : 0)
+        bytes.append(text: origin.client ?? "")
+        bytes.append(optionalText: requiredFlow)
     }
 
     fileprivate init(level: FeatureLevel, from reader: inout ByteReader) throws(CommandDecodeError)
@@ -294,6 +298,8 @@ extension Callback {
         shape = try reader.rawOrZero("shape")
         answeredBy = try reader.rawOrZero("answered by")
         isFallback = try reader.flag("fallback")
+        origin.client = try reader.textOrEmpty("client")
+        requiredFlow = try reader.optionalText("required flow")
     }
 }
 

@@ -229,6 +229,8 @@ package struct TimelineEntry: Hashable, Sendable {
     package var occurredAt: WallTime?
     package var region: String?
     package var node: UInt32?
+    /// The sender of the first delivery.
+    package var client: String?
     package var provider: String?
     package var key: CallbackKey?
     package var call: String?

@@ -26,9 +26,17 @@ extension AttemptRecord {
         bytes.append(optionalText: proofKey)
         bytes.append(optionalText: namedCall)
         bytes.append(orZero: codeShape)
+        var client = origin.client
+        bytes.append(text: client ?? "")
         for at in callbacks.indices {
             bytes.append(orZero: callbacks[at].check)
             bytes.append(orZero: callbacks[at].answeredBy)
+            // Most callbacks come from the same client as the entry before.
+            let isOther = callbacks[at].origin.client != client
+            bytes.append(isOther ? 1 : 0)
+            guard isOther else { continue }
+            client = callbacks[at].origin.client
+            bytes.append(text: client ?? "")
         }
     }
 
@@ -116,9 +124,13 @@ extension AttemptRecord {
             proofKey = try reader.optionalText("proof key")
             namedCall = try reader.optionalText("call")
             codeShape = try reader.rawOrZero("code shape")
+            var client = try reader.textOrEmpty("client")
+            origin.client = client
             for at in callbacks.indices {
                 callbacks[at].check = try reader.rawOrZero("check")
                 callbacks[at].answeredBy = try reader.rawOrZero("answered by")
+                if try reader.flag("client") { client = try reader.textOrEmpty("client") }
+                callbacks[at].origin.client = client
             }
         }
         guard reader.remaining == 0 else { throw .trailingBytes(reader.remaining) }

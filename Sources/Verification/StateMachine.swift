@@ -281,6 +281,9 @@ package struct StateMachine: ~Copyable {
         guard let position = find(callback.attempt) else {
             return .refused(retention.refuses(callback.attempt) ? .tooOld : .unknownAttempt)
         }
+        if let flow = callback.requiredFlow, flow != attempts[position].flow.definition.name {
+            return .refused(.unknownAttempt)
+        }
         guard !attempts[position].isCompact else {
             let decision = attempts[position].decisionWithoutDetails(callback)
             counters.count(decision.disposition)

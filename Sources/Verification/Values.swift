@@ -85,6 +85,8 @@ package struct Origin: Hashable, Sendable {
     package var region: String
     package var receivedAt: WallTime
     package var request: RequestID
+    /// The API client or signing key that sent the command; needs level 2, and is no part of its meaning.
+    package var client: String?
     package init(node: UInt32, region: String, receivedAt: WallTime, request: RequestID) {
         self.node = node
         self.region = region

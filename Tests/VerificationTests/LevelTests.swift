@@ -15,8 +15,10 @@ struct LevelTests {
         var open = script.opening(flow: Self.flow)
         (open.level, open.call, open.proofKey) = (.two, "CA7", "key-1")
         open.codeShape = DigitsShape(of: "4829*".utf8)
+        open.origin.client = "backend"
         var digits = script.callback(.digits, sequence: 1, digits: Script.right)
         (digits.level, digits.shape, digits.answeredBy) = (.two, open.codeShape, .human)
+        (digits.origin.client, digits.requiredFlow) = ("ivr", "signed")
         let commands: [Command] = [.defineFlow(Self.flow), .open(open), .callback(digits)]
         for command in commands { script.apply(command) }
         return commands
@@ -36,6 +38,45 @@ struct LevelTests {
                 #expect(throws: CommandDecodeError.self) { try Command(decoding: bytes[..<length]) }
             }
         }
+    }
+
+    @Test(
+        "a stored timeline names each first sender, unless its attempt is of level 1",
+        arguments: [FeatureLevel.one, .two],
+        [false, true]
+    )
+    func clients(level: FeatureLevel, isPaged: Bool) {
+        Script.$isPaged.withValue(isPaged) {
+            var script = Script()
+            var open = script.opening()
+            open.level = level
+            open.origin.client = level == .two ? "backend" : nil
+            script.apply(.open(open))
+            let senders = ["backend", "ivr", "ivr", nil, "twilio:SK1", "ivr"]
+            for (step, sender) in senders.enumerated() {
+                var digits = script.callback(.digits, sequence: UInt64(step), digits: Script.right)
+                (digits.level, digits.origin.client) = (.two, sender)
+                script.apply(.callback(digits))
+                var retry = script.again(digits)
+                retry.origin.client = "other"
+                script.apply(.callback(retry))
+            }
+            #expect(script.view?.counts.repeated == 6)
+            let expected = (["backend"] + senders).map { level == .two ? $0 : nil }
+            #expect(script.machine.timeline(Script.id)?.map(\.client) == expected)
+        }
+    }
+
+    @Test("a callback that was authorized for another flow finds no attempt")
+    func requiredFlow() {
+        var script = Script()
+        script.open()
+        var digits = script.callback(.digits, sequence: 1, digits: Script.right)
+        (digits.level, digits.requiredFlow) = (.two, "app")
+        #expect(script.apply(.callback(digits)) == .refused(.unknownAttempt))
+        digits.requiredFlow = "login"
+        script.apply(.callback(digits))
+        #expect(script.view?.state == .verified)
     }
 
     @Test("the verified call and its proof outlast the retention time")
