@@ -39,6 +39,8 @@ package struct NormalizedCallback: Sendable {
     package var unreadableField: String?
     /// Set if a hold document asked for this request again.
     package var hold: HoldHistory?
+    /// Names the key that signed the request, without revealing it.
+    package var signer: String?
 
     package init(
         call: String,
@@ -94,6 +96,7 @@ package struct NormalizedCallback: Sendable {
         if let hold, hold.since.milliseconds < origin.receivedAt.milliseconds {
             callback.origin.receivedAt = hold.since
         }
+        callback.origin.client = signer
         callback.shape = shape
         callback.answeredBy = answeredBy
         callback.isFallback = isFallback
@@ -115,7 +118,7 @@ package struct HoldHistory: Hashable, Sendable {
 
 extension HoldHistory {
     init?(_ text: ArraySlice<UInt8>) {
-        let parts = String(decoding: text, as: UTF8.self).split(separator: "-")
+        let parts = String(asciiOnly: text).split(separator: "-")
         guard parts.count == 3, let count = UInt16(parts[0]), let since = UInt64(parts[1])
         else { return nil }
         self.init(

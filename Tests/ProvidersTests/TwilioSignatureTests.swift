@@ -120,7 +120,7 @@ import Verification
         var moved = signed
         moved.target = "/v1/callbacks/twilio/va_1"
         moved.body = Example.encode([("2", "")] + form)
-        #expect(try Example.provider().authenticate(moved, at: [Example.origin()]) != nil)
+        #expect(try Example.provider().authenticate(moved, at: [Example.origin()]).form != nil)
     }
 
     @Test("no header, two headers, or no base64 is no signature")

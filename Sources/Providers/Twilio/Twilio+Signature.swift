@@ -1,5 +1,6 @@
 package import Digest
 package import HTTP
+internal import Verification
 
 /// A key that Twilio signs with in place of the Auth Token, named in a header.
 package struct TwilioSharedKey: Sendable {
@@ -22,9 +23,15 @@ struct TwilioKey: Sendable {
     /// `nil` for an Auth Token.
     var id: String?
     var key: HMACKey
+    /// For timelines: the ID, else the start of the secret's SHA-256, which stays the same across rotations.
+    var name: String
 
     init(id: String?, algorithm: HMACKey.Algorithm, secret: Secret) {
         self.id = id
+        let label =
+            id.flatMap { Token.isValid($0.utf8) ? $0 : nil }
+            ?? Hex.string(Array(SHA256.hash(of: secret.bytes).prefix(4)))
+        name = "\(TwilioProvider.name):\(label)"
         key = HMACKey(algorithm: algorithm, key: secret.bytes)
     }
 }
@@ -32,10 +39,10 @@ struct TwilioKey: Sendable {
 extension TwilioProvider {
     /// Checks a request's signature over the configured origins and the request's own target.
     ///
-    /// - Returns: the signed parameters; `nil` if the body is authentic but not a form.
+    /// - Returns: the signed parameters (`nil` if the body is authentic but not a form), and the matching key's name.
     /// - Throws: `unauthenticated` with the reason; `malformed` if what is signed does not decode.
     package func authenticate(_ request: Request, at origins: [PublicOrigin]) throws(CallbackError)
-        -> Form?
+        -> (form: Form?, signer: String)
     {
         let headers = request.headers
         guard let signatureText = headers.firstBytes("x-twilio-signature") else {
@@ -64,19 +71,26 @@ extension TwilioProvider {
         if !isQuery, let form { TwilioSignature.appendSorted(form, to: &tail) }
         var keys = sharedKeys ?? authTokens
         if sharedKeys == nil, !accountTokens.isEmpty, let account = form?.first("AccountSid") {
-            keys += accountTokens[String(decoding: account, as: UTF8.self)] ?? []
+            keys += accountTokens[String(asciiOnly: account)] ?? []
         }
         guard !keys.isEmpty else { throw .unauthenticated(.unknownKey) }
-        guard TwilioSignature.isValid(signature, keys: keys, origins: origins, tail: tail) else {
+        guard
+            let key = TwilioSignature.signer(
+                of: signature,
+                keys: keys,
+                origins: origins,
+                tail: tail
+            )
+        else {
             throw .unauthenticated(.signatureMismatch)
         }
         if form == nil { try checkBodyHash(request) }
-        return form
+        return (form, key.name)
     }
 
     /// The shared key that the settings header names; `nil` if an Auth Token has signed.
     private func namedSharedKeys(_ headers: Headers) throws(CallbackError) -> [TwilioKey]? {
-        guard let settings = headers.first("x-twilio-webhooks-signature-settings") else {
+        guard let settings = headers.firstBytes("x-twilio-webhooks-signature-settings") else {
             return nil
         }
         guard headers.count("x-twilio-webhooks-signature-settings") == 1 else {
@@ -84,7 +98,7 @@ extension TwilioProvider {
         }
         var id: Substring?
         var name: Substring?
-        for part in settings.split(separator: ",") {
+        for part in String(asciiOnly: settings).split(separator: ",") {
             let pair = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard pair.count == 2 else { throw .unauthenticated(.malformedHeader) }
             let value = TwilioSignature.trimmed(pair[1])
@@ -150,17 +164,17 @@ package enum TwilioSignature {
     }
 
     /// Tries each key over each spelling of each origin, in constant time each.
-    static func isValid(
-        _ signature: [UInt8],
+    static func signer(
+        of signature: [UInt8],
         keys: [TwilioKey],
         origins: [PublicOrigin],
         tail: [UInt8]
-    ) -> Bool {
+    ) -> TwilioKey? {
         for spelling in origins.lazy.flatMap(\.spellings) {
             let text = spelling + tail
-            for key in keys where key.key.isValid(signature, for: text) { return true }
+            for key in keys where key.key.isValid(signature, for: text) { return key }
         }
-        return false
+        return nil
     }
 
     static func trimmed(_ text: Substring) -> Substring {

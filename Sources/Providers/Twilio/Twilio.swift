@@ -55,7 +55,8 @@ package struct TwilioProvider: Provider {
         at origins: [PublicOrigin],
         level: FeatureLevel = .newest
     ) throws(CallbackError) -> NormalizedCallback {
-        guard let form = try authenticate(request, at: origins) else {
+        let signed = try authenticate(request, at: origins)
+        guard let form = signed.form else {
             throw .unsupportedType(expected: "application/x-www-form-urlencoded")
         }
         if request.method != .get { try TwilioProvider.checkBoundary(form) }
@@ -64,7 +65,9 @@ package struct TwilioProvider: Provider {
                 accounts.contains(where: { $0.utf8.elementsEqual(account) })
             else { throw .unauthenticated(.accountNotAllowed) }
         }
-        return try TwilioRequest(request, form: form, level: level).read()
+        var callback = try TwilioRequest(request, form: form, level: level).read()
+        callback.signer = signed.signer
+        return callback
     }
 
     /// Refuses a form whose first signed field is none of Twilio's own.
@@ -74,7 +77,7 @@ package struct TwilioProvider: Provider {
     /// signed in order of their names, and all callbacks have one of these as the first.
     private static func checkBoundary(_ form: Form) throws(CallbackError) {
         guard let first = form.sortedDistinctIndices().first else { return }
-        switch String(decoding: form.name(first), as: UTF8.self) {
+        switch String(asciiOnly: form.name(first)) {
         case "AccountSid": return
         case "AddOns", "AnsweredBy", "ApiVersion", "CallDuration", "CallSid":
             guard form.count("AccountSid") == 0 else { break }

@@ -133,8 +133,9 @@ struct TwilioRequest {
 
     /// A callback about something else than the call names an event, or the ID of its subject.
     private var namesOtherResource: Bool {
-        form.pairs.contains { name, _ in
-            name.hasSuffix("Event") || name.hasSuffix("Status")
+        (0..<form.count).contains {
+            let name = String(asciiOnly: form.name($0))
+            return name.hasSuffix("Event") || name.hasSuffix("Status")
                 || name.hasSuffix("Sid") && !Self.identifiersOfCall.contains(name)
         }
     }
@@ -212,7 +213,7 @@ struct TwilioRequest {
     }
 
     private func text(_ name: String) throws(CallbackError) -> String? {
-        try TwilioProvider.single(form, name).map { String(decoding: $0, as: UTF8.self) }
+        try TwilioProvider.single(form, name).map(String.init(asciiOnly:))
     }
 
     private static func number(_ fields: Form, _ name: String, maxDigits: Int = 9)
