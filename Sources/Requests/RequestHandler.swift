@@ -9,7 +9,7 @@ package import Verification
 package struct RequestHandler {
     package enum Operation {
         case open(OpenAttempt, FlowDefinition)
-        /// An open that cannot be parsed at this node's feature level, which may be behind the cluster's.
+        /// An open that this node would refuse only because its state, such as its feature level, may be behind.
         case checkLevel
         /// Includes polls.
         case callback(Callback, Client)
@@ -62,10 +62,18 @@ package struct RequestHandler {
     private let attempt: AttemptID
     private let context: UInt64
     private let arrivedAt: Instant
+    /// The flows that the client is limited to; `nil` if it may use all.
+    private let flows: Set<String>?
     private var client = Client()
     private var state = State.idle
 
-    package init(_ attempt: AttemptID, context: UInt64, arrivedAt: Instant) {
+    package init(
+        _ attempt: AttemptID,
+        context: UInt64,
+        arrivedAt: Instant,
+        flows: Set<String>? = nil
+    ) {
+        self.flows = flows
         self.attempt = attempt
         self.context = context
         self.arrivedAt = arrivedAt
@@ -82,7 +90,7 @@ package struct RequestHandler {
                 )
             )
         }
-        return load(for: nil, &replica, now) ?? .admitted
+        return load(for: nil, &replica, now) ?? refuseFlow(&replica) ?? .admitted
     }
 
     /// Starts an admitted request; with `shouldMove`, a live call leaves for another node instead of waiting for a quorum.
@@ -94,6 +102,7 @@ package struct RequestHandler {
     ) -> RequestStep {
         switch operation {
         case .open(let open, let flow):
+            guard flows?.contains(flow.name) ?? true else { return .reply(.forbiddenFlow) }
             if let view = replica.machine.knownAnswer(to: open) {
                 return .reply(.opened(view, isNew: false))
             }
@@ -150,7 +159,8 @@ package struct RequestHandler {
 
     /// Queues what a caller reported, when the connection closes before the reply.
     package func abandon(_ replica: inout ReplicaNode, at now: Instant) {
-        guard let callback, client.kind == .liveCall || callback.event == .digits else { return }
+        guard let callback, isFlowChecked, client.kind == .liveCall || callback.event == .digits
+        else { return }
         switch state {
         case .committing:
             _ = replica.takeIn(callback, as: callback.origin.request, context: context, at: now)
@@ -158,6 +168,19 @@ package struct RequestHandler {
         default: break
         }
     }
+
+    // MARK: Flow limits
+
+    /// Refuses an attempt of another flow; needed after every wait, since the attempt may have arrived meanwhile.
+    private func refuseFlow(_ replica: inout ReplicaNode) -> RequestStep? {
+        guard let flows, replica.isServing, replica.isAtHand(attempt),
+            let flow = replica.machine.flow(of: attempt), !flows.contains(flow.name)
+        else { return nil }
+        return .reply(.forbiddenFlow)
+    }
+
+    /// Whether the callback may go to the log or the intake: a limited client's must wait until its attempt is known.
+    private var isFlowChecked: Bool { flows == nil || callback?.requiredFlow != nil }
 
     // MARK: Reads
 
@@ -205,6 +228,7 @@ package struct RequestHandler {
     ) -> RequestStep {
         if let step = load(for: read, &replica, now) { return step }
         state = .idle
+        if let refusal = refuseFlow(&replica) { return refusal }
         switch read {
         case .attempt: return .reply(.attempt(replica.machine.attempt(attempt)))
         case .timeline: return .reply(.timeline(attempt, replica.machine.timeline(attempt)))
@@ -240,8 +264,11 @@ package struct RequestHandler {
         _ now: Instant
     ) -> RequestStep {
         callback.level = replica.machine.level
+        if callback.level == .one { callback.origin.client = nil }
+        if flows != nil { callback.requiredFlow = replica.machine.flow(of: attempt)?.name }
         let callback = callback
         self.callback = callback
+        guard isFlowChecked else { return read(.existence, &replica, now) }
         if let decision = replica.answerLocally(callback) { return .reply(.decided(decision)) }
         if let late = replica.lateDecision(on: callback),
             let step = queue(callback, late, maySubmit: true, &replica, now)
@@ -306,7 +333,12 @@ package struct RequestHandler {
         _ replica: inout ReplicaNode,
         _ now: Instant
     ) -> RequestStep {
+        if let refusal = refuseFlow(&replica) { return refusal }
         switch result {
+        case .applied(.refused(.openedDifferently(let differs)))
+        where flows != nil && differs.contains("flow"):
+            // The record may have left memory unchecked, and the other differences would confirm a guessed code.
+            return .reply(.refused(.openedDifferently(differs: ["flow"])))
         case .timedOut: return undecided(.undecided, as: callback?.origin.request, &replica, now)
         case .applied(.opened(let isNew, let view)): return .reply(.opened(view, isNew: isNew))
         case .applied(.decided(let decision)): return .reply(.decided(decision))
@@ -330,7 +362,8 @@ package struct RequestHandler {
         _ now: Instant
     ) -> RequestStep {
         let unavailable = RequestStep.reply(.unavailable(reason))
-        guard let callback else { return unavailable }
+        if let refusal = refuseFlow(&replica) { return refusal }
+        guard let callback, isFlowChecked else { return unavailable }
         if replica.isServing, replica.isAtHand(attempt),
             let known = replica.machine.knownAnswer(to: callback)
         {

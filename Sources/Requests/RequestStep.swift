@@ -35,6 +35,8 @@ package enum RequestReply {
     case refused(Refusal)
     /// A read found no such attempt; nothing was written.
     case notFound(Refusal)
+    /// The attempt belongs to a flow that the client may not use; nothing was recorded.
+    case forbiddenFlow
     case tooLarge(limit: Int)
     /// Nothing is claimed; with `mayHold`, a live call should wait and ask again rather than fail over.
     case unavailable(Unavailability, mayHold: Bool = true)

@@ -115,6 +115,7 @@ extension World {
             )
             open.level = flow.level
             if open.level > .one {
+                open.origin.client = "backend"
                 open.call = plan.call
                 open.codeShape = plan.challenge == nil ? nil : Flows.codeShape
                 open.proofKey = plan.hasProof ? "key" : nil
@@ -123,6 +124,8 @@ extension World {
         case .callback(var callback, let identity):
             oracle.name(callback, identity, request.attempt, checker: &checker, at: now)
             callback.origin = origin
+            // A retry may come from another client.
+            callback.origin.client = "key-\(request.tries % 2)"
             if level == .one {
                 (callback.shape, callback.answeredBy, callback.isFallback) = (nil, nil, false)
             }
@@ -270,7 +273,8 @@ extension World {
         case .unavailable(let reason, _):
             if reason == .diskFull { statistics.refusedForRoom += 1 }
             return .unavailable
-        case .timeline, .tooLarge: fatalError("invariant broken: no post leads to \(reply)")
+        case .timeline, .tooLarge, .forbiddenFlow:
+            fatalError("invariant broken: no post leads to \(reply)")
         }
     }
 
