@@ -13,7 +13,7 @@ package struct ConfigurationFile: Sendable {
         self.bytes = bytes
     }
 
-    /// Reads a regular file; a secret one is refused if anyone but its owner may use it.
+    /// Reads a regular file; a secret one is refused if others may read it, or anyone but its owner may write it.
     ///
     /// - Throws: one finding, without a line.
     package init(reading path: String, isSecret: Bool = false) throws(ConfigurationError) {
@@ -32,10 +32,12 @@ package struct ConfigurationFile: Sendable {
             throw failure("cannot be examined: \(ConfigurationFile.reason(errno))")
         }
         guard status.st_mode & S_IFMT == S_IFREG else { throw failure("is not a regular file") }
-        if isSecret, status.st_mode & 0o077 != 0 {
+        // Kubernetes and systemd hand secrets over with read access for the group.
+        if isSecret, status.st_mode & 0o026 != 0 {
             let mode = String(status.st_mode & 0o7777, radix: 8)
             throw failure(
                 "holds secrets but other users can access it (mode 0\(mode)); run: chmod 600 \(path)"
+                    + ", or mount it with mode 0440"
             )
         }
         guard status.st_size <= ConfigurationFile.maxBytes else {
