@@ -1,5 +1,6 @@
 import Glibc
 import HTTP
+import Providers
 import Testing
 
 extension ClusterTests {
@@ -19,6 +20,35 @@ extension ClusterTests {
                 #expect(try connection.receive(isHead: true).response?.status == 405)
                 #expect(try cluster.timeline("va_1", at: 1).entries.count == 1)
                 #expect(try cluster.send("OPTIONS", "/readyz", at: 1, token: nil).status == 200)
+            }
+        }
+
+        @Test("no cache may keep a poll, a read or a refusal")
+        func noStore() throws {
+            try withCluster(nodes: 1) { cluster in
+                try cluster.begin("va_1")
+                let poll = "/v1/callbacks/twilio/va_1?CallSid=CA1&poll=1"
+                let signature = TwilioSignature.sign(
+                    url: try cluster.member(1).public + poll,
+                    form: [],
+                    authToken: cluster.document.providers.twilio.secret
+                )
+                let responses =
+                    try [
+                        cluster.send(
+                            "GET",
+                            poll,
+                            at: 1,
+                            token: nil,
+                            headers: [("X-Twilio-Signature", signature)]
+                        )
+                    ]
+                    + [
+                        "/v1/attempts/va_1", "/v1/attempts/va_1/timeline", "/v1/cluster", "/readyz",
+                        "/v1/attempts/va_2",
+                    ].map { try cluster.get($0, at: 1) }
+                #expect(responses.map(\.status) == [200, 200, 200, 200, 200, 404])
+                #expect(responses.allSatisfy { $0.headers.first("cache-control") == "no-store" })
             }
         }
 

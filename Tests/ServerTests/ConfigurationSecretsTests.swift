@@ -10,7 +10,7 @@ struct ConfigurationSecretsTests {
     func whole() throws {
         let secrets = try SecretsFixture.read()
         #expect(
-            secrets.tokens.ingest.map(\.bytes)
+            secrets.clients[0].tokens.map(\.bytes)
                 == ["ingest-token-0001", "ingest-token-0002"].map { Array($0.utf8) }
         )
         #expect(secrets.digestKey.bytes == Array(0..<32))
@@ -46,14 +46,12 @@ struct ConfigurationSecretsTests {
             ),
             (
                 4, "    read: ['read token 00000001'],",
-                "4: tokens.read[0]: must be 16…512 visible ASCII characters, has 19"
+                "4: tokens.read[0]: contains a space; only visible ASCII characters are allowed"
             ),
-            (4, "    read: [],", "4: tokens.read: must be a list of 1…2, has 0"),
             (
                 4, "    read: ['read-token-000001', 'read-token-000002', 'read-token-000003'],",
-                "4: tokens.read: must be a list of 1…2, has 3"
+                "4: tokens.read: must be a list of 0…2, has 3"
             ),
-            (4, "", "2: tokens.read: is missing"),
             (4, "    read: 'read-token-000001',", "4: tokens.read: must be a list, is a string"),
             (7, "  digest_key: 7,", "7: digest_key: must be a string, is a whole number"),
             (
@@ -82,6 +80,50 @@ struct ConfigurationSecretsTests {
     )
     func refused(line: Int, text: String, finding: String) {
         #expect(SecretsFixture.findings([line: text]) == "secrets.json5:\(finding)")
+    }
+
+    @Test("a role without a token is closed", arguments: ["", "operate: [],"])
+    func closedRole(text: String) throws {
+        var lines = SecretsFixture.lines
+        lines[4] = text
+        #expect(try SecretsFixture.read(lines).clients.map(\.name) == ["ingest", "read"])
+    }
+
+    @Test(
+        "every secret is refused by the rule that it breaks",
+        arguments: [
+            (#"0123456789abcdefgh\n"#, "contains a line break"),
+            (#"\t0123456789abcdefgh"#, "contains a tab"),
+            ("0123456789abcdefgé", "outside ASCII"),
+            (#"0123456789abcdefg\u0001"#, "control character"),
+        ]
+            + [
+                "${TWILIO_AUTH_TOKEN}", "${TOKEN}", "${TOKEN:-0123456789abc}", "$TWILIO_AUTH_TOKEN",
+                "$(TWILIO_AUTH_TOKEN)",
+                "{{ .Values.authToken }}", "<your-twilio-auth-token>", "%TWILIO_AUTH_TOKEN%",
+                "prod-${auth_token}-1",
+            ].map { ($0, "unexpanded placeholder") }
+    )
+    func badText(text: String, rule: String) {
+        for (line, setting) in [
+            (4, "read: ['@'],"), (6, "}, clients: { ivr: { scopes: ['read'], tokens: ['@'] } },"),
+            (7, "digest_key: '@',"), (6, "}, signing_keys: ['@'],"), (10, "secrets: ['@'],"),
+            (10, "account_tokens: [{ account: 'AC1', secrets: ['@'] }],"),
+            (11, "shared_keys: { SK1: '@' },"), (12, "accounts: ['@'],"),
+        ] {
+            let findings = SecretsFixture.findings([line: setting.replacing("@", with: text)])
+            #expect(findings.contains(rule) && !findings.contains("\n"), "\(setting): \(findings)")
+        }
+    }
+
+    @Test(
+        "a random secret with punctuation is no placeholder",
+        arguments: [
+            "$k7pQ2vL9mN4wZ8aB3", "Xk7${Q2#vL9}mN4@wZ", "<k7!pQ2#vL9$mN4@w>", "%k7pQ2vL9mN4wZ8aB%",
+        ]
+    )
+    func punctuation(text: String) {
+        #expect(SecretsFixture.findings([4: "read: ['\(text)'],"]) == "good")
     }
 
     @Test("without a shared key a provider needs a secret")
@@ -124,6 +166,11 @@ struct ConfigurationSecretsTests {
         )
         for (line, text) in [
             (4, "    '\(token)': ['read'],"),
+            (6, "  }, clients: { '\(token)': { tokens: ['\(token)'], scopes: ['read'] } },"),
+            (
+                6,
+                "  }, clients: { ivr: { tokens: [], scopes: ['\(token)'], expires_at: '\(token)' } },"
+            ),
             (4, "    \(token.replacing("-", with: "_")): 'read', read: ['another-token-0001'],"),
             (4, "    read: ['another-token-0001'], '\(token)': 1, '\(token)': 2,"),
             (7, "  '\(SecretsFixture.key)': 'digest_key',"),
@@ -145,7 +192,7 @@ struct ConfigurationSecretsTests {
         let secrets = try SecretsFixture.read()
         var dumped = ""
         dump(secrets, to: &dumped)
-        for text in ["\(secrets)", String(reflecting: secrets), "\(secrets.tokens)", dumped] {
+        for text in ["\(secrets)", String(reflecting: secrets), "\(secrets.clients)", dumped] {
             #expect(!text.contains("token-0"))
             #expect(!text.contains("105, 110, 103"))
             #expect(!text.contains("HMACKey"))
@@ -157,7 +204,7 @@ struct ConfigurationSecretsTests {
     @Test(
         "a file that others may use is refused, and says how to mend it",
         arguments: [
-            mode_t(0o640), 0o604, 0o620, 0o602, 0o644,
+            mode_t(0o660), 0o604, 0o620, 0o602, 0o644,
         ]
     )
     func mode(mode: mode_t) throws {
@@ -169,10 +216,12 @@ struct ConfigurationSecretsTests {
         #expect(
             findings
                 == "\(file.path): holds secrets but other users can access it (mode 0"
-                + "\(String(mode, radix: 8))); run: chmod 600 \(file.path)"
+                + "\(String(mode, radix: 8))); run: chmod 600 \(file.path), or mount it with mode 0440"
         )
-        try file.setMode(0o600)
-        #expect(try Secrets.load(file.path).digestKey.bytes == Array(0..<32))
+        for good in [mode_t(0o600), 0o400, 0o440, 0o640] {
+            try file.setMode(good)
+            #expect(try Secrets.load(file.path).digestKey.bytes == Array(0..<32))
+        }
     }
 
     @Test("a file that is not there, or is no file, is named")

@@ -1,73 +1,64 @@
 internal import Digest
 package import HTTP
 internal import Providers
+package import Verification
 
-/// What a token allows.
-package enum Scope: Int, Hashable, Sendable, CaseIterable {
-    case ingest, read, operate
-    package var name: String {
-        switch self {
-        case .ingest: "ingest"
-        case .read: "read"
-        case .operate: "operate"
-        }
-    }
-}
-
-/// Says whether a bearer token allows a scope.
+/// Finds the client of a bearer token.
 ///
-/// Tokens are held and compared as SHA-256 digests: every digest is compared to its end, for every
-/// token of every scope, so the time taken tells neither a length nor a prefix nor which scope
-/// matched. A scope may have several tokens, so that they can be changed without a gap; one with
-/// none is closed.
+/// Tokens are compared as SHA-256 digests: every digest is compared to its end, so the time taken tells neither a
+/// length nor a prefix nor which client matched.
 package struct Authorizer: Sendable {
-    private struct Known: Sendable {
-        let scope: Scope
-        let digest: [UInt8]
-    }
-    private let known: [Known]
-
-    /// Empty tokens are left out, since they would let anybody in.
-    package init(ingest: [[UInt8]], read: [[UInt8]], operate: [[UInt8]]) {
-        var known: [Known] = []
-        for (scope, tokens) in [(Scope.ingest, ingest), (.read, read), (.operate, operate)] {
-            for token in tokens where !token.isEmpty {
-                known.append(Known(scope: scope, digest: SHA256.hash(of: token)))
-            }
+    package struct Denial: Error, Sendable {
+        /// The names are for log lines.
+        package enum Reason: String, Sendable {
+            case missingToken = "missing_token"
+            case unknownToken = "unknown_token"
+            case expired
+            case missingScope = "missing_scope"
+            case otherFlow = "flow_not_allowed"
         }
-        self.known = known
+        package var reason: Reason
+        /// `nil` unless the token is known.
+        package var client: String?
+        package var problem: Problem
     }
 
-    /// Looks at the `Authorization` header of a request.
-    ///
-    /// - Returns: the refusal to send; `nil` if its bearer token allows the scope.
-    package func refusal(_ headers: Headers, for scope: Scope) -> Problem? {
-        refusal(bearer: headers.firstBytes("authorization").flatMap(BearerToken.parse), for: scope)
+    private let clients: [APIClient]
+    private let tokens: [(digest: [UInt8], client: Int)]
+
+    package init(_ secrets: Secrets) {
+        clients = secrets.clients
+        tokens = clients.enumerated().flatMap { position, client in
+            client.tokens.map { (SHA256.hash(of: $0.bytes), position) }
+        }
     }
 
-    /// Looks at a token; `nil` if the request has none.
-    ///
-    /// - Returns: the refusal to send; `nil` if the token allows the scope.
-    package func refusal(bearer: [UInt8]?, for scope: Scope) -> Problem? {
-        guard let bearer else { return .unauthenticated(tokenGiven: false) }
+    /// The client that the `Authorization` header names, if it has not expired and has one of the scopes.
+    package func client(_ headers: Headers, needing scopes: [Scope], at now: WallTime)
+        throws(Denial) -> APIClient
+    {
+        guard let bearer = headers.firstBytes("authorization").flatMap(BearerToken.parse) else {
+            throw Denial(reason: .missingToken, problem: .unauthenticated(tokenGiven: false))
+        }
         let presented = SHA256.hash(of: bearer)
-        var isKnown = false
-        var isAllowed = false
-        for token in known where constantTimeEqual(token.digest, presented) {
-            isKnown = true
-            if token.scope == scope { isAllowed = true }
+        var found: Int?
+        for token in tokens where constantTimeEqual(token.digest, presented) {
+            found = token.client
         }
-        guard isKnown else { return .unauthenticated(tokenGiven: true) }
-        return isAllowed ? nil : .forbidden(needs: scope)
-    }
-}
-
-extension Authorizer {
-    init(_ secrets: Secrets) {
-        self.init(
-            ingest: secrets.tokens.ingest.map(\.bytes),
-            read: secrets.tokens.read.map(\.bytes),
-            operate: secrets.tokens.operate.map(\.bytes)
-        )
+        guard let found else {
+            throw Denial(reason: .unknownToken, problem: .unauthenticated(tokenGiven: true))
+        }
+        let client = clients[found]
+        if let expiry = client.expiresAt, expiry.milliseconds <= now.milliseconds {
+            throw Denial(
+                reason: .expired,
+                client: client.name,
+                problem: .expired(client.name, at: expiry)
+            )
+        }
+        if let problem = client.refusal(needing: scopes) {
+            throw Denial(reason: .missingScope, client: client.name, problem: problem)
+        }
+        return client
     }
 }

@@ -101,13 +101,25 @@ extension Problem {
         return problem
     }
 
-    package static func forbidden(needs scope: Scope) -> Problem {
-        var problem = Problem(.forbidden, "the token lacks the scope \(scope.name)")
+    package static func expired(_ client: String, at time: WallTime) -> Problem {
+        var problem = unauthenticated(tokenGiven: true)
+        problem.detail =
+            "the token of the client \(client) expired at \(RFC3339.string(milliseconds: time.milliseconds))"
+        return problem
+    }
+
+    package static let forbiddenFlow = Problem(
+        .forbidden,
+        "the client may not use the attempt's flow"
+    )
+
+    package static func forbidden(needs scope: String) -> Problem {
+        var problem = Problem(.forbidden, "the token lacks the scope \(scope)")
         problem.headers = [
             Header(
                 name: "WWW-Authenticate",
                 value: "Bearer realm=\"verdict\", error=\"insufficient_scope\", "
-                    + "scope=\"\(scope.name)\""
+                    + "scope=\"\(scope)\""
             )
         ]
         return problem

@@ -131,17 +131,22 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         }
     }
 
-    /// The token scope that may use it; `nil`: no token is asked for.
-    package var scope: Scope? {
+    /// A token needs one of these; none: no token is asked for.
+    package var scopes: [Scope] {
         switch self {
-        case .openAttempt, .callback: .ingest
-        case .showAttempt, .timeline, .cluster: .read
+        case .openAttempt: [.open]
+        // The body's event says which.
+        case .callback: [.report, .decide]
+        case .showAttempt, .timeline, .cluster: [.read]
         case .handOver, .readmit, .rebuild, .beginBackup, .showBackup, .endBackup, .backupFile,
             .backupLog, .finishUpgrade:
-            .operate
-        case .platformCallback, .livez, .readyz, .routez, .metrics, .proofKeys: nil
+            [.operate]
+        case .platformCallback, .livez, .readyz, .routez, .metrics, .proofKeys: []
         }
     }
+
+    /// Whether it needs `operate` and changes something, so that each use is logged.
+    package var isOperatorAction: Bool { scopes == [.operate] && methods != ["GET"] }
 }
 
 package enum RouteMatch: Hashable, Sendable {

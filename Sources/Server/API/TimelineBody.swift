@@ -31,6 +31,7 @@ package enum TimelineBody {
         }
         if let region = entry.region { json.member("region", region) }
         if let node = entry.node { json.member("node", node) }
+        if let client = entry.client { json.member("client", client) }
         if let provider = entry.provider { json.member("provider", provider) }
         if let key = entry.key { json.member("key", key.text) }
         if let call = entry.call { json.member("call", call) }

@@ -5,7 +5,7 @@ extension Secrets {
     /// Bytes that a token or a platform's secret may have.
     static let lengths = 16...512
 
-    /// Reads a file of secrets; nobody but its owner may be able to use it.
+    /// Reads a file of secrets; only its owner and its group may be able to read it.
     ///
     /// - Throws: all findings, each with file, line and field; none quotes a secret.
     package static func load(_ path: String) throws(ConfigurationError) -> Secrets {
@@ -17,27 +17,18 @@ extension Secrets {
         let fields = FieldReader(document, document.root, at: .root)
         var seen = SecretUses(document)
 
-        let roles = fields.object("tokens", isRequired: true)
-        tokens = Tokens(
-            ingest: seen.secrets(roles, "ingest", 1...2),
-            read: seen.secrets(roles, "read", 1...2),
-            operate: seen.secrets(roles, "operate", 1...2)
-        )
-        roles.close()
+        clients = APIClient.all(in: fields, &seen)
 
-        digestKey =
-            fields.parsed("digest_key", as: "32 bytes in hex or base64", keyBytes)
-            .map { Secret(bytes: $0) } ?? Secret("")
+        let key = fields.string("digest_key", problem: SecretText.keyProblem)
+        digestKey = Secret(bytes: SecretText.keyBytes(key) ?? [])
         // Compared as it is spelt, like the others.
         if fields.has("digest_key") {
             seen.note(fields.text("digest_key"), at: .root.appending("digest_key"))
         }
 
-        let seeds = fields.strings("signing_keys") {
-            keyBytes($0) == nil ? "must be 32 bytes in hex or base64" : nil
-        }
+        let seeds = fields.strings("signing_keys", problem: SecretText.keyProblem)
         for seed in seeds { seen.note(seed.text, at: seed.path) }
-        signingKeys = seeds.compactMap { keyBytes($0.text) }.map { Secret(bytes: $0) }
+        signingKeys = seeds.compactMap { SecretText.keyBytes($0.text) }.map { Secret(bytes: $0) }
 
         let platforms = fields.object("providers")
         providers[TwilioProvider.name] = platforms.optionalObject(TwilioProvider.name).flatMap {
@@ -105,8 +96,10 @@ extension TwilioSharedKey {
                 default: algorithm
             )
         }
-        let text = fields.string(name, problem: secretProblem)
+        let text = fields.string(name, problem: SecretText.problem)
         if fields !== keys { fields.close() }
+        // No request could name such a key.
+        if SecretText.isPlaceholder(id) { keys.report(id, SecretText.unexpanded) }
         guard !text.isEmpty else { return nil }
         seen.note(text, at: fields.path.appending(name))
         self.init(id: id, secret: Secret(text), algorithms: [algorithm])
@@ -114,7 +107,7 @@ extension TwilioSharedKey {
 }
 
 /// Finds a secret that serves two purposes: who learns the one would have the other.
-private struct SecretUses {
+struct SecretUses {
     private let document: ConfigurationDocument
     private var places: [String: FieldPath] = [:]
 
@@ -136,12 +129,13 @@ private struct SecretUses {
     mutating func secrets(
         _ fields: FieldReader,
         _ name: String,
-        _ count: ClosedRange<Int>
+        _ count: ClosedRange<Int>,
+        isRequired: Bool = false
     ) -> [Secret] {
         let items = fields.strings(
             name,
-            isRequired: count.lowerBound > 0,
-            problem: secretProblem
+            isRequired: isRequired || count.lowerBound > 0,
+            problem: SecretText.problem
         )
         if let given = fields.count(of: name), !count.contains(given) {
             fields.report(
@@ -154,17 +148,7 @@ private struct SecretUses {
     }
 }
 
-private func secretProblem(_ text: String) -> String? {
-    Secrets.lengths.contains(text.utf8.count) && text.utf8.allSatisfy { (0x21...0x7e).contains($0) }
-        ? nil : "must be 16…512 visible ASCII characters, has \(text.utf8.count)"
-}
-
 private func accountProblem(_ text: String) -> String? {
     (1...64).contains(text.utf8.count) && text.utf8.allSatisfy { $0.isDigit || $0.isLetter }
-        ? nil : "must be an account SID"
-}
-
-private func keyBytes(_ text: String) -> [UInt8]? {
-    let bytes = text.utf8.count == 64 ? Hex.decode(text) : Base64.decode(text)
-    return bytes?.count == 32 ? bytes : nil
+        ? nil : SecretText.characterProblem(text) ?? "must be an account SID"
 }

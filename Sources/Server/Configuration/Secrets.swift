@@ -2,13 +2,8 @@ package import Providers
 
 /// What a node keeps secret: a file of its own, read again on SIGHUP.
 package struct Secrets: Sendable, CustomStringConvertible, CustomReflectable {
-    /// Who may call what; each role has one token, or two while one replaces the other.
-    package struct Tokens: Sendable {
-        package var ingest: [Secret]
-        package var read: [Secret]
-        package var operate: [Secret]
-    }
-    package var tokens: Tokens
+    /// The roles of `tokens`, then the entries of `clients` by name.
+    package var clients: [APIClient]
     /// Keys the digests of challenges; 32 bytes, the same on all nodes, and for ever: with another
     /// key no open attempt's digits would match.
     package var digestKey: Secret
@@ -20,8 +15,10 @@ package struct Secrets: Sendable, CustomStringConvertible, CustomReflectable {
     package var fingerprints: [String: String] = [:]
 
     package var description: String {
-        "Secrets(tokens: \(tokens.ingest.count) ingest, \(tokens.read.count) read, "
-            + "\(tokens.operate.count) operate; twilio: \(providers["twilio"] == nil ? "none" : "set"))"
+        let tokens = clients.map { "\($0.tokens.count) \($0.name)" }.joined(separator: ", ")
+        let platforms = providers.isEmpty ? "none" : providers.keys.sorted().joined(separator: ", ")
+        return
+            "Secrets(tokens: \(tokens); signing keys: \(signingKeys.count); providers: \(platforms))"
     }
     /// Nothing: a dump would go on into the keys that are made of secrets.
     package var customMirror: Mirror { Mirror(self, children: []) }

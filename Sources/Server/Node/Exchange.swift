@@ -21,6 +21,8 @@ final class Exchange {
     let context: UInt64
     let startedAt: Instant
     var route: Route?
+    /// Set once a bearer token is accepted.
+    var client: APIClient?
     /// Kept while the handler may ask for a restart.
     var request: Request?
     var handler: RequestHandler?

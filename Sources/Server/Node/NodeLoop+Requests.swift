@@ -23,7 +23,12 @@ extension NodeLoop {
         -> RequestStep?
     {
         if exchange.handler == nil {
-            exchange.handler = RequestHandler(attempt, context: exchange.context, arrivedAt: now)
+            exchange.handler = RequestHandler(
+                attempt,
+                context: exchange.context,
+                arrivedAt: now,
+                flows: exchange.client?.flows
+            )
             exchange.request = request
         }
         return exchange.handler?.admit(&replica, at: now)
@@ -73,21 +78,48 @@ extension NodeLoop {
     func opening(_ attempt: AttemptID, _ request: Request, _ exchange: Exchange) throws(Problem)
         -> RequestHandler.Operation
     {
+        if let repeated = repeatedOpen(attempt, request) { return repeated }
         do {
-            let opening = try bodies.open(
+            var opening = try bodies.open(
                 attempt,
                 request,
                 origin: makeOrigin(),
                 level: replica.machine.level,
                 signingKey: signer.currentKey
             )
+            if opening.open.level > .one { opening.open.origin.client = exchange.client?.name }
             return .open(opening.open, opening.flow)
         } catch {
-            guard error.kind == .upgradeNotFinished, !replica.isFullyUpgraded,
-                exchange.handler?.hasCheckedLevel == false
+            guard exchange.handler?.hasCheckedLevel == false else { throw error }
+            if error.kind == .upgradeNotFinished, !replica.isFullyUpgraded { return .checkLevel }
+            // Another node, with another configuration, may have opened the attempt just now.
+            guard let field = error.field, replica.canCommit,
+                replica.machine.state(of: attempt) == nil,
+                field == "flow" || field == "proof" || field.hasPrefix("targets.")
             else { throw error }
             return .checkLevel
         }
+    }
+
+    /// The open, if it repeats a known one: its flow, targets or signing key may have left the configuration since.
+    ///
+    /// The handler answers it from the local state, so these unchecked values never reach the log.
+    private func repeatedOpen(_ attempt: AttemptID, _ request: Request) -> RequestHandler.Operation?
+    {
+        guard let flow = replica.machine.flow(of: attempt) else { return nil }
+        let reader = BodyReader(
+            flow: {
+                ($0 ?? FlowSettings.unnamed).utf8.elementsEqual(flow.name.utf8)
+                    ? ConfiguredFlow(definition: flow, targets: []) : nil
+            },
+            allowsTarget: { _ in true },
+            digest: bodies.digest
+        )
+        guard
+            let opening = try? reader.open(attempt, request, origin: makeOrigin(), signingKey: ""),
+            replica.machine.knownAnswer(to: opening.open) != nil
+        else { return nil }
+        return .open(opening.open, flow)
     }
 
     // MARK: Platforms
@@ -98,15 +130,15 @@ extension NodeLoop {
         _ request: Request,
         _ exchange: Exchange
     ) throws(Problem) {
-        guard let provider = secrets.providers[name] else { throw .unknownProvider }
-        var received = try receive(request, from: provider, level: replica.machine.level)
+        guard let provider = secrets.providers[name] else { throw denySignature(nil, exchange) }
+        var received = try receive(request, from: provider, level: replica.machine.level, exchange)
         let step = admit(attempt, request, exchange)
         guard case .admitted = step else {
             note(received, from: provider, attempt, exchange)
             return perform(step, exchange)
         }
         if let level = replica.machine.flow(of: attempt)?.level, level != received.level {
-            received = try receive(request, from: provider, level: level)
+            received = try receive(request, from: provider, level: level, exchange)
         }
         note(received, from: provider, attempt, exchange)
         let acknowledgement = exchange.acknowledgement
@@ -132,7 +164,8 @@ extension NodeLoop {
     private func receive(
         _ request: Request,
         from provider: any Provider,
-        level: FeatureLevel
+        level: FeatureLevel,
+        _ exchange: Exchange
     ) throws(Problem) -> NormalizedCallback {
         do {
             let received = try provider.receive(
@@ -144,9 +177,7 @@ extension NodeLoop {
             return received
         } catch {
             switch error {
-            case .unauthenticated(let reason):
-                metrics.unauthenticated += 1
-                throw .badSignature(reason.rawValue)
+            case .unauthenticated(let reason): throw denySignature(reason, exchange)
             case .malformed(let field, let detail): throw .invalid(field: field, detail)
             case .unsupportedType(let expected): throw .unsupportedType(expected: expected)
             }

@@ -22,11 +22,10 @@ extension NodeLoop {
                 return answer(exchange, (match.problem ?? .unknownRoute).response)
             }
             exchange.route = route
-            if let scope = route.kind.scope,
-                let refusal = authorizer.refusal(request.headers, for: scope)
-            {
-                metrics.unauthenticated += 1
-                return answer(exchange, refusal.response)
+            do {
+                try authorize(request, for: route.kind, exchange)
+            } catch {
+                return answer(exchange, error.response)
             }
             serve(route, request, exchange)
         }
@@ -49,7 +48,10 @@ extension NodeLoop {
                 }
             case .callback(let attempt):
                 try handle(attempt, request, exchange) { () throws(Problem) in
-                    .callback(try bodies.callback(attempt, request, origin: makeOrigin()), .init())
+                    var callback = try bodies.callback(attempt, request, origin: makeOrigin())
+                    try authorize(callback.event, exchange)
+                    callback.origin.client = exchange.client?.name
+                    return .callback(callback, .init())
                 }
             case .platformCallback(let name, let attempt):
                 try servePlatform(name, attempt, request, exchange)
@@ -108,6 +110,9 @@ extension NodeLoop {
 
     func answer(_ exchange: Exchange, _ response: consuming Response) {
         if response.status >= 400, let apology = exchange.apology { response = apology }
+        auditResult(status: response.status, exchange)
+        // Only the public keys may be cached: a kept poll, read or health check would be stale.
+        if exchange.route != .proofKeys { response.headers.append("Cache-Control", "no-store") }
         if let route = exchange.route {
             let time = now.nanoseconds(since: exchange.startedAt)
             metrics.answered(route.kind, status: response.status, nanoseconds: time)

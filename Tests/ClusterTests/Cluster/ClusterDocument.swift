@@ -59,6 +59,7 @@ struct TimelineDocument: Decodable {
         var index: UInt64
         var event: String
         var node: Int?
+        var client: String?
         var provider: String?
         var disposition: String?
         var state_before: String

@@ -1,0 +1,99 @@
+import Providers
+import Raft
+import Verification
+
+/// Logs operator actions and refused credentials.
+///
+/// Anybody can cause a refusal, so each cause gets one line per interval, with a count of those left out.
+struct AuditLog {
+    private static let interval = Duration.seconds(10)
+
+    private let log: Log
+    /// By cause, which holds no text from a request.
+    private var causes: [String: (quietUntil: Instant, leftOut: UInt64)] = [:]
+
+    init(_ log: Log) { self.log = log }
+
+    /// Written before the action, which may outlast its connection or the process.
+    func operatorAction(_ route: RouteKind, node: UInt32?, by client: String, from remote: String?)
+    {
+        log.info(
+            "audit",
+            "operator action requested",
+            [
+                "client": .text(client), "route": .text(route.name),
+                "target_node": .text(node.map(String.init) ?? "-"), "remote": .text(remote ?? "-"),
+            ]
+        )
+    }
+
+    func operatorActionFailed(
+        _ route: RouteKind,
+        status: Int,
+        by client: String,
+        from remote: String?
+    ) {
+        log.warning(
+            "audit",
+            "operator action refused or not confirmed",
+            [
+                "client": .text(client), "route": .text(route.name),
+                "status": .number(Int64(status)), "remote": .text(remote ?? "-"),
+            ]
+        )
+    }
+
+    mutating func denied(
+        _ denial: Authorizer.Denial,
+        _ route: RouteKind,
+        from remote: @autoclosure () -> String?,
+        at now: Instant
+    ) {
+        let cause = denial.client.map { "\($0) \(route.name) " } ?? ""
+        guard let leftOut = admit(cause + denial.reason.rawValue, at: now) else { return }
+        log.warning(
+            "audit",
+            "bearer token refused; compare the client's token and rights with the secrets file",
+            [
+                "reason": .text(denial.reason.rawValue), "client": .text(denial.client ?? "-"),
+                "route": .text(route.name), "remote": .text(remote() ?? "-"),
+                "left_out": .count(leftOut),
+            ]
+        )
+    }
+
+    /// `failure` is `nil` if this node has no secrets for the provider.
+    mutating func signatureRefused(
+        _ failure: AuthenticationFailure?,
+        provider: String,
+        attempt: AttemptID,
+        origins: [PublicOrigin],
+        from remote: @autoclosure () -> String?,
+        at now: Instant
+    ) {
+        let reason = failure?.rawValue ?? "provider_not_configured"
+        guard let leftOut = admit(failure == nil ? reason : "\(provider) \(reason)", at: now) else {
+            return
+        }
+        log.warning(
+            "audit",
+            "callback signature refused; check the platform's secret, and that it calls one of these origins",
+            [
+                "reason": .text(reason), "provider": .text(provider),
+                "attempt": .text(attempt.text),
+                "origins": .text(origins.map(\.text).joined(separator: ",")),
+                "remote": .text(remote() ?? "-"), "left_out": .count(leftOut),
+            ]
+        )
+    }
+
+    /// - Returns: the lines left out since the cause's last one; `nil` if this one is left out too.
+    private mutating func admit(_ cause: String, at now: Instant) -> UInt64? {
+        if let known = causes[cause], now < known.quietUntil {
+            causes[cause]?.leftOut += 1
+            return nil
+        }
+        return causes.updateValue((now.advanced(by: AuditLog.interval), 0), forKey: cause)?.leftOut
+            ?? 0
+    }
+}

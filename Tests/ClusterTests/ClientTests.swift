@@ -1,0 +1,284 @@
+import Glibc
+import HTTP
+import Testing
+
+extension LocalCluster {
+    static func token(of client: String) -> String { "planted-token-of-\(client)" }
+
+    /// Adds clients to the secrets file: their settings besides `tokens`, by name.
+    func add(clients: [String: String]) throws {
+        let entries = clients.map { "\($0): { tokens: ['\(LocalCluster.token(of: $0))'], \($1) }," }
+        try edit(secretsFile) {
+            $0.replacingFirst("digest_key:", with: "clients: { \(entries.joined()) }, digest_key:")
+        }
+    }
+
+    fileprivate func send(
+        as client: String,
+        _ method: String,
+        _ target: String,
+        _ body: String? = nil,
+        key: String? = nil,
+        at node: Int = 1
+    ) throws -> Response {
+        try send(
+            method,
+            target,
+            at: node,
+            token: LocalCluster.token(of: client),
+            headers: key.map { [("Idempotency-Key", $0)] } ?? [],
+            body: body
+        )
+    }
+
+    fileprivate func report(
+        as client: String,
+        _ attempt: String,
+        _ body: String,
+        key: String? = nil,
+        at node: Int = 1
+    ) throws -> Response {
+        try send(as: client, "POST", "/v1/attempts/\(attempt)/callbacks", body, key: key, at: node)
+    }
+
+    fileprivate func logLines(_ words: String..., at node: Int = 1) throws -> [Substring] {
+        try eventually("the log has a line with \(words)") {
+            let lines = try log(node).split(separator: "\n").filter { line in
+                words.allSatisfy { line.contains($0) }
+            }
+            return lines.isEmpty ? nil : lines
+        }
+    }
+}
+
+extension ClusterTests {
+    @Suite("named clients")
+    struct Clients {
+        private let verified = #"{"event":"outcome","outcome":"verified"}"#
+        private let digits =
+            #"{"event":"digits","call":"CA1","sequence":1,"digits":"\#(LocalCluster.digits)"}"#
+
+        private func withClients(nodes: Int = 1, _ scenario: (LocalCluster) throws -> Void) throws {
+            let timers = LocalCluster.quickTimers + (nodes > 1 ? ", request_hold_ms: 2000" : "")
+            try withCluster(nodes: nodes, timers: timers, starts: false) { cluster in
+                try cluster.add(clients: [
+                    "backend": "scopes: ['open']", "ivr": "scopes: ['report']",
+                    "approver": "scopes: ['decide']", "oncall": "scopes: ['operate']",
+                    "shop": "scopes: ['open', 'report', 'decide', 'read'], flows: ['app']",
+                    "former": "scopes: ['read'], expires_at: '2020-01-01T00:00:00Z'",
+                ])
+                for node in cluster.numbers { try cluster.start(node) }
+                try cluster.awaitReady()
+                try scenario(cluster)
+            }
+        }
+
+        @Test(
+            "a client that reports cannot decide, not even by a replay; the timeline names each sender"
+        )
+        func scopes() throws {
+            try withClients { cluster in
+                #expect(try cluster.send(as: "ivr", "PUT", "/v1/attempts/va_1").status == 403)
+                #expect(
+                    try cluster.send(
+                        as: "backend",
+                        "PUT",
+                        "/v1/attempts/va_1",
+                        LocalCluster.openBody
+                    ).status == 201
+                )
+                #expect(try cluster.twilio(.voice(), of: "va_1", at: 1).status == 200)
+                for body in [verified, #"{"event":"cancel"}"#] {
+                    #expect(try cluster.report(as: "ivr", "va_1", body).status == 403)
+                }
+                for client in ["approver", "backend"] {
+                    #expect(try cluster.report(as: client, "va_1", digits).status == 403)
+                }
+                #expect(try cluster.attempt("va_1").state == "open")
+                #expect(
+                    try cluster.report(as: "approver", "va_1", verified, key: "k").disposition
+                        == "accepted"
+                )
+                #expect(try cluster.report(as: "ivr", "va_1", verified, key: "k").status == 403)
+                #expect(try cluster.report("va_1", verified, key: "k").disposition == "repeated")
+                // Through the intake.
+                #expect(try cluster.report(as: "ivr", "va_1", digits).disposition == "late")
+                _ = try cluster.callbacks("va_1", count: 3)
+
+                cluster.kill(1)
+                try cluster.start(1)
+                try cluster.awaitReady()
+                let clients = try cluster.timeline("va_1", at: 1).entries.map { $0.client ?? "-" }
+                #expect(
+                    clients.joined(separator: " ").wholeMatch(
+                        of: /backend twilio:[0-9a-f]{8} approver ivr/
+                    ) != nil,
+                    "\(clients)"
+                )
+                let shown = try cluster.command(
+                    "attempt",
+                    "timeline",
+                    "va_1",
+                    "--cluster",
+                    cluster.clusterFile
+                )
+                #expect(shown.output.contains(" approver"), "\(shown.output)")
+            }
+        }
+
+        @Test("a client is kept to its flows, also on repeats and without a quorum")
+        func flows() throws {
+            try withClients(nodes: 2) { cluster in
+                let app = #"{"flow":"app"}"#
+                #expect(
+                    try cluster.send(as: "shop", "PUT", "/v1/attempts/va_own", app).status == 201
+                )
+                #expect(
+                    try cluster.send(
+                        as: "shop",
+                        "PUT",
+                        "/v1/attempts/va_new",
+                        LocalCluster.openBody
+                    ).status == 403
+                )
+                #expect(
+                    try cluster.report(as: "shop", "va_own", verified, at: 2).disposition
+                        == "accepted"
+                )
+                #expect(try cluster.report(as: "shop", "va_none", verified).status == 404)
+                for attempt in ["va_open", "va_done"] {
+                    #expect(try cluster.open(attempt, at: 1).status == 201)
+                }
+                #expect(try cluster.report("va_done", verified, key: "k").status == 200)
+                for hasQuorum in [true, false] {
+                    if !hasQuorum { cluster.kill(2) }
+                    for attempt in ["va_open", "va_done"] {
+                        let path = "/v1/attempts/\(attempt)"
+                        let responses =
+                            try ["", "?consistency=local", "/timeline"].map {
+                                try cluster.send(as: "shop", "GET", path + $0)
+                            }
+                            + [app, LocalCluster.openBody].map {
+                                try cluster.send(as: "shop", "PUT", path, $0)
+                            }
+                            + [verified, digits, #"{"event":"poll"}"#].map {
+                                try cluster.report(as: "shop", attempt, $0, key: "k")
+                            }
+                        #expect(responses.map(\.status) == Array(repeating: 403, count: 8))
+                    }
+                }
+                #expect(
+                    try cluster.report(as: "shop", "va_own", verified).disposition == "repeated"
+                )
+                #expect(try cluster.timeline("va_open", at: 1, isLocal: true).entries.count == 1)
+                _ = try cluster.logLines("reason=flow_not_allowed", "client=shop")
+            }
+        }
+
+        @Test("a node that does not know the attempt neither queues nor serves a limited client")
+        func unknownAttempt() throws {
+            try withClients(nodes: 3) { cluster in
+                cluster.kill(3)
+                try eventually("the others open the attempt") {
+                    try cluster.open("va_1", at: 1).status < 300
+                }
+                for node in [1, 2] { cluster.kill(node) }
+                try cluster.start(3)
+                try eventually("node 3 listens") {
+                    try cluster.get("/livez", at: 3, token: nil).status == 200
+                }
+                #expect(try cluster.report(as: "shop", "va_1", digits, at: 3).status == 503)
+
+                // These wait at node 3 until it learns of the attempt.
+                let waiting = try [
+                    ("POST", "/callbacks", digits), ("GET", "", nil),
+                    ("PUT", "", #"{"flow":"app"}"#),
+                ].map {
+                    let connection = try Connection(port: cluster.httpPort(3))
+                    try connection.send(
+                        Wire.request(
+                            $0,
+                            "/v1/attempts/va_1" + $1,
+                            token: LocalCluster.token(of: "shop"),
+                            body: $2
+                        )
+                    )
+                    return connection
+                }
+                for node in [1, 2] { try cluster.start(node) }
+                for connection in waiting {
+                    #expect([403, 503].contains(try connection.receive().response?.status))
+                }
+                try cluster.awaitReady()
+                #expect(try cluster.timeline("va_1", at: 3).entries.count == 1)
+                #expect(try cluster.hasMetric("verdict_intake_records 0", at: 3))
+            }
+        }
+
+        @Test("an expired client is told so and warned of, and SIGHUP renews it")
+        func expiry() throws {
+            try withClients { cluster in
+                let refused = try cluster.send(as: "former", "GET", "/v1/cluster")
+                #expect(refused.status == 401 && refused.text.contains("expired at 2020-01-01"))
+                let checked = try cluster.command("check-config", cluster.configuration(of: 1))
+                #expect(checked.status == 0 && checked.errors.contains("clients.former.expires_at"))
+                _ = try cluster.logLines("clients.former.expires_at")
+                try cluster.edit(cluster.secretsFile) {
+                    $0.replacingFirst("2020-01-01", with: "2999-01-01")
+                }
+                try cluster.signal(1, SIGHUP)
+                try eventually("the client is renewed") {
+                    try cluster.send(as: "former", "GET", "/v1/cluster").status == 200
+                }
+            }
+        }
+
+        @Test("operator actions and their refusals are logged with the client")
+        func operatorActions() throws {
+            try withClients { cluster in
+                for (method, path, route, succeeds) in [
+                    ("POST", "cluster/leader", "hand_over", true),
+                    ("POST", "cluster/readmit", "readmit", false),
+                    ("POST", "cluster/upgrade", "finish_upgrade", true),
+                    ("POST", "backups", "begin_backup", true),
+                    ("DELETE", "backups/0", "end_backup", false),
+                    ("POST", "cluster/rebuild", "rebuild", false),
+                ] {
+                    let body = #"{"node":1}"#
+                    #expect(try cluster.send(as: "ivr", method, "/v1/" + path, body).status == 403)
+                    _ = try cluster.logLines("reason=missing_scope client=ivr route=\(route)")
+                    let status = try cluster.send(as: "oncall", method, "/v1/" + path, body).status
+                    #expect((status < 300) == succeeds, "\(route)")
+                    _ = try cluster.logLines(
+                        "requested",
+                        "client=oncall route=\(route) target_node=1"
+                    )
+                    if !succeeds {
+                        _ = try cluster.logLines("client=oncall route=\(route) status=\(status)")
+                    }
+                }
+            }
+        }
+
+        @Test("wrong signatures and tokens are logged with their cause, but not one by one")
+        func refusals() throws {
+            try withClients { cluster in
+                for _ in 0..<30 {
+                    #expect(
+                        try cluster.twilio(.voice(), of: "va_1", at: 1, secret: "wrong").status
+                            == 403
+                    )
+                    #expect(try cluster.send(as: "nobody", "GET", "/v1/cluster").status == 401)
+                }
+                #expect(
+                    try cluster.send("POST", "/v1/callbacks/plivo/va_1", at: 1, token: nil).status
+                        == 404
+                )
+                _ = try cluster.logLines("reason=provider_not_configured provider=plivo")
+                let origins = "origins=\(try cluster.member(1).public)"
+                #expect(try cluster.logLines("reason=signature_mismatch", origins).count < 10)
+                #expect(try cluster.logLines("reason=unknown_token", "route=cluster").count < 10)
+            }
+        }
+    }
+}
