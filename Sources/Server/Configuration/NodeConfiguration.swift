@@ -1,5 +1,6 @@
 package import Providers
 package import Raft
+internal import Reactor
 package import Verification
 
 /// Everything a node is told before it starts, but for its secrets.
@@ -151,7 +152,9 @@ extension NodeConfiguration {
     /// What an operator should change, though the node starts with it.
     package func warnings(with secrets: Secrets) -> [String] {
         let unsigned = secrets.signingKeys.isEmpty ? flows.filter(\.hasProof) : []
-        return warnings.map(\.description)
+        let now = WallTime(milliseconds: Clock.wallMilliseconds())
+        let clients = secrets.clients.flatMap { $0.warnings(flows: flows.map(\.name), at: now) }
+        return warnings.map(\.description) + clients.map { "\(secretsFile): \($0)" }
             + unsigned.map {
                 "\(source): flows.\($0.name).proof: needs signing_keys in \(secretsFile); "
                     + "until then this flow cannot open attempts"

@@ -20,6 +20,7 @@ final class NodeLoop {
     var secrets: Secrets
     let tls: NodeTLS
     var authorizer: Authorizer
+    var audit: AuditLog
     var bodies: BodyReader
     var signer: ProofSigner
     var heldPolls = HeldPolls()
@@ -80,6 +81,7 @@ final class NodeLoop {
         self.wall = WallTime(milliseconds: Clock.wallMilliseconds())
         self.nextSweepAt = now
         self.authorizer = Authorizer(secrets)
+        self.audit = AuditLog(log)
         self.signer = ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys)
         self.failover = CallFailover(configuration)
         self.flows = NodeLoop.prepare(configuration.flows)
