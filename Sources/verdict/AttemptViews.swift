@@ -66,6 +66,7 @@ package struct Timeline: Decodable, Sendable {
         var received_at: String?
         var region: String?
         var node: Int?
+        var client: String?
         var provider: String?
         var call: String?
         var event: String?
@@ -82,7 +83,8 @@ package struct Timeline: Decodable, Sendable {
     var entries: [Entry]
 
     package var table: String {
-        let rows = entries.map { entry in
+        let hasClients = entries.contains { $0.client != nil }
+        let rows = entries.map { entry -> [String] in
             let before = entry.state_before ?? "-"
             let after = entry.state_after ?? "-"
             return [
@@ -90,15 +92,15 @@ package struct Timeline: Decodable, Sendable {
                 entry.node.map { "\($0) \(entry.region ?? "")" } ?? entry.region ?? "-",
                 entry.provider ?? "-", entry.call ?? "-", entry.event ?? "-",
                 entry.disposition ?? "-", before == after ? after : "\(before) → \(after)",
-                entry.repeats.map { $0 == 0 ? "" : "\($0)" } ?? "", entry.notes,
-            ]
+                entry.repeats.map { $0 == 0 ? "" : "\($0)" } ?? "",
+            ] + (hasClients ? [entry.client ?? "-"] : []) + [entry.notes]
         }
         let hasNotes = entries.contains { !$0.notes.isEmpty }
         return Terminal.table(
             [
                 "index", "at", "node", "provider", "call", "event", "disposition", "state",
-                "repeats", hasNotes ? "notes" : "",
-            ],
+                "repeats",
+            ] + (hasClients ? ["client"] : []) + [hasNotes ? "notes" : ""],
             rows,
             right: [0, 8]
         )
