@@ -46,6 +46,23 @@ package struct HMACKey: Sendable {
     }
 }
 
+extension HMACKey {
+    /// Whether the loaded OpenSSL computes known answers, also when a key is used again.
+    ///
+    /// The answers are test case 2 of RFC 2202 and of RFC 4231.
+    package static func passesSelfTest() -> Bool {
+        let answers: [(Algorithm, String)] = [
+            (.sha1, "effcdf6ae5eb2fa2d27416d5f184df9c259a7c79"),
+            (.sha256, "5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843"),
+        ]
+        let message = Array("what do ya want for nothing?".utf8)
+        return answers.allSatisfy { algorithm, answer in
+            let key = HMACKey(algorithm: algorithm, key: Array("Jefe".utf8))
+            return (1...2).allSatisfy { _ in Hex.string(key.authenticate(message)) == answer }
+        }
+    }
+}
+
 extension HMACKey: CustomStringConvertible, CustomDebugStringConvertible, CustomReflectable {
     package var description: String { "HMACKey(\(algorithm))" }
     package var debugDescription: String { description }
@@ -56,6 +73,9 @@ extension HMACKey: CustomStringConvertible, CustomDebugStringConvertible, Custom
 @safe private final class KeyedContext: Sendable {
     private nonisolated(unsafe) let context: OpaquePointer
     private let lock = Mutex(())
+    /// The key and one more byte: OpenSSL takes a null key for "keep the old one", and an empty
+    /// array may have no address.
+    private let padded: [UInt8]
 
     init(algorithm: HMACKey.Algorithm, key: [UInt8]) {
         guard let mac = unsafe EVP_MAC_fetch(nil, "HMAC", nil),
@@ -63,9 +83,7 @@ extension HMACKey: CustomStringConvertible, CustomDebugStringConvertible, Custom
         else { fatalError("OpenSSL: HMAC is not available") }
         unsafe EVP_MAC_free(mac)
         unsafe self.context = context
-        // A one-byte buffer stands in for an empty key: OpenSSL takes a null key for "keep the old
-        // one", and an empty array may have no address.
-        let stored = key.isEmpty ? [0] : key
+        padded = key + [0]
         var name = Array((algorithm == .sha1 ? "SHA1" : "SHA256").utf8CString)
         let ok = unsafe name.withUnsafeMutableBufferPointer { name in
             // A parameter only points to its texts: both have to last until it is read.
@@ -74,7 +92,7 @@ extension HMACKey: CustomStringConvertible, CustomDebugStringConvertible, Custom
                     OSSL_PARAM_construct_utf8_string(label, name.baseAddress, 0),
                     OSSL_PARAM_construct_end(),
                 ]
-                return unsafe EVP_MAC_init(context, stored, key.count, parameters)
+                return unsafe EVP_MAC_init(context, padded, key.count, parameters)
             }
         }
         invariant(ok == 1, "HMAC init with \(algorithm) and a key of \(key.count) bytes")
@@ -82,17 +100,40 @@ extension HMACKey: CustomStringConvertible, CustomDebugStringConvertible, Custom
 
     deinit { unsafe EVP_MAC_CTX_free(context) }
 
+    /// Before OpenSSL 3.0.3, `EVP_MAC_init` without a key succeeds but resets nothing.
+    ///
+    /// Found by trying, since distributions backport fixes without changing the version.
+    private static let resetNeedsKey: Bool = {
+        let probe = KeyedContext(algorithm: .sha256, key: [1])
+        return unsafe [UInt8](repeating: 1, count: 8).withUnsafeBytes { input in
+            let first = unsafe probe.code(of: input, byteCount: 32, resendingKey: true)
+            return unsafe probe.code(of: input, byteCount: 32, resendingKey: false) != first
+        }
+    }()
+
     func authenticate(_ input: UnsafeRawBufferPointer, byteCount: Int) -> [UInt8] {
+        let code = unsafe code(of: input, byteCount: byteCount, resendingKey: Self.resetNeedsKey)
+        invariant(code.count == byteCount, "HMAC of \(input.count) bytes: \(code.count)")
+        return code
+    }
+
+    /// Empty if OpenSSL reports a failure.
+    private func code(of input: UnsafeRawBufferPointer, byteCount: Int, resendingKey: Bool)
+        -> [UInt8]
+    {
         lock.withLock { _ in
             unsafe [UInt8](unsafeUninitializedCapacity: byteCount) { buffer, count in
                 var length = 0
                 let input = unsafe input.assumingMemoryBound(to: UInt8.self)
+                let reset =
+                    unsafe resendingKey
+                    ? EVP_MAC_init(context, padded, padded.count - 1, nil)
+                    : EVP_MAC_init(context, nil, 0, nil)
                 let ok =
-                    unsafe EVP_MAC_init(context, nil, 0, nil) == 1
+                    unsafe reset == 1
                     && EVP_MAC_update(context, input.baseAddress, input.count) == 1
                     && EVP_MAC_final(context, buffer.baseAddress, &length, byteCount) == 1
-                invariant(ok && length == byteCount, "HMAC of \(input.count) bytes: \(length)")
-                count = byteCount
+                count = ok ? length : 0
             }
         }
     }

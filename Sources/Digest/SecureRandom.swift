@@ -4,6 +4,9 @@ private import COpenSSL
 ///
 /// Only the effects layer may call it: what decides takes no randomness of its own.
 package enum SecureRandom {
+    /// False if OpenSSL cannot seed its generator; Debian's build has no source but `getrandom`.
+    package static var isAvailable: Bool { RAND_status() == 1 }
+
     package static func bytes(_ count: Int) -> [UInt8] {
         guard count > 0 else { return [] }
         guard let length = Int32(exactly: count) else {
