@@ -3,13 +3,19 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <time.h>
+#include <unistd.h>
+
+// Old kernels answer newer system calls with ENOSYS, and containers' filters with any error they like.
 
 struct clinux_origin clinux_origin(int descriptor) {
     struct clinux_origin origin = {0, 0};
     struct statx found;
-    if (statx(descriptor, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &found) != 0) return origin;
+    // Not glibc's statx, which hides ENOSYS and answers without the time: that would look like another file.
+    if (syscall(SYS_statx, descriptor, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &found) != 0) return origin;
     if (found.stx_mask & STATX_INO) origin.number = found.stx_ino;
     if (found.stx_mask & STATX_BTIME)
         origin.made = (uint64_t)found.stx_btime.tv_sec * 1000000000 + found.stx_btime.tv_nsec;
@@ -18,8 +24,10 @@ struct clinux_origin clinux_origin(int descriptor) {
 
 int clinux_is_removed(int descriptor) {
     struct statx found;
-    if (statx(descriptor, "", AT_EMPTY_PATH, STATX_NLINK, &found) != 0) return 0;
-    return (found.stx_mask & STATX_NLINK) && found.stx_nlink == 0;
+    if (statx(descriptor, "", AT_EMPTY_PATH, STATX_NLINK, &found) == 0)
+        return (found.stx_mask & STATX_NLINK) && found.stx_nlink == 0;
+    struct stat status;
+    return fstat(descriptor, &status) == 0 && status.st_nlink == 0;
 }
 
 int clinux_accept(int listener) {
@@ -30,9 +38,15 @@ int clinux_epoll_wait(int epoll, struct clinux_event *events, int count, int64_t
     struct epoll_event raw[CLINUX_MAX_EVENTS];
     struct timespec span = {nanoseconds / 1000000000, nanoseconds % 1000000000};
     if (count > CLINUX_MAX_EVENTS) count = CLINUX_MAX_EVENTS;
-    int found = epoll_pwait2(epoll, raw, count, nanoseconds < 0 ? NULL : &span, NULL);
-    if (found < 0 && errno == ENOSYS) {
-        // Linux before 5.11: whole milliseconds, rounded up so that nobody waits in a circle.
+    static atomic_bool lacks_pwait2;
+    int found = -1;
+    if (!lacks_pwait2) {
+        found = epoll_pwait2(epoll, raw, count, nanoseconds < 0 ? NULL : &span, NULL);
+        // A real error comes back from epoll_wait as well.
+        if (found < 0 && errno != EINTR) lacks_pwait2 = 1;
+    }
+    if (found < 0 && lacks_pwait2) {
+        // Whole milliseconds, rounded up so that nobody waits in a circle.
         int64_t milliseconds = nanoseconds / 1000000 + (nanoseconds % 1000000 != 0);
         if (milliseconds > 60000) milliseconds = 60000;
         found = epoll_wait(epoll, raw, count, nanoseconds < 0 ? -1 : (int)milliseconds);

@@ -22,7 +22,7 @@ package enum DataDirectoryError: Error, Hashable, Sendable, CustomStringConverti
 /// however it ends.
 package struct DataDirectory: ~Copyable {
     package let path: String
-    /// Tells this directory from a copy of it; never 0.
+    /// Tells this directory from a copy of it; 0 if the system does not allow `statx`.
     ///
     /// It says which file on its file system the lock is, and when that was made, neither of which
     /// goes along with a copy of the files.
@@ -84,6 +84,8 @@ package struct DataDirectory: ~Copyable {
 
     private static func place(of file: Int32) -> UInt64 {
         let origin = clinux_origin(file)
+        // Any other value would make the directory a copy of itself when a filter is added or removed.
+        guard origin.number != 0 || origin.made != 0 else { return 0 }
         // Mixed so that neither hides the other (SplitMix64).
         var z = origin.number &+ origin.made &* 0x9E37_79B9_7F4A_7C15
         z = (z ^ (z >> 30)) &* 0xBF58_476D_1CE4_E5B9

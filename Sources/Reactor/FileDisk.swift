@@ -192,11 +192,26 @@ package struct FileDisk: Disk, Sendable {
         // Unlike other calls this returns the error.
         var code = EINTR
         while code == EINTR { code = posix_fallocate(opened.descriptor.number, 0, off_t(size)) }
+        // glibc writes zeroes itself only for EOPNOTSUPP, not when a filter refuses the call.
+        if code == ENOSYS || code == EPERM { code = fill(file, size: size) }
         guard code == 0 else {
             try removeHalf(of: file)
             throw DiskError(operation: what, code: code)
         }
         frontiers[file] = Frontier(written: 0, size: size)
+    }
+
+    /// Reserves space by writing zeroes; returns the error's number, or 0.
+    private mutating func fill(_ file: String, size: Int) -> Int32 {
+        do throws(DiskError) {
+            for offset in stride(from: 0, to: size, by: Self.zeroesAhead) {
+                let count = min(Self.zeroesAhead, size - offset)
+                try write(Self.zeroes, count: count, to: file, at: offset)
+            }
+            return 0
+        } catch {
+            return error.code
+        }
     }
 
     /// Removes a file for which there was not enough room: it would be in the way of the next try.

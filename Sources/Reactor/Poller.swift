@@ -88,7 +88,7 @@ package final class Poller {
             nanoseconds == nil ? Int64(-1) : limit
         )
         if count < 0 {
-            guard errno == EINTR else { throw SystemError("epoll_pwait2", code: errno) }
+            guard errno == EINTR else { throw SystemError("epoll_wait", code: errno) }
             return
         }
         let broken = EPOLLHUP.rawValue | EPOLLERR.rawValue
