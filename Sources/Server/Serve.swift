@@ -11,6 +11,16 @@ private import Verification
 /// - Returns: the process's exit status: 0 after an orderly stop, 1 if the node could not go on,
 ///   2 for a bad configuration.
 package func serve(configurationAt path: String) -> Int32 {
+    guard HMACKey.passesSelfTest() else {
+        writeToStandardError(
+            "OpenSSL failed the HMAC self-test, so correct codes would be rejected; upgrade libcrypto\n"
+        )
+        return 1
+    }
+    guard SecureRandom.isAvailable else {
+        writeToStandardError("OpenSSL has no random numbers; allow the system call getrandom\n")
+        return 1
+    }
     let configuration: NodeConfiguration
     var secrets: Secrets
     let tls: NodeTLS
@@ -89,6 +99,12 @@ private func run(
     ])
     let mailbox = try Mailbox<LoopMessage>()
     var directory = try DataDirectory(configuration.dataDirectory)
+    if directory.place == 0, !configuration.dataMayMove {
+        log.warning(
+            "node",
+            "statx is not available, so a copied data directory may go unnoticed; allow the system call"
+        )
+    }
     var disk = try directory.disk()
     guard try isInPlace(directory, &disk, configuration, log),
         try hasKey(of: &disk, secrets, configuration, log)
