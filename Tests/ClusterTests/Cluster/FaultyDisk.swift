@@ -11,22 +11,7 @@ struct FaultyDisk {
     /// - Throws: `NotHere` where there is no compiler.
     init(in directory: String) throws {
         self.directory = directory
-        library = directory + "/faulty-disk.so"
-        let source = directory + "/faulty-disk.c"
-        try Data(FaultyDisk.source.utf8).write(to: URL(filePath: source))
-        let compiler = try Child(
-            running: "/bin/sh",
-            [
-                "sh", "-c",
-                "for c in clang cc; do command -v $c >/dev/null && exec $c -shared -fPIC -O1 -o \"$1\" \"$0\"; done; exit 127",
-                source, library,
-            ],
-            output: source + ".log",
-            errors: source + ".log"
-        )
-        let status = try compiler.exitStatus(within: .seconds(60))
-        guard status != 127 else { throw NotHere(description: "there is no C compiler") }
-        guard status == 0 else { throw Child.Failure(description: compiler.errors) }
+        library = try compileLibrary(FaultyDisk.source, at: directory + "/faulty-disk")
     }
 
     /// For a node's environment.
