@@ -137,13 +137,22 @@ struct TextCursor {
         while next == .space { index += 1 }
     }
 
-    /// Hours and minutes of an offset, in seconds.
-    mutating func offset(colon: Bool) -> Int? {
+    /// Two digits, with or without a separator before them; takes nothing if they are not there.
+    mutating func pair(after separator: Unicode.Scalar) -> Int? {
+        let start = index
+        _ = take(UInt8(ascii: separator))
+        let value = number(digits: 2...2)
+        if value == nil { index = start }
+        return value
+    }
+
+    /// An offset such as `+01:00`, `+0100` or `+01`, in seconds.
+    mutating func offset() -> Int? {
         guard let sign = take(), sign == UInt8(ascii: "+") || sign == UInt8(ascii: "-"),
-            let hours = number(digits: 2...2), hours < 24,
-            !colon || take(UInt8(ascii: ":")),
-            let minutes = number(digits: 2...2), minutes < 60
+            let hours = number(digits: 2...2), hours < 24
         else { return nil }
+        let minutes = pair(after: ":") ?? 0
+        guard minutes < 60 else { return nil }
         let seconds = (hours * 60 + minutes) * 60
         return sign == UInt8(ascii: "-") ? -seconds : seconds
     }

@@ -33,8 +33,12 @@ package enum RFC3339 {
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    /// Appends a time in UTC with three decimals.
+    /// The last millisecond of the year 9999; the format has no later time.
+    static let latest: UInt64 = 253_402_300_799_999
+
+    /// Appends a time in UTC with three decimals; a time after the year 9999 becomes its end.
     package static func append(milliseconds: UInt64, into bytes: inout [UInt8]) {
+        let milliseconds = min(milliseconds, latest)
         let time = CivilTime(secondsSinceEpoch: milliseconds / 1000)
         CivilTime.append(time.year, digits: 4, into: &bytes)
         bytes.append(UInt8(ascii: "-"))
@@ -54,19 +58,20 @@ package enum RFC3339 {
 
     /// Milliseconds since the epoch; decimals past the third are cut off.
     ///
-    /// - Returns: `nil` for another form, no such date, or a time before 1970.
+    /// Also reads the other ISO 8601 spellings of a calendar date, a time and an offset: without
+    /// hyphens or colons, without seconds, with a decimal comma. A space may precede the offset.
+    ///
+    /// - Returns: `nil` for another form, no such date, or a time outside the years 1970 to 9999.
     package static func parse(_ text: some StringProtocol) -> UInt64? {
         var cursor = TextCursor(text)
-        guard let year = cursor.number(digits: 4...4), cursor.take(UInt8(ascii: "-")),
-            let month = cursor.number(digits: 2...2), cursor.take(UInt8(ascii: "-")),
-            let day = cursor.number(digits: 2...2), let separator = cursor.take(),
+        guard let year = cursor.number(digits: 4...4), let month = cursor.pair(after: "-"),
+            let day = cursor.pair(after: "-"), let separator = cursor.take(),
             separator | 0x20 == UInt8(ascii: "t") || separator == .space,
-            let hour = cursor.number(digits: 2...2), cursor.take(UInt8(ascii: ":")),
-            let minute = cursor.number(digits: 2...2), cursor.take(UInt8(ascii: ":")),
-            let second = cursor.number(digits: 2...2)
+            let hour = cursor.number(digits: 2...2), let minute = cursor.pair(after: ":")
         else { return nil }
+        let second = cursor.pair(after: ":")
         var milliseconds = 0
-        if cursor.take(UInt8(ascii: ".")) {
+        if second != nil, cursor.take(UInt8(ascii: ".")) || cursor.take(UInt8(ascii: ",")) {
             var place = 100
             var decimals = 0
             while let byte = cursor.next, byte.isDigit {
@@ -77,21 +82,25 @@ package enum RFC3339 {
             }
             guard decimals > 0 else { return nil }
         }
-        var offset = 0
-        if !cursor.take(UInt8(ascii: "Z")), !cursor.take(UInt8(ascii: "z")) {
-            guard let seconds = cursor.offset(colon: true) else { return nil }
-            offset = seconds
-        }
+        _ = cursor.take(.space)
+        let isUTC =
+            cursor.take(UInt8(ascii: "Z")) || cursor.take(UInt8(ascii: "z"))
+            || cursor.name(of: ["UTC", "GMT"]) != nil
+        guard let offset = isUTC ? 0 : cursor.offset() else { return nil }
         let time = CivilTime(
             year: year,
             month: month,
             day: day,
             hour: hour,
             minute: minute,
-            second: second
+            second: second ?? 0
         )
         guard cursor.isAtEnd, time.isValid else { return nil }
-        return UInt64(exactly: (time.secondsSinceEpoch - offset) * 1000 + milliseconds)
+        return writable((time.secondsSinceEpoch - offset) * 1000 + milliseconds)
+    }
+
+    fileprivate static func writable(_ milliseconds: Int) -> UInt64? {
+        (0...Int(latest)).contains(milliseconds) ? UInt64(milliseconds) : nil
     }
 }
 
@@ -100,7 +109,7 @@ package enum InternetMessageDate {
     /// Milliseconds since the epoch.
     ///
     /// The weekday may be left out, and when there must be the date's own.
-    /// - Returns: `nil` for another form, no such date, or a time before 1970.
+    /// - Returns: `nil` for another form, no such date, or a time outside the years 1970 to 9999.
     package static func parse(_ text: some StringProtocol) -> UInt64? {
         var cursor = TextCursor(text)
         let weekday = cursor.name(of: CivilTime.weekdayNames)
@@ -131,7 +140,7 @@ package enum InternetMessageDate {
         guard time.isValid, let local = UInt64(exactly: time.secondsSinceEpoch),
             weekday == nil || weekday == CivilTime.weekday(secondsSinceEpoch: local)
         else { return nil }
-        return UInt64(exactly: (Int(local) - offset) * 1000)
+        return RFC3339.writable((Int(local) - offset) * 1000)
     }
 
     private static func zone(_ cursor: inout TextCursor) -> Int? {
@@ -140,6 +149,6 @@ package enum InternetMessageDate {
             if cursor.name(of: ["GMT"]) != nil { return 0 }
             return cursor.take(UInt8(ascii: "U")) && cursor.take(UInt8(ascii: "T")) ? 0 : nil
         }
-        return cursor.offset(colon: false)
+        return cursor.offset()
     }
 }

@@ -31,9 +31,12 @@ import Testing
     }
 
     @Test(
-        "what is no RFC 3339 time, or before 1970, is refused",
+        "what is ambiguous, no time, or outside the years 1970 to 9999 is refused",
         arguments: [
-            "", "2026-11-23", "2026-11-23T17:52Z", "2026-11-23T17:52:06", "2026-11-23T17:52:06.Z",
+            "", "2026-11-23", "2026-11-23T17Z", "2026-11-23T17:52.5Z", "2026-11-23T17:52:Z",
+            "2026-11-23T17:52:06+01:", "2026-11-23T17:52:06+010", "2026-11-23T17:52:06 CET",
+            "9999-12-31T23:59:60Z", "9999-12-31T23:59:59-00:01",
+            "2026-11-23T17:52:06", "2026-11-23T17:52:06.Z",
             "2026-13-01T00:00:00Z", "2026-00-01T00:00:00Z", "2026-02-29T00:00:00Z",
             "2026-04-31T00:00:00Z", "2026-01-01T24:00:00Z", "2026-01-01T00:60:00Z",
             "2026-01-01T00:00:61Z", "2026-01-01T00:00:00+1:00", "2026-01-01T00:00:00+24:00",
@@ -43,6 +46,23 @@ import Testing
     )
     func notRFC3339(text: String) {
         #expect(RFC3339.parse(text) == nil)
+    }
+
+    @Test(
+        "the other ISO 8601 spellings of a time are read",
+        arguments: [
+            "2026-11-23T18:52:00+0100", "2026-11-23T18:52:00+01", "2026-11-23T17:52Z",
+            "20261123T175200Z", "20261123T1222-0530", "2026-11-23T17:52:00,000Z",
+            "2026-11-23 18:52:00 +0100", "2026-11-23 17:52:00 UTC",
+        ]
+    )
+    func iso8601(text: String) {
+        #expect(RFC3339.parse(text) == 1_795_456_320_000)
+    }
+
+    @Test("a recorded time after the year 9999 is still written as RFC 3339")
+    func latest() {
+        #expect(RFC3339.string(milliseconds: .max) == "9999-12-31T23:59:59.999Z")
     }
 
     @Test("every day of four centuries is written and read back")
@@ -80,7 +100,7 @@ import Testing
             "Thu, 01 Jan 26 00:00:00 +0000", "Thu, 01 Jan 2026 00:00:00",
             "Thu, 01 Jan 2026 00:00:00 CET",
             "Thu, 01 Jan 2026 00:00:00 +00000", "Thu, 01 Jan 2026 00:00:0 +0000",
-            "Wed, 31 Dec 1969 23:59:59 +0000",
+            "Wed, 31 Dec 1969 23:59:59 +0000", "31 Dec 9999 23:59:59 -0100",
         ]
     )
     func notMailDate(text: String) {
