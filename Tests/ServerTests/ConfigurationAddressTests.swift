@@ -8,6 +8,8 @@ struct ConfigurationAddressTests {
         arguments: [
             ("127.0.0.1:8101", "127.0.0.1:8101"), ("[::1]:80", "[::1]:80"),
             ("Node-1.Example:1", "node-1.example:1"), ("0.0.0.0:0", "0.0.0.0:0"),
+            ("v-1.prod.svc.cluster.local.:9101", "v-1.prod.svc.cluster.local.:9101"),
+            ("stack_verdict_1:1", "stack_verdict_1:1"), ("_a.b-.:1", "_a.b-.:1"),
         ]
     )
     func addresses(text: String, shown: String) {
@@ -19,7 +21,7 @@ struct ConfigurationAddressTests {
         arguments: [
             "", ":1", "a", "a:", "a:65536", "a:-1", "a:+1", "a: 1", "::1:80", "[::1]", "[]:1",
             "[x]:1", "127.0.0.300:1", "1.2.3:1", "a..b:1", "-a:1", "a b:1", "a/b:1", "01.2.3.4:1",
-            "user@host:1", "[1::2::3]:8101", "[1:2:3]:1",
+            "user@host:1", "[1::2::3]:8101", "[1:2:3]:1", ".:1", "a..:1", ".a:1", "10.0.0.1.:1",
         ]
     )
     func badAddresses(text: String) {

@@ -14,7 +14,7 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
 
     /// - Returns: `nil` if the text is no host and port.
     package init?(_ text: String) {
-        guard let colon = text.lastIndex(of: ":") else { return nil }
+        guard text.utf8.count <= 260, let colon = text.lastIndex(of: ":") else { return nil }
         let digits = text[text.index(after: colon)...]
         guard (1...5).contains(digits.utf8.count), digits.utf8.allSatisfy(\.isDigit),
             let port = UInt16(digits)
@@ -38,15 +38,17 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
         host.contains(":") || SocketAddress.isIPv4(host[...])
     }
 
+    /// Wider than RFC 1123, like resolvers: Docker's names have underscores and may end in a hyphen.
     static func isHostName(_ host: Substring) -> Bool {
-        guard (1...253).contains(host.utf8.count) else { return false }
+        // A final dot makes the name absolute, so it is kept.
+        let name = host.hasSuffix(".") ? host.dropLast() : host
+        guard (1...253).contains(name.utf8.count) else { return false }
         // Only an address ends in a number (WHATWG URL), so 127.0.0.300 is not a name.
-        let labels = host.split(separator: ".", omittingEmptySubsequences: false)
+        let labels = name.split(separator: ".", omittingEmptySubsequences: false)
         if let last = labels.last, last.utf8.allSatisfy(\.isDigit) { return isIPv4(host) }
         return labels.allSatisfy { label in
             (1...63).contains(label.utf8.count) && label.utf8.first != UInt8(ascii: "-")
-                && label.utf8.last != UInt8(ascii: "-")
-                && label.utf8.allSatisfy { $0.isDigit || $0.isLetter || $0 == UInt8(ascii: "-") }
+                && label.utf8.allSatisfy { $0.isDigit || $0.isLetter || "-_".utf8.contains($0) }
         }
     }
     private static func isIPv4(_ host: Substring) -> Bool {

@@ -50,10 +50,10 @@ struct TargetURL {
 
     /// - Returns: `nil` for anything that two programs could read in two ways.
     init?(_ text: String) {
+        guard text.utf8.count <= TargetURL.maxBytes else { return nil }
         // The fragment is for the platform, which does not send it.
         let parts = text.split(separator: "#", maxSplits: 1, omittingEmptySubsequences: false)
-        guard text.utf8.count <= TargetURL.maxBytes,
-            parts.allSatisfy({ $0.utf8.allSatisfy(TargetURL.isPlain) }),
+        guard parts.allSatisfy({ $0.utf8.allSatisfy(TargetURL.isPlain) }),
             let (origin, rest) = WebOrigin.split(String(parts[0]))
         else { return nil }
         self.origin = origin

@@ -31,6 +31,7 @@ package struct WebOrigin: Hashable, Sendable, CustomStringConvertible {
     /// Stricter than browsers, which repair what they read: no user information, no blanks, no
     /// backslashes, `//` required. What two programs could read in two ways is refused.
     static func split(_ url: String) -> (WebOrigin, rest: Substring)? {
+        guard url.utf8.allSatisfy({ $0 < 0x80 }) else { return nil }
         let lower = url.prefix(8).lowercased()
         let isSecure = lower.hasPrefix("https://")
         guard isSecure || lower.hasPrefix("http://") else { return nil }
