@@ -1,6 +1,7 @@
 import Digest
 import HTTP
 import Raft
+import Server
 import Store
 
 /// What `verdict inspect` says of checkpoints and runs.
@@ -30,7 +31,11 @@ extension InspectCommand {
             ]
         }
         if !state.leftovers.isEmpty {
-            lines += ["", "removed at the next start: " + state.leftovers.joined(separator: " ")]
+            lines += [
+                "",
+                "removed at the next start: "
+                    + state.leftovers.joined(separator: " ").escapingControls(),
+            ]
         }
         return lines
     }

@@ -3,6 +3,7 @@ import HTTP
 import Journal
 import Raft
 import Reactor
+import Server
 import Store
 import Verification
 
@@ -167,7 +168,7 @@ enum InspectCommand {
         var lines: [String] = []
         if let identity = inspection.identity {
             lines += [
-                "node       \(identity.node.number) of cluster \(identity.cluster)",
+                "node       \(identity.node.number) of cluster \(identity.cluster.escapingControls())",
                 "directory  \(identity.directory), \(identity.starts) starts"
                     + (identity.isFormed ? "" : ", cluster not formed yet"),
             ]
@@ -341,6 +342,7 @@ extension [LogInspection.Damage] {
     /// A line each, behind an empty one if there is any.
     var lines: [String] {
         guard !isEmpty else { return [] }
-        return [""] + map { "DAMAGE: \($0.file) at byte \($0.offset): \($0.what)" }
+        return [""]
+            + map { "DAMAGE: \($0.file) at byte \($0.offset): \($0.what)".escapingControls() }
     }
 }

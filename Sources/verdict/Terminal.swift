@@ -1,8 +1,13 @@
 import Glibc
 import Reactor
+import Server
 import Synchronization
 
 /// Standard output and standard error.
+///
+/// Control characters are printed as JSON escapes, so no text can steer a terminal and JSON stays
+/// valid. Line feeds and tabs pass as layout. `table` and `JSON.decode` escape them in values; other
+/// outside text needs `escapingControls()`.
 enum Terminal {
     /// Something that was printed is not where it was to be, and a command that did all else has failed: who reads a file
     /// that is cut short must not take it for all.
@@ -19,12 +24,14 @@ enum Terminal {
     static func error(_ text: String) { _ = write(text, to: STDERR_FILENO) }
 
     private static func write(_ text: String, to descriptor: Int32) -> Int32? {
-        LineWriter(descriptor: descriptor)
-            .write(Array((text.hasSuffix("\n") ? text : text + "\n").utf8))
+        var bytes = Array(text.escapingControls(keepingLayout: true).utf8)
+        if bytes.last != UInt8(ascii: "\n") { bytes.append(UInt8(ascii: "\n")) }
+        return LineWriter(descriptor: descriptor).write(bytes)
     }
 
     /// Rows under their headings, columns aligned; numeric columns to the right.
     static func table(_ headings: [String], _ rows: [[String]], right: Set<Int> = []) -> String {
+        let rows = rows.map { $0.map { $0.escapingControls() } }
         var text = ""
         let widths = headings.indices.map { column in
             ([headings] + rows).map { $0[column].count }.max() ?? 0

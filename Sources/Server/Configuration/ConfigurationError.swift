@@ -21,7 +21,7 @@ package struct ConfigurationError: Error, Sendable, CustomStringConvertible {
             var text = file
             if let line { text += ":\(line)" }
             if let field, field != .root { text += ": \(field)" }
-            return "\(text): \(problem)"
+            return "\(text): \(problem)".escapingControls()
         }
     }
     package var findings: [Finding]

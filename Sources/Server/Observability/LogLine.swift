@@ -53,7 +53,8 @@ struct LogLine {
             return bytes
         case .json:
             json.endObject()
-            var line = json.bytes
+            // JSON itself escapes only the controls below U+0020.
+            var line = Array(String(decoding: json.bytes, as: UTF8.self).escapingControls().utf8)
             line.append(UInt8(ascii: "\n"))
             return line
         }
@@ -63,30 +64,18 @@ struct LogLine {
     private mutating func appendLogfmt(_ text: String) {
         let isBare =
             !text.isEmpty
-            && text.utf8.allSatisfy { byte in
-                byte > 0x20 && byte != 0x7f && byte != UInt8(ascii: "\"")
-                    && byte != UInt8(ascii: "=") && byte != UInt8(ascii: "\\")
+            && !text.unicodeScalars.contains {
+                $0.isControl || " \"=\\".unicodeScalars.contains($0)
             }
         guard !isBare else {
             bytes.append(contentsOf: text.utf8)
             return
         }
-        bytes.append(UInt8(ascii: "\""))
-        for byte in text.utf8 {
-            switch byte {
-            case UInt8(ascii: "\""): bytes.append(contentsOf: #"\""#.utf8)
-            case UInt8(ascii: "\\"): bytes.append(contentsOf: #"\\"#.utf8)
-            case UInt8(ascii: "\n"): bytes.append(contentsOf: #"\n"#.utf8)
-            case UInt8(ascii: "\r"): bytes.append(contentsOf: #"\r"#.utf8)
-            case UInt8(ascii: "\t"): bytes.append(contentsOf: #"\t"#.utf8)
-            case 0..<0x20, 0x7f:
-                bytes.append(contentsOf: #"\u00"#.utf8)
-                let digits = Array("0123456789abcdef".utf8)
-                bytes.append(digits[Int(byte >> 4)])
-                bytes.append(digits[Int(byte & 15)])
-            default: bytes.append(byte)
-            }
+        var quoted = "\""
+        for scalar in text.unicodeScalars {
+            if scalar == "\"" || scalar == "\\" { quoted += "\\" }
+            quoted.unicodeScalars.append(scalar)
         }
-        bytes.append(UInt8(ascii: "\""))
+        bytes.append(contentsOf: (quoted + "\"").escapingControls().utf8)
     }
 }

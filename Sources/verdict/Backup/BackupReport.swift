@@ -3,6 +3,7 @@ import Digest
 import HTTP
 import Journal
 import Raft
+import Server
 
 /// What is said of a backup, for people and for scripts.
 enum BackupReport {
@@ -20,7 +21,7 @@ enum BackupReport {
         if !backup.otherFiles.isEmpty {
             lines.append("not of it  " + backup.otherFiles.joined(separator: " "))
         }
-        return (lines + backup.damage.lines).joined(separator: "\n")
+        return (lines.map { $0.escapingControls() } + backup.damage.lines).joined(separator: "\n")
     }
 
     static func restored(

@@ -60,6 +60,13 @@ struct LogTests {
         )
     }
 
+    @Test("no format lets a value steer a terminal", arguments: [Log.Format.logfmt, .json])
+    func controls(format: Log.Format) {
+        let (log, lines) = log(format)
+        log.info("http", "refused", ["note": .text("é\u{7f}\u{9b}2J\u{2028}\u{202e}")])
+        #expect(Fixture.text(lines.bytes).contains(#""é\u007f\u009b2J\u2028\u202e""#))
+    }
+
     @Test("a line below the level costs nothing: no clock, no fields, no bytes")
     func level() {
         let (log, lines) = log(.logfmt, level: .warning)
