@@ -717,28 +717,29 @@ components:
       type: string
       enum: [open, verified, rejected, abandoned, unreachable, expired, cancelled]
     Time: { type: string, format: date-time, examples: ["2026-11-23T17:52:06.562Z"] }
-    Digits: { type: string, pattern: "^[0-9*#]{1,32}$" }
-    Url: { type: string, maxLength: 2048, description: Under one of the allowed targets. }
+    Digits: { type: [string, "null"], pattern: "^[0-9*#]{1,32}$" }
+    Url: { type: [string, "null"], maxLength: 2048, description: Under one of the allowed targets. }
     Open:
       type: object
       additionalProperties: false
+      description: A null member counts as absent.
       properties:
-        flow: { type: string, description: A configured flow; the default flow if absent. }
-        subject: { type: string, description: At most 256 bytes in UTF-8. }
-        expires_in: { type: integer, minimum: 10, maximum: 86400 }
+        flow: { type: [string, "null"], description: A configured flow; the default flow if absent. }
+        subject: { type: [string, "null"], description: At most 256 bytes in UTF-8. }
+        expires_in: { type: [integer, "null"], minimum: 10, maximum: 86400 }
         call:
-          type: string
+          type: [string, "null"]
           pattern: "^[A-Za-z0-9._:-]{1,128}$"
           description: The verified call if the verifying report names none.
-        proof: { type: boolean, description: Whether redirects carry a proof; the flow's setting if absent. }
+        proof: { type: [boolean, "null"], description: Whether redirects carry a proof; the flow's setting if absent. }
         challenge:
-          type: object
+          type: [object, "null"]
           additionalProperties: false
           properties:
             digits: { $ref: "#/components/schemas/Digits" }
-            max_tries: { type: integer, minimum: 1, maximum: 10 }
+            max_tries: { type: [integer, "null"], minimum: 1, maximum: 10 }
         targets:
-          type: object
+          type: [object, "null"]
           additionalProperties: false
           properties:
             verified: { $ref: "#/components/schemas/Url" }
@@ -801,24 +802,61 @@ components:
       type: object
       additionalProperties: false
       required: [event]
-      description: >-
-        initiated, ringing, answered and ended need call. digits needs digits, and an
-        Idempotency-Key or call and sequence. outcome needs outcome. digits, status and outcome go
-        with the events digits, ended and outcome only.
+      description: A null member counts as absent. No member may appear twice.
       properties:
-        call: { type: string, pattern: "^[A-Za-z0-9._:-]{1,128}$" }
+        call: { type: [string, "null"], pattern: "^[A-Za-z0-9._:-]{1,128}$" }
         event:
           type: string
           enum: [initiated, ringing, answered, digits, poll, ended, outcome, cancel]
-        sequence: { type: integer, minimum: 0 }
-        occurred_at: { $ref: "#/components/schemas/Time" }
+        sequence: { type: [integer, "null"], minimum: 0, maximum: 18446744073709551615 }
+        occurred_at:
+          type: [string, "null"]
+          format: date-time
+          description: In the years 1970 to 9999.
         digits: { $ref: "#/components/schemas/Digits" }
         status:
-          type: string
-          enum: [completed, busy, no_answer, failed, canceled]
-          default: completed
-        outcome: { type: string, enum: [verified, rejected] }
-        channel: { type: string, pattern: "^[A-Za-z0-9._:-]{1,32}$", default: voice }
+          type: [string, "null"]
+          enum: [completed, busy, no_answer, failed, canceled, null]
+        outcome: { type: [string, "null"], enum: [verified, rejected, null] }
+        channel: { type: [string, "null"], pattern: "^[A-Za-z0-9._:-]{1,32}$", default: voice }
+      oneOf:
+        - title: ProgressCallback
+          required: [call]
+          properties:
+            event: { enum: [initiated, ringing, answered] }
+            call: { type: string }
+            digits: { type: "null" }
+            status: { type: "null" }
+            outcome: { type: "null" }
+        - title: EndedCallback
+          required: [call]
+          properties:
+            event: { enum: [ended] }
+            call: { type: string }
+            status: { default: completed }
+            digits: { type: "null" }
+            outcome: { type: "null" }
+        - title: DigitsCallback
+          required: [digits]
+          description: Without an Idempotency-Key header, call and sequence are required too.
+          properties:
+            event: { enum: [digits] }
+            digits: { type: string }
+            status: { type: "null" }
+            outcome: { type: "null" }
+        - title: OutcomeCallback
+          required: [outcome]
+          properties:
+            event: { enum: [outcome] }
+            outcome: { type: string }
+            digits: { type: "null" }
+            status: { type: "null" }
+        - title: PollOrCancelCallback
+          properties:
+            event: { enum: [poll, cancel] }
+            digits: { type: "null" }
+            status: { type: "null" }
+            outcome: { type: "null" }
     Answer:
       type: object
       required: [attempt, state, terminal, index, next]

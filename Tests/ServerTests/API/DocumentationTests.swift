@@ -1,6 +1,7 @@
 import FoundationEssentials
 import Server
 import Testing
+import Verification
 
 @Suite("The API's documents")
 struct DocumentationTests {
@@ -35,6 +36,33 @@ struct DocumentationTests {
             kind.methods.map { "\($0) \(kind.template)" }
         }
         #expect(try operations(document("openapi.yaml")) == Set(served))
+    }
+
+    @Test("the schema's rules for each event are the server's", arguments: EventKind.allCases)
+    func eventRules(event: EventKind) throws {
+        let schema = try #require(
+            try document("openapi.yaml").firstMatch(of: /(?s)\n    Callback:\n(.*?)\n    \w/)
+        )
+        let variants = schema.1.split(separator: "- title:").dropFirst().filter {
+            $0.firstMatch(of: /event: \{ enum: \[(.*)\]/)?.1.contains(event.name) == true
+        }
+        try #require(variants.count == 1)
+        let required = variants[0].firstMatch(of: /required: \[(\w+)\]/).map { String($0.1) }
+        let attempt = try #require(AttemptID("va_1"))
+        let members = [("call", "c"), ("digits", "1"), ("status", "busy"), ("outcome", "verified")]
+        for subset in 0..<1 << members.count {
+            let given = members.indices.filter { subset >> $0 & 1 == 1 }.map { members[$0] }
+            let isValid =
+                (required == nil || given.contains { $0.0 == required })
+                && !given.contains { variants[0].contains(#"\#($0.0): { type: "null" }"#) }
+            let body = (given + [("event", event.name)]).map { #""\#($0)":"\#($1)""# }
+            let request = Fixture.request(
+                "{\(body.joined(separator: ","))}",
+                [("Idempotency-Key", "k")]
+            )
+            let read = try? Fixture.reader().callback(attempt, request, origin: Fixture.origin)
+            #expect((read != nil) == isValid, "\(body)")
+        }
     }
 
     @Test("docs/http-api.md names every route", arguments: RouteKind.allCases)
