@@ -4,7 +4,7 @@ import Testing
 @Suite("the text of a configuration")
 struct ConfigurationSyntaxTests {
     private func lines(of text: String, _ paths: FieldPath...) throws -> [Int] {
-        let map = try SourceMap(of: Array(text.utf8))
+        let map = SourceMap(of: try JSONParser.parse(Array(text.utf8), as: .json5))
         return paths.map { map.line(of: $0) }
     }
 
@@ -65,7 +65,24 @@ struct ConfigurationSyntaxTests {
             ("{ a 1 }", "1: a field's name must be followed by a colon"),
             ("{\n a-b: 1 }", "2: a field's name must be followed by a colon"),
             ("{ , }", "1: a field's name is expected"),
+            ("```\n{}\n```", "1: a value is expected; remove the backquotes"),
             ("{ 1a: 2 }", "1: a field's name that begins with a digit must be quoted"),
+            ("{ a: “b” }", "1: a value is expected; replace the curly quotes with straight ones"),
+            ("{\r # a\r}", "2: a field's name is expected; comments begin with //"),
+            (
+                "{ a: 1\u{200b} }",
+                "1: a comma or the end of the object is expected; found the character U+200B"
+            ),
+            (#"{ a: ['\1'] }"#, #"1: a[0]: contains an invalid escape; write a backslash as \\"#),
+            ("{ a: '\(Fixture.marks(16))' }", "1: a: has more than 30 combining marks in a row"),
+            (
+                "{ \(Fixture.marks(16)): 1 }",
+                "1: a field's name has more than 30 combining marks in a row"
+            ),
+            (
+                "{ \(String(repeating: "a", count: 513)): 1 }",
+                "1: a field's name must have at most 512 bytes"
+            ),
         ]
     )
     func broken(text: String, finding: String) {
@@ -77,16 +94,45 @@ struct ConfigurationSyntaxTests {
         #expect(findings == "x:\(finding)")
     }
 
+    @Test("a prompt continues on the next line", arguments: ["\n", "\r\n", "\r", "\u{2028}"])
+    func continuation(lineEnd: String) throws {
+        var lines = ConfigurationFixture.lines
+        lines[18] = "prompt: 'Please \\\(lineEnd)enter',"
+        let flows = try ConfigurationFixture.read(lines).flows
+        #expect(flows.first { $0.name == "login" }?.prompt == "Please enter")
+    }
+
+    @Test("a field is given twice however its name is spelt")
+    func escapedDuplicate() {
+        #expect(
+            ConfigurationFixture.findings([3: #"node: 1, n\u006fde: 2,"#])
+                == "node-1.json5:3: node: is given twice; first on line 3"
+        )
+    }
+
+    @Test("a finding shows control characters as escapes")
+    func controls() {
+        let findings = ConfigurationFixture.findings([2: #"cluster: 'a\x1b[2J\nb',"#])
+        #expect(findings.hasSuffix(#"is "a\u001b[2J\nb""#))
+    }
+
+    @Test("a fault in a secrets file does not name a field that may be a secret")
+    func secretName() {
+        let findings = SecretsFixture.findings([4: #"'read-token-000001': '\1',"#])
+        #expect(findings.contains("4: tokens.<redacted>: contains an invalid escape"))
+    }
+
     @Test("nesting without end is refused rather than followed")
     func nesting() {
         let text = String(repeating: "[", count: 100_000)
-        #expect(throws: SourceMap.SyntaxError.self) { try SourceMap(of: Array(text.utf8)) }
+        #expect(throws: JSONSyntaxError.self) { try JSONParser.parse(Array(text.utf8), as: .json5) }
     }
 
     @Test("bytes that are not text, and a document that is not an object, are refused")
     func notText() {
         for (bytes, finding) in [
-            ([0x7b, 0xff, 0x7d], "x: is not UTF-8"),
+            ([0x7b, 0xff, 0x7d], "x:1: a field's name is expected; the text is not UTF-8"),
+            (Array("{\na: 'Jos".utf8) + [0xe9, 0x27, 0x7d], "x:2: a: is not UTF-8"),
             (Array("[1]".utf8), "x:1: must be an object, is a list"),
         ] as [([UInt8], String)] {
             let findings = ConfigurationFixture.findings { () throws(ConfigurationError) in

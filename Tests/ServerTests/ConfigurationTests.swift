@@ -96,7 +96,7 @@ struct ConfigurationTests {
             ),
             (
                 3, "  node: 99999999999999999999,",
-                "3: node: must be a whole number 1…65535, is a number with a fraction"
+                "3: node: must be 1…65535, is 99999999999999999999"
             ),
             (2, "  cluster: null,", "2: cluster: must be a string, is null"),
             (5, "", "1: data: is missing"),

@@ -3,10 +3,8 @@ package import Verification
 
 /// Turns the bodies of the API into commands, or into the problem that names what is wrong.
 ///
-/// Digits pass through `digest` at once and are in nothing that comes out. One a thread: it uses its
-/// JSON decoder again for each body.
+/// Digits pass through `digest` at once and are in nothing that comes out.
 package struct BodyReader {
-    private let json = JSONBody()
     private let flow: (String?) -> ConfiguredFlow?
     private let allowsTarget: (String) -> Bool
     /// What stands for digits in everything that leaves here.
@@ -45,7 +43,7 @@ package struct BodyReader {
         var body = OpenBody.none
         if !request.body.isEmpty {
             try JSONBody.checkType(request.headers)
-            body = try json.read(OpenBody.self, request.body)
+            body = try OpenBody(JSONBody.parse(request.body))
         }
         guard let configured = flow(body.flow) else {
             throw .invalid(
@@ -141,7 +139,7 @@ package struct BodyReader {
     ) throws(Problem) -> Callback {
         try JSONBody.checkType(request.headers)
         let chosen = try BodyReader.idempotencyKey(request.headers)
-        let body = try json.read(CallbackBody.self, request.body)
+        let body = try CallbackBody(JSONBody.parse(request.body))
         try body.check(hasKey: chosen != nil)
         return Callback(
             attempt: attempt,
@@ -199,7 +197,7 @@ package struct BodyReader {
     /// Reads whom the leadership is to be handed to.
     package func handOver(_ request: Request) throws(Problem) -> UInt32 {
         try JSONBody.checkType(request.headers)
-        return try json.read(LeaderBody.self, request.body).node
+        return try LeaderBody(JSONBody.parse(request.body)).node
     }
 }
 
@@ -214,7 +212,11 @@ package enum ReadConsistency: Hashable, Sendable {
     package init(query: Substring?) throws(Problem) {
         self = .linearizable
         guard let query else { return }
-        for parameter in query.split(separator: "&") where parameter.hasPrefix("consistency=") {
+        let given = query.split(separator: "&").filter { $0.hasPrefix("consistency=") }
+        for parameter in given {
+            guard parameter == given[0] else {
+                throw .invalid(field: "consistency", "must appear only once")
+            }
             switch parameter.dropFirst("consistency=".count) {
             case "local": self = .local
             case "linearizable": self = .linearizable

@@ -13,7 +13,7 @@ package import Verification
 ///
 /// All may have `sequence`, `occurred_at` and `channel` (`voice`). A member that does not go with the
 /// event is refused and not ignored: an outcome told in an `ended` would be lost without a word.
-struct CallbackBody: Decodable {
+struct CallbackBody {
     var call: String?
     var event: EventKind
     var sequence: UInt64?
@@ -23,58 +23,35 @@ struct CallbackBody: Decodable {
     var outcome: ClaimedOutcome?
     var channel: String
 
-    init(from decoder: any Decoder) throws {
+    init(_ body: JSONNode) throws(Problem) {
         let object = try StrictObject(
-            from: decoder,
-            at: "",
+            body,
             members: [
                 "call", "event", "sequence", "occurred_at", "digits", "status", "outcome",
                 "channel",
             ]
         )
-        guard let name = try object.value(String.self, "event", expected: "a string") else {
-            throw Problem.invalid(field: "event", "is required")
-        }
-        guard let kind = EventKind(name: name) else {
-            throw Problem.invalid(
-                field: "event",
-                CallbackBody.oneOf(EventKind.allCases.map(\.name))
-            )
+        guard let kind = try object.choice("event", named: \EventKind.name) else {
+            throw .invalid(field: "event", "is required")
         }
         event = kind
-        call = try object.value(String.self, "call", expected: "a string")
-        sequence = try object.value(UInt64.self, "sequence", expected: "a whole number, 0 or more")
-        digits = try object.value(String.self, "digits", expected: "a string")
-        channel = try object.value(String.self, "channel", expected: "a string") ?? "voice"
-        if let text = try object.value(String.self, "occurred_at", expected: "a string") {
+        call = try object.string("call")
+        sequence = try object.integer("sequence", expected: "a whole number from 0 to 2^64 - 1")
+        digits = try object.string("digits")
+        channel = try object.string("channel") ?? "voice"
+        if let text = try object.string("occurred_at", expected: CallbackBody.timeForm) {
             guard let milliseconds = RFC3339.parse(text) else {
-                throw Problem.invalid(field: "occurred_at", "must be an RFC 3339 time")
+                throw .invalid(field: "occurred_at", "must be \(CallbackBody.timeForm)")
             }
             occurredAt = WallTime(milliseconds: milliseconds)
         }
-        if let name = try object.value(String.self, "status", expected: "a string") {
-            guard let named = EndStatus(name: name) else {
-                throw Problem.invalid(
-                    field: "status",
-                    CallbackBody.oneOf(EndStatus.allCases.map(\.name))
-                )
-            }
-            status = named
-        }
-        if let name = try object.value(String.self, "outcome", expected: "a string") {
-            guard let named = ClaimedOutcome.allCases.first(where: { $0.name == name }) else {
-                throw Problem.invalid(
-                    field: "outcome",
-                    CallbackBody.oneOf(ClaimedOutcome.allCases.map(\.name))
-                )
-            }
-            outcome = named
-        }
+        status = try object.choice("status", named: \EndStatus.name)
+        outcome = try object.choice("outcome", named: \ClaimedOutcome.name)
     }
 
-    private static func oneOf(_ names: [String]) -> String {
-        "must be one of \(names.joined(separator: ", "))"
-    }
+    private static let timeForm =
+        "an RFC 3339 time with its offset, in the years 1970 to 9999, such as "
+        + "2026-11-03T11:04:00+01:00 or 2026-11-03T10:04:00Z"
 
     /// Checks each member by itself and against the event.
     func check(hasKey: Bool) throws(Problem) {

@@ -1,12 +1,10 @@
 /// The body of `POST /v1/cluster/leader`.
-struct LeaderBody: Decodable {
+struct LeaderBody {
     var node: UInt32
-    init(from decoder: any Decoder) throws {
-        let object = try StrictObject(from: decoder, at: "", members: ["node"])
-        guard
-            let node = try object.value(UInt32.self, "node", expected: "a node number"),
-            node > 0
-        else { throw Problem.invalid(field: "node", "must be a node number, 1 or more") }
+    init(_ body: JSONNode) throws(Problem) {
+        let object = try StrictObject(body, members: ["node"])
+        guard let node: UInt32 = try object.integer("node", expected: "a node number"), node > 0
+        else { throw .invalid(field: "node", "must be a node number, 1 or more") }
         self.node = node
     }
 }

@@ -2,7 +2,7 @@ internal import Digest
 package import Verification
 
 /// The body of `PUT /v1/attempts/{attempt}`; every member may be left out.
-struct OpenBody: Decodable {
+struct OpenBody {
     var flow: String?
     var subject: String?
     var expiresIn: UInt32?
@@ -14,49 +14,43 @@ struct OpenBody: Decodable {
     static let none = OpenBody()
     private init() {}
 
-    init(from decoder: any Decoder) throws {
+    init(_ body: JSONNode) throws(Problem) {
         let object = try StrictObject(
-            from: decoder,
-            at: "",
+            body,
             members: ["flow", "subject", "expires_in", "challenge", "targets", "call", "proof"]
         )
-        flow = try object.value(String.self, "flow", expected: "a string")
-        subject = try object.value(String.self, "subject", expected: "a string")
-        expiresIn = try object.value(UInt32.self, "expires_in", expected: "whole seconds")
-        challenge = try object.value(Challenge.self, "challenge", expected: "an object")
-        targets = try object.value(Targets.self, "targets", expected: "an object")
-        call = try object.value(String.self, "call", expected: "a string")
-        proof = try object.value(Bool.self, "proof", expected: "true or false")
+        flow = try object.string("flow")
+        // Before any lookup hashes it.
+        if let flow, !Token.isValid(flow.utf8) {
+            throw .invalid(field: "flow", "no such flow is known")
+        }
+        subject = try object.string("subject")
+        expiresIn = try object.integer("expires_in", expected: "whole seconds, from 10 to 86400")
+        challenge = try object.object("challenge", members: ["digits", "max_tries"])
+            .map(Challenge.init)
+        targets = try object.object("targets", members: Targets.states.map(\.name))
+            .map(Targets.init)
+        call = try object.string("call")
+        proof = try object.flag("proof")
     }
 
-    struct Challenge: Decodable {
+    struct Challenge {
         var digits: String?
         var maxTries: UInt8?
-        init(from decoder: any Decoder) throws {
-            let object = try StrictObject(
-                from: decoder,
-                at: "challenge",
-                members: ["digits", "max_tries"]
-            )
-            digits = try object.value(String.self, "digits", expected: "a string")
-            maxTries = try object.value(UInt8.self, "max_tries", expected: "a number from 1 to 10")
+        init(_ object: StrictObject) throws(Problem) {
+            digits = try object.string("digits")
+            maxTries = try object.integer("max_tries", expected: "a number from 1 to 10")
         }
     }
 
-    struct Targets: Decodable {
+    struct Targets {
+        static let states = AttemptState.allCases.filter(\.isTerminal)
+
         /// Sorted by state.
         var list: [Target] = []
-        init(from decoder: any Decoder) throws {
-            let states = AttemptState.allCases.filter(\.isTerminal)
-            let object = try StrictObject(
-                from: decoder,
-                at: "targets",
-                members: states.map(\.name)
-            )
-            for state in states {
-                guard let url = try object.value(String.self, state.name, expected: "a URL") else {
-                    continue
-                }
+        init(_ object: StrictObject) throws(Problem) {
+            for state in Targets.states {
+                guard let url = try object.string(state.name, expected: "a URL") else { continue }
                 list.append(Target(state: state, url: url))
             }
         }

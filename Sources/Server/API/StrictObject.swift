@@ -1,79 +1,107 @@
-internal import FoundationEssentials
 internal import HTTP
 
-/// Any member name of a JSON object, so that an unknown one can be seen and named.
-struct MemberName: CodingKey {
-    let stringValue: String
-    var intValue: Int? { nil }
-    init(_ name: String) { stringValue = name }
-    init?(stringValue: String) { self.init(stringValue) }
-    init?(intValue: Int) { self.init(String(intValue)) }
-}
-
-/// A JSON object whose members must all be known; `null` counts as absent.
+/// A JSON object whose members must all be known and appear once; `null` counts as absent.
 ///
 /// Errors name the member by its path and never quote a value, since a value may be digits.
+/// Text is compared by its bytes: `==` normalizes it, in quadratic time for combining marks.
 struct StrictObject {
-    private let container: KeyedDecodingContainer<MemberName>
-    private let path: String
+    private let entries: [JSONNode.Entry]
+    private let path: FieldPath
 
-    /// Opens the object; `path` is where it stands in the body, empty for the body itself.
-    init(from decoder: any Decoder, at path: String, members: [String]) throws {
-        do {
-            container = try decoder.container(keyedBy: MemberName.self)
-        } catch {
-            throw Problem.invalid(field: path.isEmpty ? "body" : path, "must be an object")
+    /// Opens the object; `path` is where it stands in the body.
+    init(_ node: JSONNode, at path: FieldPath = .root, members: [String]) throws(Problem) {
+        guard case .object(let entries) = node else { throw .invalid(path, "must be an object") }
+        for (index, entry) in entries.enumerated() {
+            guard members.contains(where: entry.name.hasSameBytes) else {
+                throw .invalid(path.appending(entry.name), "is not a known field")
+            }
+            guard !entries[..<index].contains(where: { $0.name.hasSameBytes(as: entry.name) })
+            else { throw .invalid(path.appending(entry.name), "must appear only once") }
         }
+        self.entries = entries
         self.path = path
-        for key in container.allKeys where !members.contains(key.stringValue) {
-            throw Problem.invalid(
-                field: StrictObject.join(path, StrictObject.shown(key.stringValue)),
-                "is not a known field"
-            )
+    }
+
+    func string(_ name: String, expected: String = "a string") throws(Problem) -> String? {
+        guard let node = node(name) else { return nil }
+        guard case .string(let text) = node else { throw wrong(name, expected) }
+        return text
+    }
+
+    func flag(_ name: String) throws(Problem) -> Bool? {
+        guard let node = node(name) else { return nil }
+        guard case .bool(let value) = node else { throw wrong(name, "true or false") }
+        return value
+    }
+
+    func integer<Value: BinaryInteger>(_ name: String, expected: String) throws(Problem) -> Value? {
+        guard let node = node(name) else { return nil }
+        if case .string = node { throw wrong(name, "\(expected), without quotes") }
+        guard case .integer(let number) = node, let value = Value(exactly: number) else {
+            throw wrong(name, expected)
         }
+        return value
     }
 
-    /// The member's value; `nil` if it is absent or `null`.
-    func value<Value: Decodable>(
-        _ type: Value.Type,
-        _ name: String,
-        expected: StaticString
-    ) throws -> Value? {
-        do {
-            return try container.decodeIfPresent(type, forKey: MemberName(name))
-        } catch let problem as Problem {
-            throw problem
-        } catch {
-            throw Problem.invalid(field: StrictObject.join(path, name), "must be \(expected)")
+    /// The case of an enumeration that a string names.
+    func choice<Value: CaseIterable>(_ name: String, named word: (Value) -> String)
+        throws(Problem) -> Value?
+    {
+        guard let text = try string(name) else { return nil }
+        guard let value = Value.allCases.first(where: { word($0).hasSameBytes(as: text) }) else {
+            throw wrong(name, "one of \(Value.allCases.map(word).joined(separator: ", "))")
         }
+        return value
     }
 
-    static func join(_ path: String, _ name: String) -> String {
-        path.isEmpty ? name : "\(path).\(name)"
+    func object(_ name: String, members: @autoclosure () -> [String]) throws(Problem)
+        -> StrictObject?
+    {
+        guard let node = node(name) else { return nil }
+        return try StrictObject(node, at: path.appending(name), members: members())
     }
 
-    /// An unknown member's name comes from outside; a long one is cut.
-    private static func shown(_ name: String) -> String {
-        name.utf8.count <= 64 ? name : "\(name.prefix(16))…"
+    private func node(_ name: String) -> JSONNode? {
+        let node = entries.first { $0.name.hasSameBytes(as: name) }?.value
+        return if case .null? = node { nil } else { node }
+    }
+
+    private func wrong(_ name: String, _ expected: String) -> Problem {
+        .invalid(path.appending(name), "must be \(expected)")
     }
 }
 
-/// Reads JSON bodies; one a thread, since its decoder is used again and again.
-struct JSONBody {
+extension String {
+    fileprivate func hasSameBytes(as other: String) -> Bool {
+        utf8.count == other.utf8.count && utf8.elementsEqual(other.utf8)
+    }
+}
+
+extension Problem {
+    /// A path may hold names from outside; a long one is cut.
+    fileprivate static func invalid(_ path: FieldPath, _ detail: String) -> Problem {
+        let text = path == .root ? "body" : path.description
+        let isShort = text.utf8.count <= 80
+        return .invalid(
+            field: isShort ? text : "\(String(text.unicodeScalars.prefix(32)))…",
+            detail
+        )
+    }
+}
+
+/// Reads JSON bodies.
+enum JSONBody {
     static let contentType = "application/json"
 
-    private let decoder = JSONDecoder()
-
-    /// Reads a whole body.
+    /// Parses a whole body.
     ///
-    /// - Throws: `Problem` naming the field, or `body` if it is not JSON at all.
-    func read<Body: Decodable>(_ type: Body.Type, _ bytes: [UInt8]) throws(Problem) -> Body {
-        do {
-            return try decoder.decode(type, from: Data(bytes))
-        } catch let problem as Problem {
-            throw problem
+    /// - Throws: `Problem` naming the member whose string is invalid, or else `body`.
+    static func parse(_ bytes: [UInt8]) throws(Problem) -> JSONNode {
+        do throws(JSONSyntaxError) {
+            return try JSONParser.parse(bytes, as: .json).value
         } catch {
-            throw .invalid(field: "body", "must be a JSON object in UTF-8")
+            if let field = error.field { throw .invalid(field, error.problem) }
+            throw .invalid(.root, "must be a JSON object; line \(error.line): \(error.problem)")
         }
     }
 

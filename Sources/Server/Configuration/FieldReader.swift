@@ -1,5 +1,3 @@
-import FoundationEssentials
-
 /// One configuration file while it is read: its text, and all that was found wrong so far.
 final class ConfigurationDocument {
     let file: ConfigurationFile
@@ -14,23 +12,17 @@ final class ConfigurationDocument {
     init(_ file: ConfigurationFile, isSecret: Bool) throws(ConfigurationError) {
         self.file = file
         self.isSecret = isSecret
-        func failure(line: Int? = nil, _ problem: String) -> ConfigurationError {
-            ConfigurationError([.init(file: file.path, line: line, problem: problem)])
-        }
-        guard String(validating: file.bytes, as: UTF8.self) != nil else {
-            throw failure("is not UTF-8")
-        }
-        do throws(SourceMap.SyntaxError) {
-            map = try SourceMap(of: file.bytes)
+        let top: JSONNode.Entry
+        do throws(JSONSyntaxError) {
+            top = try JSONParser.parse(file.bytes, as: .json5)
         } catch {
-            throw failure(line: error.line, error.problem)
+            let field = isSecret ? error.field?.redactingSecrets : error.field
+            throw ConfigurationError([
+                .init(file: file.path, line: error.line, field: field, problem: error.problem)
+            ])
         }
-        let decoder = JSONDecoder()
-        decoder.allowsJSON5 = true
-        guard let root = try? decoder.decode(JSONNode.self, from: Data(file.bytes)) else {
-            throw failure("is not JSON5")
-        }
-        self.root = root
+        root = top.value
+        map = SourceMap(of: top)
         for duplicate in map.duplicates {
             findings.append(
                 .init(
@@ -54,12 +46,7 @@ final class ConfigurationDocument {
         )
     }
     /// A place as a message may name it.
-    ///
-    /// Somebody may write a secret where the name of a field belongs, say `{ "TOKEN": "read" }`. No
-    /// field of a file of secrets has a name as long as a secret must be.
-    func shown(_ path: FieldPath) -> FieldPath {
-        isSecret ? path.redactingNames(from: Secrets.lengths.lowerBound) : path
-    }
+    func shown(_ path: FieldPath) -> FieldPath { isSecret ? path.redactingSecrets : path }
     func line(of path: FieldPath) -> Int { map.line(of: path) }
     var hasFindings: Bool { !findings.isEmpty }
 
@@ -88,8 +75,9 @@ final class FieldReader {
     init(_ document: ConfigurationDocument, _ node: JSONNode, at path: FieldPath) {
         self.document = document
         self.path = path
-        if case .object(let fields) = node {
-            self.fields = fields
+        if case .object(let members) = node {
+            // The document has reported duplicates.
+            fields = Dictionary(members.map { ($0.name, $0.value) }) { first, _ in first }
         } else {
             fields = [:]
             document.report(path, "must be an object, is \(node.kind)")
@@ -199,7 +187,7 @@ final class FieldReader {
             return []
         }
         let place = path.appending(name)
-        return items.enumerated().map { (place.appending($0.offset), $0.element) }
+        return items.enumerated().map { (place.appending($0.offset), $0.element.value) }
     }
 
     /// A list of strings, each with its place in the file.
@@ -227,7 +215,7 @@ final class FieldReader {
     /// An object; absent is empty unless it is required.
     func object(_ name: String, isRequired: Bool = false) -> FieldReader {
         let node = node(name, isRequired: isRequired)
-        return FieldReader(document, node ?? .object([:]), at: path.appending(name))
+        return FieldReader(document, node ?? .object([]), at: path.appending(name))
     }
 
     /// An object whose absence means something; `nil` then.
@@ -240,7 +228,9 @@ final class FieldReader {
     /// Reports each field that nothing has asked for.
     func close() {
         for name in names where !known.contains(name) {
-            let near = known.filter { $0.distance(from: name) <= 2 }.min()
+            let near = known.filter {
+                abs($0.count - name.count) <= 2 && $0.distance(from: name) <= 2
+            }.min()
             let hint =
                 if let near { "did you mean \(near)?" } else {
                     "known fields: \(known.sorted().joined(separator: ", "))"
@@ -248,6 +238,13 @@ final class FieldReader {
             report(name, "is not a field; \(hint)")
         }
     }
+}
+
+extension FieldPath {
+    /// Somebody may write a secret where the name of a field belongs, say `{ "TOKEN": "read" }`.
+    ///
+    /// No field of a file of secrets has a name as long as a secret must be.
+    fileprivate var redactingSecrets: FieldPath { redactingNames(from: Secrets.lengths.lowerBound) }
 }
 
 private func quoted(_ text: String) -> String {

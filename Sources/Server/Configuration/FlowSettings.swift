@@ -180,6 +180,10 @@ extension FlowSettings {
     }
 
     private static func promptProblem(_ text: String) -> String? {
+        guard !text.utf8.contains(where: { $0 == 0x0a || $0 == 0x0d }) else {
+            return
+                "must not contain a line break; to continue on the next line, end the line with \\"
+        }
         // It is spoken through XML or JSON, neither of which carries control characters.
         guard (1...1000).contains(text.utf8.count),
             text.unicodeScalars.allSatisfy({ $0.value >= 0x20 && $0.value != 0x7f })

@@ -189,5 +189,8 @@ struct CallbackBodyTests {
             try ReadConsistency(query: "consistency=maybe")
         }
         #expect(problem.field == "consistency")
+        #expect(throws: Problem.self) {
+            try ReadConsistency(query: "consistency=linearizable&consistency=local")
+        }
     }
 }

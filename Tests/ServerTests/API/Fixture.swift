@@ -49,5 +49,10 @@ enum Fixture {
         Request(method: .post, target: "/", headers: Headers(headers), body: Array(body.utf8))
     }
 
+    /// A letter with pairs of combining marks, which normalization has to sort.
+    static func marks(_ pairs: Int) -> String {
+        "a" + String(repeating: "\u{301}\u{316}", count: pairs)
+    }
+
     static func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
 }
