@@ -44,7 +44,7 @@ paths:
       description: >-
         The body and all its members are optional; the flow supplies the defaults. The response shows the
         attempt as it was opened, even if it has been decided since.
-      security: [{ bearer: [ingest] }]
+      security: [{ bearer: [open] }]
       requestBody:
         required: false
         content:
@@ -81,7 +81,7 @@ paths:
     post:
       operationId: callback
       summary: Report a callback as JSON
-      security: [{ bearer: [ingest] }]
+      security: [{ bearer: [report] }, { bearer: [decide] }]
       parameters:
         - $ref: "#/components/parameters/idempotencyKey"
       requestBody:
@@ -494,7 +494,9 @@ components:
     bearer:
       type: http
       scheme: bearer
-      description: A token of the scope that the route names (ingest, read or operate).
+      description: >-
+        A token with the scope that the route names: open, report, decide, read or operate. The events outcome and
+        cancel need decide, and the others need report. The ingest token has open, report and decide.
   parameters:
     attempt:
       name: attempt
@@ -560,7 +562,7 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     Unauthenticated:
       description: >-
-        The problem unauthenticated: no token, or one that is not known.
+        The problem unauthenticated: no token, or one that is unknown or has expired.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         WWW-Authenticate: { $ref: "#/components/headers/WWW-Authenticate" }
@@ -569,7 +571,7 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     Forbidden:
       description: >-
-        The problem forbidden: the token lacks the scope.
+        The problem forbidden: the token lacks the scope, or its client may not use the attempt's flow.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         WWW-Authenticate: { $ref: "#/components/headers/WWW-Authenticate" }
@@ -917,6 +919,7 @@ components:
               channel: { type: string }
               status: { type: string }
               outcome: { type: string }
+              client: { type: string, description: "The first sender: a client's name, or PROVIDER:KEY for a platform." }
               code: { type: string, enum: [right, wrong, incomplete, duplicate] }
               answered_by: { type: string, enum: [human, machine, fax] }
               turned_away: { const: true, description: The attempt was verified but not for this call. }
@@ -950,6 +953,13 @@ components:
         election_timeout_ms:
           type: [number, "null"]
           description: The current election timeout.
+        configuration:
+          type: object
+          description: >-
+            Fingerprints of this node's settings that should be equal on all nodes, by name, such as
+            allowed_targets, flows.login or secrets.tokens.read. Unset settings are absent. Fingerprints of
+            secrets are keyed with digest_key.
+          additionalProperties: { type: string }
         retention:
           type: object
           description: How long decided attempts are kept, in seconds.

@@ -47,8 +47,11 @@ extension Secrets {
         if !signingKeys.isEmpty {
             values["secrets.signing_keys"] = joined(signingKeys.map { Hex.string($0.bytes) })
         }
-        for case (let section, .object(let members)) in sections {
-            for (name, value) in members { values["secrets.\(section).\(name)"] = value.canonical }
+        for section in sections {
+            guard case .object(let members) = section.value else { continue }
+            for member in members {
+                values["secrets.\(section.name).\(member.name)"] = member.value.canonical
+            }
         }
         let key = HMACKey(algorithm: .sha256, key: digestKey.bytes)
         // No attempt ID has a space, so no message here is that of a code's digest.
@@ -62,17 +65,18 @@ extension Secrets {
 
 extension JSONNode {
     /// A text that ignores the order of members and of list items; `nil` for an empty value.
-    fileprivate var canonical: String? {
+    var canonical: String? {
         let parts: [String] =
             switch self {
-            case .null, .unreadable: []
+            case .null, .fraction, .outOfRange: []
             case .bool(let value): ["\(value)"]
             case .integer(let value): ["\(value)"]
-            case .number(let value): ["\(value)"]
             case .string(let text): [text]
-            case .array(let items): items.compactMap(\.canonical)
+            case .array(let items): items.compactMap(\.value.canonical)
             case .object(let members):
-                members.compactMap { name, value in value.canonical.map { joined([name, $0]) } }
+                members.compactMap { member in
+                    member.value.canonical.map { joined([member.name, $0]) }
+                }
             }
         return parts.isEmpty
             ? nil : joined(parts.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) })

@@ -71,12 +71,13 @@ extension NodeConfiguration {
 
         try document.finish()
         warnings = document.warnings
-        settings = if case .object(let members) = document.root { members } else { [:] }
         guard let http, let peerListen else {
             fatalError("an address is missing but was not reported")
         }
         self.http = http
         self.peerListen = peerListen
+        guard case .object(let members) = document.root else { return }
+        for member in members { settings[member.name] = member.value.canonical }
     }
 
     static let nodeNumbers = 1...65_535

@@ -130,7 +130,7 @@ package struct NodeConfiguration: Sendable {
     package var digestInterval: Duration?
     var warnings: [ConfigurationError.Finding]
     /// The file's top-level members, for telling which ones were edited.
-    var settings: [String: JSONNode]
+    var settings: [String: String] = [:]
 
     /// The scheme of the nodes' `http` addresses.
     package var scheme: String { tls.http == nil ? "http" : "https" }

@@ -9,7 +9,8 @@ extension NodeLoop {
             settings.peer = newer.tls.peer
             if newer.scheme == configuration.scheme { settings.http = newer.tls.http }
         }
-        _ = [newer != nil, reloadCertificates(settings), reloadSecrets()]
+        let results = [newer != nil, reloadCertificates(settings), reloadSecrets()]
+        metrics.history.lastReloadSucceeded = !results.contains(false)
         for warning in (newer ?? configuration).warnings(with: secrets) + tls.warnings {
             log.warning("node", "check the configuration", ["finding": .text(warning)])
         }

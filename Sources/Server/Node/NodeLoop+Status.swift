@@ -24,7 +24,7 @@ extension NodeLoop {
                     appliedIndex: replica.appliedIndex.number,
                     isReachable: true,
                     roundTripMilliseconds: 0,
-                    http: "http://\(peer.http)"
+                    http: "\(configuration.scheme)://\(peer.http)"
                 )
                 own.condition = replica.condition.name
                 let depth = replica.intakeDepth(wall: wall)
@@ -53,7 +53,7 @@ extension NodeLoop {
                 appliedIndex: state?.status?.appliedIndex.number,
                 isReachable: isReachable,
                 roundTripMilliseconds: state?.roundTrip.map { Double($0 / 1000) / 1000 },
-                http: "http://\(peer.http)"
+                http: "\(configuration.scheme)://\(peer.http)"
             )
             if isReachable, let condition = state?.status?.condition {
                 node.condition = condition.name
@@ -247,6 +247,10 @@ extension NodeLoop {
         gauges.isRoutable = routability().status == 200
         gauges.process = .measure()
         gauges.certificateExpiries = tls.expiries.map { ($0.use, UInt64(clamping: $0.seconds)) }
+        gauges.clientExpiries = secrets.clients.compactMap { client in
+            client.expiresAt.map { (client.name, $0.milliseconds / 1000) }
+        }
+        gauges.lastReloadSucceeded = metrics.history.lastReloadSucceeded
         gauges.peers = peers.gauges.map { link in
             var link = link
             let state = replica.peerStates.first { $0.node.number == link.node }

@@ -7,6 +7,7 @@ import Reactor
 package struct MetricsHistory: Sendable {
     /// The last value of each cumulative series, by name and labels.
     var totals: [[UInt8]: UInt64] = [:]
+    var lastReloadSucceeded = true
     let startMilliseconds = Clock.wallMilliseconds()
     private let start = Clock.monotonic()
 
