@@ -72,6 +72,20 @@ let package = Package(
             ]
         ),
 
+        // The commit in `verdict --version`.
+        .plugin(
+            name: "StampCommit",
+            capability: .buildTool(),
+            path: "Sources/StampCommit",
+            exclude: ["stamp.sh"]
+        ),
+        .target(
+            name: "BuildInfo",
+            // Optimisation would inline the commit into importers, and each commit would rebuild them.
+            swiftSettings: strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))],
+            plugins: ["StampCommit"]
+        ),
+
         // Effects.
         room("TLS", ["CLibSSL"]),
         room("Reactor", ["CLinux", "Journal", "TLS"]),
@@ -86,7 +100,8 @@ let package = Package(
             name: "verdict",
             dependencies: [
                 "Server", "Reactor", "Journal", "Store", "HTTP", "Digest", "Providers", "Raft",
-                "Replica", "Simulator", "Chaos", "Verification", "Backup", "TLS",
+                "Replica", "Simulator", "Chaos", "Verification", "Backup", "TLS", "BuildInfo",
+                "CLinux",
             ],
             swiftSettings: strict
         ),

@@ -1,3 +1,4 @@
+import BuildInfo
 import Server
 
 /// All commands, in the order of the help.
@@ -32,7 +33,7 @@ package enum Commands {
             return .done
         }
         if first == "--version" {
-            Terminal.print("verdict \(VerdictVersion.text)")
+            Terminal.print("verdict \(VerdictVersion.text) (commit \(BuildInfo.commit()))")
             return .done
         }
         guard let command = all.first(where: { words.starts(with: $0.words) }) else {
