@@ -40,6 +40,13 @@ struct clinux_origin clinux_origin(int descriptor);
 /// once they were looked at, the next write has to change the inode (Linux 6.13 and later).
 int clinux_is_removed(int descriptor);
 
+/// Starts the program `arguments[0]`, found in PATH, and returns its process ID, or -1 and errno.
+///
+/// Unlike posix_spawn, it has the kernel kill the child when the calling thread ends. The child
+/// has its own process group and no blocked signals. It reads /dev/null and appends both of its
+/// outputs to the file `output`.
+int clinux_spawn(char *const arguments[], char *const environment[], const char *output);
+
 /// epoll_ctl with a 64-bit token.
 int clinux_epoll_control(int epoll, int operation, int descriptor, uint32_t mask, uint64_t token);
 

@@ -1,6 +1,8 @@
+import CLinux
 import Glibc
+import Reactor
 
-/// A process that a run has started; nothing of it is left when this value goes.
+/// A process that a run has started; nothing of it is left when this value goes or this process dies.
 final class HarnessProcess {
     let pid: pid_t
     /// How it ended: its exit status, or 128 and the signal; `nil` while it runs.
@@ -9,33 +11,12 @@ final class HarnessProcess {
     /// Starts a program, named by its path or found in PATH, with its arguments.
     ///
     /// Both its outputs are appended to a file; `more` is added to this process's environment.
+    /// In a process group of its own, it does not receive the Ctrl-C that is meant for this process.
     init(
         _ words: [String],
         environment more: [String] = [],
         output: String
     ) throws(CommandFailure) {
-        var actions = unsafe posix_spawn_file_actions_t()
-        unsafe posix_spawn_file_actions_init(&actions)
-        defer { unsafe posix_spawn_file_actions_destroy(&actions) }
-        let flags = O_WRONLY | O_CREAT | O_APPEND
-        unsafe posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
-        unsafe posix_spawn_file_actions_addopen(&actions, 1, output, flags, 0o600)
-        unsafe posix_spawn_file_actions_adddup2(&actions, 1, 2)
-
-        // Signals that this process has blocked are not the other's business; and in a group of its
-        // own it does not hear the Ctrl-C that is meant for this one.
-        var attributes = posix_spawnattr_t()
-        unsafe posix_spawnattr_init(&attributes)
-        defer { unsafe posix_spawnattr_destroy(&attributes) }
-        var nothing = sigset_t()
-        unsafe sigemptyset(&nothing)
-        unsafe posix_spawnattr_setsigmask(&attributes, &nothing)
-        unsafe posix_spawnattr_setpgroup(&attributes, 0)
-        unsafe posix_spawnattr_setflags(
-            &attributes,
-            Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETPGROUP)
-        )
-
         var variables: [UnsafeMutablePointer<CChar>?] = unsafe []
         var place = unsafe environ
         while let variable = unsafe place.pointee {
@@ -49,17 +30,13 @@ final class HarnessProcess {
             unsafe variables.forEach { unsafe free($0) }
             unsafe arguments.forEach { unsafe free($0) }
         }
-        var number: pid_t = 0
-        let code = unsafe posix_spawnp(
-            &number,
-            words[0],
-            &actions,
-            &attributes,
-            arguments,
-            variables
-        )
-        guard code == 0 else {
-            throw CommandFailure(.no, "\(words[0]) cannot be started: errno \(code)")
+        let number = unsafe clinux_spawn(arguments, variables, output)
+        guard number > 0 else {
+            let code = errno
+            throw CommandFailure(
+                .no,
+                "\(SystemError("start \(words[0]) with its output in \(output)", code: code))"
+            )
         }
         pid = number
     }
