@@ -4,11 +4,20 @@ import Server
 
 // The steps that bring a local cluster up.
 extension LocalCluster {
+    static let defaultNodes = 3
+    static let defaultBasePort = 8100
+
+    /// The values of `--nodes` and `--base-port`.
+    static func layout(_ arguments: Arguments) throws(CommandFailure) -> (count: Int?, port: Int?) {
+        (
+            try arguments.integer("--nodes", 1...maxNodes),
+            try arguments.integer("--base-port", 1...65_535 - peerPortOffset - maxNodes)
+        )
+    }
+
     /// Creates the cluster, or checks that the existing one matches the options.
     func createIfMissing(_ arguments: Arguments) throws(CommandFailure) {
-        let count = try arguments.integer("--nodes", 1...LocalCluster.maxNodes)
-        let highest = 65_535 - LocalCluster.peerPortOffset - LocalCluster.maxNodes
-        let port = try arguments.integer("--base-port", 1...highest)
+        let (count, port) = try LocalCluster.layout(arguments)
         if ClusterFile.access(clusterFile) {
             let file = try load()
             let first = file.nodes[0].origin
@@ -19,22 +28,46 @@ extension LocalCluster {
                 throw CommandFailure(
                     .usage,
                     "\(directory) holds a cluster of \(file.nodes.count) nodes, the first "
-                        + "at \(file.nodes[0].http); use --fresh to replace it"
+                        + "at \(file.nodes[0].http); omit --nodes and --base-port to keep it, "
+                        + "or use another directory (in a checkout, cluster/up --fresh replaces it)"
                 )
             }
             return
         }
-        try create(nodes: count ?? 3, basePort: port ?? 8100, servesHTTPS: arguments.has("--tls"))
+        try create(
+            nodes: count ?? Self.defaultNodes,
+            basePort: port ?? Self.defaultBasePort,
+            servesHTTPS: arguments.has("--tls")
+        )
     }
 
-    /// Polls `path` on each of `members` until all have responded with 200.
-    func wait(for members: [ClusterFile.Node], of file: ClusterFile, path: String, seconds: Int)
+    /// Changes a node's entry in `cluster.json`.
+    func update(node number: Int, _ change: (inout ClusterFile.Node) -> Void) throws(CommandFailure)
+    {
+        try locked { () throws(CommandFailure) in
+            var file = try load()
+            _ = try file.node(number)
+            for index in file.nodes.indices where file.nodes[index].node == number {
+                change(&file.nodes[index])
+            }
+            try save(file)
+        }
+    }
+
+    /// Polls `path` on each of `members` until all have responded with 200 or the wait is cancelled.
+    func wait(
+        for members: [ClusterFile.Node],
+        of file: ClusterFile,
+        path: String,
+        seconds: Int,
+        isCancelled: () -> Bool = { false }
+    )
         throws(CommandFailure)
     {
         var waiting = members
         var excludedSince: [Int: ContinuousClock.Instant] = [:]
         let deadline = ContinuousClock.now + .seconds(seconds)
-        while true {
+        while !isCancelled() {
             var reasons: [String] = []
             var left: [ClusterFile.Node] = []
             for node in members where process(of: node) == nil {

@@ -1,6 +1,8 @@
 /// What the scripts in `cluster/` are made of; they keep files and processes apart from shell.
 enum LocalCommands {
-    static let all = [initialize, nodes, process, setProcess, waitFor, token, welcome]
+    static let all = [
+        LocalUpCommand.command, initialize, nodes, process, setProcess, waitFor, token, welcome,
+    ]
 
     private static let directory = Command.Option(
         name: "--dir",
@@ -83,14 +85,7 @@ enum LocalCommands {
         let cluster = try LocalCluster(arguments)
         let number = try number(arguments)
         let pid = try arguments.required("--pid", 0...Int(Int32.max))
-        try cluster.locked { () throws(CommandFailure) in
-            var file = try cluster.load()
-            _ = try file.node(number)
-            for index in file.nodes.indices where file.nodes[index].node == number {
-                file.nodes[index].pid = pid == 0 ? nil : Int32(pid)
-            }
-            try cluster.save(file)
-        }
+        try cluster.update(node: number) { $0.pid = pid == 0 ? nil : Int32(pid) }
         return .done
     }
 
