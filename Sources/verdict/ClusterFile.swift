@@ -87,7 +87,7 @@ package struct ClusterFile: Codable, Sendable {
         guard access(path) else {
             throw CommandFailure(
                 .unreachable,
-                "\(path) does not exist; start a cluster with cluster/up, or name one with --cluster"
+                "\(path) does not exist; start a cluster with verdict local up, or name one with --cluster"
             )
         }
         return try load(path)

@@ -35,7 +35,7 @@ struct LocalCluster {
         guard ClusterFile.access(clusterFile) else {
             throw CommandFailure(
                 .no,
-                "there is no cluster in \(directory); start one with cluster/up"
+                "there is no cluster in \(directory); start one with verdict local up"
             )
         }
         return try ClusterFile.load(clusterFile)
@@ -80,7 +80,7 @@ struct LocalCluster {
             )
             .files(at: keyPairStem(of: node.node)).replace()
             try makeDirectory(data(of: node.node))
-            try configure(node, of: nodes, cluster: name, writer: "cluster/up", settings: flows)
+            try configure(node, of: nodes, cluster: name, writer: "verdict", settings: flows)
         }
         try save(
             ClusterFile(
