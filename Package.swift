@@ -72,7 +72,7 @@ let package = Package(
             ]
         ),
 
-        // The commit in `verdict --version`.
+        // The commit in `verdict --version`. SwiftPM notices an edit of the plugin only once this file changes.
         .plugin(
             name: "StampCommit",
             capability: .buildTool(),

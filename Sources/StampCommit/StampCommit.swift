@@ -1,24 +1,25 @@
 import Foundation
 import PackagePlugin
 
-/// Runs `stamp.sh` before every build.
+/// Runs `stamp.sh` in every build.
 ///
-/// The manifest cannot ask git instead: SwiftPM caches its result, so the commit would be stale.
+/// Neither the manifest nor a prebuild command can do this: SwiftPM caches the results of both, so the
+/// commit would be stale.
 @main
 struct StampCommit: BuildToolPlugin {
-    func createBuildCommands(context: PluginContext, target: any Target) -> [Command] {
-        let root = context.package.directoryURL
+    func createBuildCommands(context: PluginContext, target: any Target) throws -> [Command] {
+        let root = context.package.directoryURL.path
         let output = context.pluginWorkDirectoryURL
+        // The script changes this input each time, so the command is never up to date.
+        let trigger = output.appending(path: "trigger")
+        try Data().write(to: trigger)
         return [
-            .prebuildCommand(
-                displayName: "Record the commit",
+            .buildCommand(
+                displayName: "Recording the commit",
                 executable: URL(filePath: "/bin/sh"),
-                arguments: [root.path + "/Sources/StampCommit/stamp.sh", root.path, output.path],
-                // git needs PATH, and HOME for the user's safe.directory setting.
-                environment: ProcessInfo.processInfo.environment.filter {
-                    ["PATH", "HOME"].contains($0.key)
-                },
-                outputFilesDirectory: output
+                arguments: [root + "/Sources/StampCommit/stamp.sh", root, output.path],
+                inputFiles: [trigger],
+                outputFiles: [output.appending(path: "StampedCommit.swift")]
             )
         ]
     }

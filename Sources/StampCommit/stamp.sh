@@ -17,3 +17,6 @@ case $commit in *Format*) commit=unknown ;; esac
 file=$2/StampedCommit.swift
 text="func stampedCommit() -> String { \"$commit\" }"
 [ -f "$file" ] && [ "$(cat "$file")" = "$text" ] || printf '%s\n' "$text" >"$file"
+
+# Makes the next build run this script again; see StampCommit.swift.
+touch "$2/trigger"
