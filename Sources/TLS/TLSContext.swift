@@ -2,7 +2,7 @@ internal import CLibSSL
 
 /// The settings that connections share; immutable once made, so OpenSSL lets threads share it.
 @safe package final class TLSContext: Sendable {
-    /// For TLS 1.2: forward secrecy and AEAD only. All suites of TLS 1.3 have both.
+    /// For TLS 1.2: forward secrecy and AEAD only, as all suites of TLS 1.3 have.
     private static let ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20"
 
     nonisolated(unsafe) let pointer: OpaquePointer

@@ -55,7 +55,8 @@ extension ClusterTests {
                 )
                 #expect(bench.status == 0, "\(bench.errors)")
                 #expect(
-                    try cluster.command(["backup", "--to", cluster.directory + "/copy"] + at).status == 0
+                    try cluster.command(["backup", "--to", cluster.directory + "/copy"] + at).status
+                        == 0
                 )
                 try cluster.edit(cluster.clusterFile) { $0.replacing("\"ca\"", with: "\"unused\"") }
                 let refused = try cluster.command(["attempt", "show", "va_1"] + at)
