@@ -1,3 +1,4 @@
+import CLinux
 import Glibc
 
 /// What became of reading from or writing to a socket.
