@@ -369,11 +369,13 @@ final class PeerTransport {
         }
     }
 
-    /// Closes the oldest unidentified connection at the limit, so that a flood cannot keep a real peer out.
+    /// At the limit, closes the oldest unidentified connection, silent ones first, so that a flood cannot keep a real peer out.
     private func evictUnidentified() {
         let waiting = inbound.compactMap { $0 }.filter { $0.peer == nil }
         guard waiting.count >= PeerTransport.maxUnidentified,
-            let oldest = waiting.min(by: { $0.since < $1.since })
+            let oldest = waiting.min(by: {
+                ($0.hasBegun ? 1 : 0, $0.since) < ($1.hasBegun ? 1 : 0, $1.since)
+            })
         else { return }
         close(oldest, nil)
         guard floodLoggedAt.map({ $0.advanced(by: .seconds(10)) <= now }) ?? true else { return }
@@ -388,6 +390,8 @@ final class PeerTransport {
         guard let connection = inbound[PollToken.slot(token)],
             connection.generation == PollToken.generation(token)
         else { return }
+        // A handshake message that the socket did not take at once.
+        if connection.stream.interest.contains(.write) { _ = connection.stream.flush() }
         if !connection.hasBegun, let byte = connection.stream.peek() {
             connection.hasBegun = true
             do throws(TLSError) {
