@@ -12,7 +12,12 @@ struct AuditLog {
     /// By cause, which holds no text from a request.
     private var causes: [String: (quietUntil: Instant, leftOut: UInt64)] = [:]
 
-    init(_ log: Log) { self.log = log }
+    /// An audit trail must not depend on `log.level`.
+    init(_ log: Log) {
+        var log = log
+        log.level = min(log.level, .info)
+        self.log = log
+    }
 
     /// Written before the action, which may outlast its connection or the process.
     func operatorAction(_ route: RouteKind, node: UInt32?, by client: String, from remote: String?)
