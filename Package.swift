@@ -147,7 +147,10 @@ let package = Package(
         tests(of: "Repository", ["verdict"]),
         tests(
             of: "Command",
-            ["verdict", "Server", "HTTP", "Providers", "Verification", "Replica", "Simulator"]
+            [
+                "verdict", "Server", "HTTP", "Providers", "Verification", "Replica", "Simulator",
+                "TLS",
+            ]
         ),
     ]
 )

@@ -1,4 +1,5 @@
 #pragma once
+#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -11,13 +12,14 @@ static const uint64_t clibssl_options =
 
 static inline EVP_PKEY *clibssl_generate_p256(void) { return EVP_EC_gen("P-256"); }
 
-/// The certificate's URI name with this index, or NULL; the caller frees it with ASN1_STRING_free.
-static inline ASN1_STRING *clibssl_copy_uri(const X509 *certificate, int index) {
+/// The certificate's alternative name of a GEN_ type with this index, or NULL; the caller frees it with ASN1_STRING_free.
+/// The type must be one whose value is a string.
+static inline ASN1_STRING *clibssl_copy_name(const X509 *certificate, int type, int index) {
     GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
     ASN1_STRING *found = NULL;
     for (int at = 0; at < sk_GENERAL_NAME_num(names) && !found; at++) {
         GENERAL_NAME *name = sk_GENERAL_NAME_value(names, at);
-        if (name->type == GEN_URI && index-- == 0) found = ASN1_STRING_dup(name->d.uniformResourceIdentifier);
+        if (name->type == type && index-- == 0) found = ASN1_STRING_dup(name->d.ia5);
     }
     GENERAL_NAMES_free(names);
     return found;

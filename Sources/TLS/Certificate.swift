@@ -28,15 +28,29 @@ internal import CLibSSL
     package var validUntil: Int { unsafe seconds(X509_get0_notAfter(pointer)) }
 
     /// The URIs among its subject alternative names.
-    package var uris: [String] {
-        var found: [String] = []
-        while found.count < 16, let uri = unsafe clibssl_copy_uri(pointer, Int32(found.count)) {
-            defer { unsafe ASN1_STRING_free(uri) }
+    package var uris: [String] { names(GEN_URI).map { String(decoding: $0, as: UTF8.self) } }
+
+    /// The DNS names and IP addresses among them.
+    package var hosts: [String] {
+        let addresses = names(GEN_IPADD).filter { $0.count == 4 || $0.count == 16 }.map { bytes in
+            var text = [CChar](repeating: 0, count: 64)
+            _ = unsafe inet_ntop(bytes.count == 4 ? AF_INET : AF_INET6, bytes, &text, 64)
+            return text.prefix { $0 != 0 }.map { UInt8($0) }
+        }
+        return (names(GEN_DNS) + addresses).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    private func names(_ type: Int32) -> [[UInt8]] {
+        var found: [[UInt8]] = []
+        while found.count < 64,
+            let name = unsafe clibssl_copy_name(pointer, type, Int32(found.count))
+        {
+            defer { unsafe ASN1_STRING_free(name) }
             let bytes = unsafe UnsafeBufferPointer(
-                start: ASN1_STRING_get0_data(uri),
-                count: Int(ASN1_STRING_length(uri))
+                start: ASN1_STRING_get0_data(name),
+                count: Int(ASN1_STRING_length(name))
             )
-            found.append(unsafe String(decoding: bytes.prefix(256), as: UTF8.self))
+            found.append(unsafe Array(bytes.prefix(256)))
         }
         return found
     }

@@ -70,8 +70,9 @@ struct LocalCluster {
               },
             """
         try makeDirectory(directory)
+        // First, and never over another CA: the directory may belong to a real cluster.
+        try authority.files(in: directory).create()
         try write(secrets.document(twilio: twilio), to: secretsFile, mode: 0o600)
-        try authority.files(in: directory).replace()
         for node in nodes {
             try authority.issue(
                 node: node.node,

@@ -1,6 +1,7 @@
 import FoundationEssentials
 import Providers
 import Server
+import TLS
 import Testing
 import verdict
 
@@ -60,6 +61,10 @@ final class InitTests {
         #expect(run("init", ["--cluster", "prod"] + nodes) == .no)
         #expect(run("certificate ca", ["--cluster", "prod"]) == .no)
         #expect(run("certificate issue", ["--node", "1", "--host", "a.example"]) == .done)
+        #expect(run("certificate issue", ["--node", "1"]) == .done)
+        let hosts = try PEMFiles.certificates("\(directory)/node-1/node.pem")[0].hosts
+        #expect(hosts == ["a.example", "verdict.internal", "10.0.0.1"])
+        #expect(Commands.run(["local", "init", "--dir", "\(directory)/node-1"]) == .no)
         #expect(try kept.map(bytes) == before && bytes("node-1/node.pem") != old)
         #expect(Commands.run(["check-config", "\(directory)/node-1/verdict.json5"]) == .done)
     }

@@ -37,7 +37,8 @@ enum CertificateCommands {
         summary: "issue or renew a node's certificate",
         details: """
             Writes a new key and certificate to DIR/node-N/node.key and node.pem, replacing the old ones. The
-            certificate is for the node's host in DIR/cluster.json, if there is one, and for each --host.
+            certificate is for the node's host in DIR/cluster.json, the hosts of the certificate that it replaces,
+            and each --host.
             """,
         options: [
             directory,
@@ -74,16 +75,17 @@ enum CertificateCommands {
             hosts.append(host)
         }
         let authority = try ClusterAuthority(loadingFrom: directory)
-        let identity = try authority.issue(node: node, hosts: hosts, days: days)
         // In a cluster on this machine, node-N is the data directory.
         let isLocal = ClusterFile.access(local.configuration(of: node))
         let stem = isLocal ? local.keyPairStem(of: node) : "\(directory)/node-\(node)/node"
+        hosts += ((try? PEMFiles.certificates("\(stem).pem"))?[0].hosts ?? []).compactMap(parseHost)
+        let identity = try authority.issue(node: node, hosts: hosts, days: days)
         try identity.files(at: stem).replace()
         let until = min(identity.certificate.validUntil, authority.identity.certificate.validUntil)
         Terminal.print(
             """
             Wrote \(stem).pem and .key for node \(node) of \(authority.cluster), valid until \(PEMFiles.time(until)).
-            Hosts: \((hosts + [ClusterAuthority.sharedName]).joined(separator: ", "))
+            Hosts: \(identity.certificate.hosts.joined(separator: ", "))
             Copy both files to the node, then send it SIGHUP (systemctl reload verdict).
             """
         )
