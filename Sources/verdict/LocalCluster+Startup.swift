@@ -32,7 +32,7 @@ extension LocalCluster {
                         + "or use another directory (in a checkout, cluster/up --fresh replaces it)"
                 )
             }
-            return
+            return try completeCertificates(of: file)
         }
         try create(
             nodes: count ?? Self.defaultNodes,

@@ -1,6 +1,7 @@
 import Digest
 import Glibc
 import Server
+import TLS
 
 /// The files of a cluster on this machine, all under one directory.
 ///
@@ -74,12 +75,7 @@ struct LocalCluster {
         try authority.files(in: directory).create()
         try write(secrets.document(twilio: twilio), to: secretsFile, mode: 0o600)
         for node in nodes {
-            try authority.issue(
-                node: node.node,
-                hosts: ["127.0.0.1", "localhost"],
-                days: ClusterAuthority.days
-            )
-            .files(at: keyPairStem(of: node.node)).replace()
+            try certify(node.node, by: authority)
             try makeDirectory(data(of: node.node))
             try configure(node, of: nodes, cluster: name, writer: "verdict", settings: flows)
         }
@@ -92,6 +88,31 @@ struct LocalCluster {
             )
         )
         return name
+    }
+
+    private func certify(_ node: Int, by authority: ClusterAuthority) throws(CommandFailure) {
+        let hosts = ["127.0.0.1", "localhost"]
+        try authority.issue(node: node, hosts: hosts, days: ClusterAuthority.days).files(
+            at: keyPairStem(of: node)
+        ).replace()
+    }
+
+    /// Issues the certificates that a copied or renamed cluster lacks; scripts from before TLS know nothing of them.
+    func completeCertificates(of file: ClusterFile) throws(CommandFailure) {
+        for node in file.nodes.map(\.node) {
+            let path = "\(keyPairStem(of: node)).pem"
+            guard let settings = try? NodeConfiguration.load(configuration(of: node)),
+                settings.tls.peer?.keyPair.certificate == path
+            else { continue }
+            let uri = TLSSettings.uri(cluster: settings.cluster, node: settings.node)
+            if (try? PEMFiles.certificates(path))?[0].uris.contains(uri) == true { continue }
+            if !ClusterFile.access("\(directory)/ca.pem") {
+                try ClusterAuthority(creatingFor: settings.cluster).files(in: directory).create()
+            }
+            var authority = try ClusterAuthority(loadingFrom: directory)
+            authority.cluster = settings.cluster
+            try certify(node, by: authority)
+        }
     }
 
     func save(_ file: ClusterFile) throws(CommandFailure) {

@@ -59,6 +59,10 @@ extension ClusterTests {
                         .replacingFirst("journal: {", with: "journal: { may_move: true,")
                 }
             }
+            // As `cluster/up` does; it issues certificates for the new name.
+            try #require(
+                try cluster.command("local", "init", "--dir", cluster.directory).status == 0
+            )
         }
 
         private func restore(_ backup: String, to cluster: LocalCluster) throws {

@@ -9,7 +9,7 @@ struct ClusterAuthority {
     static let days = 3650
     static let nodeDays = 365
 
-    let cluster: String
+    var cluster: String
     let identity: TLSIdentity
 
     init(creatingFor cluster: String) throws(CommandFailure) {
