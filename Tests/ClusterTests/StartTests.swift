@@ -20,6 +20,8 @@ extension ClusterTests {
                 try cluster.edit(cluster.configuration(of: 1)) {
                     $0.replacingFirst("cluster: \"\(name)\"", with: "cluster: \"other\"")
                 }
+                // Else its certificate would be refused first.
+                try cluster.setPeerTLS(nil, at: 1)
                 try cluster.start(1)
                 #expect(try cluster.child(1).exitStatus() == 1)
                 log = try cluster.log(1)
@@ -27,6 +29,7 @@ extension ClusterTests {
                 #expect(log.contains(name) && log.contains("other"), "\(log)")
 
                 // Nothing was done to the data: under its own name the node comes back.
+                try cluster.setPeerTLS("require", at: 1)
                 try cluster.edit(cluster.configuration(of: 1)) {
                     $0.replacingFirst("cluster: \"other\"", with: "cluster: \"\(name)\"")
                 }
