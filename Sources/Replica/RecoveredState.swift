@@ -254,7 +254,7 @@ extension RecoveredState {
             )
         }
         let records = manifest.runs.reduce(0) { $0 + $1.records }
-        machine.reservePlaces(min(records, Int(clamping: manifest.attempts)))
+        machine.reservePlaces(records)
         var open: [RecordPlace] = []
         let hash = machine.hash
         try store.forEachRecord(on: &disk, hash) { place, isOpen in
@@ -276,7 +276,7 @@ extension RecoveredState {
     }
 
     private static func isLoaded(_ entry: Entry, _ machine: borrowing StateMachine) -> Bool {
-        guard entry.kind == .command, machine.settledCount > 0 else { return true }
+        guard entry.kind == .command, machine.mayNeedLoads else { return true }
         var places: [RecordPlace] = []
         machine.unloaded(forCommand: entry.payload, into: &places)
         return places.isEmpty

@@ -82,6 +82,10 @@ package struct ReplicaConfiguration: Sendable {
         package var merge = MergePolicy()
         /// How long attempts are kept; a leader proposes it where the state has something else.
         package var retention: RetentionSettings?
+        /// A random number that a leader proposes where the feed has no origin; nil: it proposes nothing for the feed.
+        package var feedOrigin: UInt64?
+        /// Names of webhook endpoints; a leader registers those that the state lacks.
+        package var webhooks: [String] = []
         package init() {}
 
         /// Whether a start has replayed as much as it may without a checkpoint.

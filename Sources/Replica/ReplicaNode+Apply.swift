@@ -84,7 +84,7 @@ extension ReplicaNode {
             let isRepeat = intake.meets(callback)
             noteIntake(callback, result, at: entry.index)
             if isRepeat { result.becomeRepeat() }
-        case .open, .defineFlow, .tick: break
+        case .open, .defineFlow, .tick, .feedOrigin, .unlock, .webhook: break
         }
         // A state that is not to be trusted answers nobody: who waits is answered by its deadline.
         guard isServing, let id = command.request else { return }

@@ -70,7 +70,7 @@ package struct ReplicaNode: ~Copyable {
     /// The next entry to be applied waits for a load.
     var isApplyBlocked = false
     /// Attempts whose waiters were told in this turn or the last, and are asked for right after.
-    var served: [AttemptID] = []
+    var served: [RecordKey] = []
     var servedBefore = 0
     /// Used over and over, to save allocations.
     var placesToLoad: [RecordPlace] = []
@@ -217,6 +217,7 @@ package struct ReplicaNode: ~Copyable {
         proposer.applied(through: appliedIndex)
         proposeTickIfDue(at: now, wall: wall)
         proposeSettingsIfDue()
+        proposeFeedSetupIfDue()
         drainIntake(at: now)
         askForIntake(at: now)
         sendRequests(at: now, wall: wall)

@@ -292,7 +292,9 @@ extension Command {
         switch self {
         case .open(let open): open.attempt
         case .callback(let callback): callback.attempt
-        case .defineFlow, .repeats, .tick, .readmit, .checkDigest, .settings: nil
+        case .defineFlow, .repeats, .tick, .readmit, .checkDigest, .settings, .feedOrigin, .unlock,
+            .webhook:
+            nil
         }
     }
 }

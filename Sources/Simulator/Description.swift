@@ -129,6 +129,9 @@ extension World {
             case .tick: "tick"
             case .settings(let settings): "\(settings)"
             case .readmit(let readmission): "let node \(readmission.node) in"
+            case .feedOrigin: "feed origin"
+            case .unlock(let unlock): "unlock \(unlock.subject)"
+            case .webhook(let command): "webhook \(command.name): \(command.action)"
             case .checkDigest(let mark): "digest of \(mark?.index.number ?? 0)"
             case nil: "nothing"
             }

@@ -110,7 +110,8 @@ struct DomainModel {
             kept.settings = settings
             kept.pass(time)
             return .noted
-        case .repeats, .tick, .readmit, .checkDigest, nil: return .noted
+        case .repeats, .tick, .readmit, .checkDigest, .feedOrigin, .unlock, .webhook, nil:
+            return .noted
         }
     }
 

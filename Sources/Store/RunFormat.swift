@@ -219,6 +219,8 @@ package struct FooterEntry: Hashable, Sendable {
     package var length: Int
     package var isOpen: Bool
 
+    package var isIndex: Bool { ordinal >= RecordPlace.indexOrdinalBit }
+
     static let size = 24
     static let offsetUnit = 8
     static let lengthUnit = 16

@@ -208,7 +208,8 @@ package struct StateInspection: Sendable {
         _ at: Int,
         _ check: RecordCheck?
     ) throws(JournalError) {
-        guard entry.ordinal < manifest?.attempts ?? 0 else {
+        let count = entry.isIndex ? check?.indexRecords ?? .max : manifest?.attempts ?? 0
+        guard entry.ordinal & ~RecordPlace.indexOrdinalBit < count else {
             throw .damaged(
                 file: run.file,
                 offset: entry.offset,
@@ -221,7 +222,7 @@ package struct StateInspection: Sendable {
         } catch {
             throw JournalError(error, in: run.file, at: entry.offset)
         }
-        runs[at].newest += 1
+        if !entry.isIndex { runs[at].newest += 1 }
         if entry.isOpen { runs[at].open += 1 }
     }
 
@@ -260,12 +261,14 @@ package struct StateInspection: Sendable {
 /// Decodes the newest version of each attempt, and adds it to what the state comes to.
 private final class RecordCheck {
     let retention: Retention
+    let indexRecords: UInt64
     private var seen = OrdinalSet()
     private var sum: StateSum
     private let body: ((AttemptOutline) -> Void)?
 
     init(_ machine: consuming StateMachine, _ body: ((AttemptOutline) -> Void)?) {
         retention = machine.retention
+        indexRecords = machine.indexRecordCount
         sum = StateSum(machine)
         self.body = body
     }

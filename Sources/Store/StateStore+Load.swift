@@ -195,8 +195,7 @@ extension StateStore {
             let damage = try FooterReader.forEachEntry(of: run, hash, on: &disk) { entry in
                 guard seen.insert(entry.ordinal) else { return }
                 live += entry.length
-                let location = location(of: entry, in: handle)
-                body(RecordPlace(hash: entry.hash, location: location), entry.isOpen)
+                body(place(of: entry, in: handle), entry.isOpen)
             }
             if let damage { mended.append("\(damage)") }
             held[handle]?.liveBytes = live
@@ -372,6 +371,8 @@ struct OrdinalSet {
 
     /// - Returns: false if it was in already.
     mutating func insert(_ ordinal: UInt64) -> Bool {
+        // The top bit marks index records; rotating it down keeps the numbers dense.
+        let ordinal = ordinal << 1 | ordinal >> 63
         let chunk = Int(ordinal >> Self.chunkBits)
         while chunks.count <= chunk { chunks.append([]) }
         if chunks[chunk].isEmpty {

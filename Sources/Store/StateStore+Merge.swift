@@ -123,7 +123,11 @@ extension StateStore {
     package func liveBytes(of handle: Int) -> Int { held[handle]?.liveBytes ?? 0 }
 
     package func place(of entry: FooterEntry, in handle: Int) -> RecordPlace {
-        RecordPlace(hash: entry.hash, location: location(of: entry, in: handle))
+        RecordPlace(
+            hash: entry.hash,
+            location: location(of: entry, in: handle),
+            isIndex: entry.isIndex
+        )
     }
 
     /// The records that lie in a piece of a run.

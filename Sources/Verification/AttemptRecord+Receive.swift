@@ -10,7 +10,8 @@ extension AttemptRecord {
     mutating func receive(
         _ callback: Callback,
         at moment: Moment,
-        limits: VerificationLimits
+        limits: VerificationLimits,
+        isSubjectLocked: Bool = false
     ) -> Receipt {
         let callback = identified(callback, limits: limits)
         if let first = position(of: callback.key) {
@@ -26,12 +27,15 @@ extension AttemptRecord {
             let decision = Decision(disposition: .repeated, answer: answer(toCallback: first))
             return .decided(decision, isCounted: isCounted)
         }
-        let check = check(callback)
-        let claim = EventTable.claim(
+        var check = check(callback)
+        var claim = EventTable.claim(
             of: callback.event,
             outcome: callback.outcome,
             digitsAreRight: isRight(callback.digits)
         )
+        if isSubjectLocked, check != nil, check != .duplicate {
+            (check, claim) = (.locked, .rejected)
+        }
         let call = callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil
         // No bound blocks a decision. Tries and incomplete entries have bounds of their own.
         let isBounded =

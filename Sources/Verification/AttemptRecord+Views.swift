@@ -4,7 +4,7 @@ extension AttemptRecord {
         let line = callbacks[position]
         let prompt: Prompt =
             switch line.check {
-            case nil, .right: .first
+            case nil, .right, .locked: .first
             case .wrong, .duplicate: .retry
             case .incomplete: .incomplete
             }

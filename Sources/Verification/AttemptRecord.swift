@@ -75,6 +75,9 @@ struct AttemptRecord: Sendable {
     var proofKey: String?
     /// Fixed by the verifying entry; outlasts the retention time.
     var verifiedCall: String?
+    var salt = Salt.zero
+    /// Links a subject's attempts, newest first.
+    var previousOfSubject: AttemptID?
 
     init(_ open: OpenAttempt, ordinal: UInt64, flow: FlowReference, at moment: Moment) {
         id = open.attempt
@@ -95,6 +98,7 @@ struct AttemptRecord: Sendable {
         namedCall = open.call
         codeShape = open.codeShape
         proofKey = open.proofKey
+        salt = open.salt
     }
 
     var triesLeft: UInt8 { maxTries > triesUsed ? maxTries - triesUsed : 0 }
@@ -144,6 +148,8 @@ struct AttemptRecord: Sendable {
         challenge = nil
         namedCall = nil
         codeShape = nil
+        salt = .zero
+        previousOfSubject = nil
         targets = targets.filter { $0.state == state }
         origin = .none
         openRepeats = RepeatCount()

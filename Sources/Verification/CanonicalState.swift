@@ -31,7 +31,19 @@ extension StateMachine {
             fingerprint &+=
                 retention.isCompact(record.value) ? record.compactFingerprint : record.fingerprint
         }
-        return fingerprint
+        index.forEachUnloaded { place in
+            let (record, sum) = known.indexRecord(at: place, version: version(place), read)
+            if !record.isExpired(retention) { fingerprint &+= sum }
+        }
+        return fingerprint &+ residentIndexFingerprint
+    }
+
+    var residentIndexFingerprint: UInt64 {
+        var sum: UInt64 = 0
+        index.forEachResident {
+            if !$0.isExpired(retention) { sum &+= CanonicalRecords.fingerprint(of: $0.bytes) }
+        }
+        return sum
     }
 
     func decoded(
@@ -79,6 +91,13 @@ extension StateMachine {
         }
         records.sort { $0.id < $1.id }
         for record in records { consume(record.bytes) }
+        var indexed: [IndexRecord] = []
+        index.forEachResident { indexed.append($0) }
+        index.forEachUnloaded { indexed.append(StateMachine.indexRecord(read($0))) }
+        for record in indexed.sorted(by: { $0.number < $1.number })
+        where !record.isExpired(retention) {
+            consume(record.bytes)
+        }
     }
 
     /// The same where all attempts are in memory.
@@ -147,6 +166,12 @@ extension StateMachine {
             bytes.append(admission.readmission.request)
             bytes.append(varint: admission.index.number)
         }
+        if level > .one {
+            bytes.append(varint: index.created)
+            feed.encode(into: &bytes)
+            bytes.append(varint: UInt64(webhooks.count))
+            for webhook in webhooks { webhook.encode(into: &bytes) }
+        }
         guard isForManifest else { return }
         var digest: [UInt8] = []
         self.digest.save(into: &digest)
@@ -158,8 +183,9 @@ extension StateMachine {
             bytes.append(contentsOf: mismatch.agreed.digest)
             bytes.append(contentsOf: mismatch.own)
         }
-        bytes.append(varint: UInt64(counters.rows.count))
-        for row in counters.rows {
+        let rows = counters.rows(at: level)
+        bytes.append(varint: UInt64(rows.count))
+        for row in rows {
             bytes.append(varint: UInt64(row.count))
             for value in row { bytes.append(varint: value) }
         }
@@ -201,6 +227,13 @@ extension StateMachine {
                 )
             )
         }
+        if level > .one {
+            index.created = try reader.varint()
+            feed = try Feed(from: &reader)
+            for _ in 0..<(try reader.count(ofAtLeast: 9)) {
+                webhooks.append(try WebhookState(from: &reader))
+            }
+        }
         digest = try StateDigest(saved: Array(try reader.counted()))
         switch try reader.byte() {
         case 0: break
@@ -227,12 +260,17 @@ extension StateMachine {
         guard reader.remaining == 0 else { throw .trailingBytes(reader.remaining) }
     }
 
-    /// Makes room for the places of so many attempts.
-    package mutating func reservePlaces(_ count: Int) { settled.reserve(count) }
+    /// Makes room for the places of a checkpoint whose data files hold so many records.
+    package mutating func reservePlaces(_ count: Int) {
+        settled.reserve(min(count, Int(clamping: openedCount)))
+        index.reserve(min(count, Int(clamping: index.created)))
+    }
 
     /// An attempt's newest durable version lies here; open ones have to be loaded before anything is
     /// applied.
-    package mutating func place(_ place: RecordPlace) { settled.insertUnloaded(place) }
+    package mutating func place(_ place: RecordPlace) {
+        if place.isIndex { index.place(place) } else { settled.insertUnloaded(place) }
+    }
 }
 
 /// What records were decoded before, for whoever compares whole states of one log over and over.
@@ -277,12 +315,29 @@ package struct CanonicalRecords {
 
     private var known: [Stored: Known] = [:]
     private var places: [Place: Known] = [:]
+    private var indexed: [Place: (record: IndexRecord, fingerprint: UInt64)] = [:]
 
     package init() {}
 
     /// Whether what stands at a place was decoded before.
     package func holds(_ place: RecordPlace, version: UInt64) -> Bool {
-        places[Place(place: place, version: version)] != nil
+        let key = Place(place: place, version: version)
+        return place.isIndex ? indexed[key] != nil : places[key] != nil
+    }
+
+    mutating func indexRecord(
+        at place: RecordPlace,
+        version: UInt64,
+        _ read: (RecordPlace) -> [UInt8]
+    )
+        -> (record: IndexRecord, fingerprint: UInt64)
+    {
+        let key = Place(place: place, version: version)
+        if let known = indexed[key] { return known }
+        let record = StateMachine.indexRecord(read(place))
+        let known = (record, CanonicalRecords.fingerprint(of: record.bytes))
+        indexed[key] = known
+        return known
     }
 
     mutating func record(

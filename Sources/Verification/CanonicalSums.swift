@@ -26,6 +26,6 @@ extension StateMachine {
             }
             total &+= sums.attempts[position]?.sum ?? 0
         }
-        return total
+        return total &+ residentIndexFingerprint
     }
 }

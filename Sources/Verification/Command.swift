@@ -15,6 +15,10 @@ package enum Command: Hashable, Sendable {
     /// What most replicas had come to at an earlier entry, for each to compare with its own; and the
     /// next mark. `nil` if there is nothing to compare yet.
     case checkDigest(DigestMark?)
+    /// Gives the feed its origin, unless it has one.
+    case feedOrigin(UInt64)
+    case unlock(Unlock)
+    case webhook(WebhookCommand)
 
     /// The lowest level that has this command, and its format version.
     package var level: FeatureLevel {
@@ -23,6 +27,7 @@ package enum Command: Hashable, Sendable {
         case .callback(let callback): callback.level
         case .defineFlow(let flow): flow.level
         case .repeats, .tick, .settings, .readmit, .checkDigest: .one
+        case .feedOrigin, .unlock, .webhook: .two
         }
     }
 }
@@ -162,6 +167,9 @@ package struct OpenAttempt: Hashable, Sendable {
     package var codeShape: DigitsShape?
     /// The ID of the key that signs the attempt's proofs; `nil` if it has none.
     package var proofKey: String?
+    /// Drawn by the receiving node; repeated opens do not compare it, nor the limit.
+    package var salt = Salt.zero
+    package var guessLimit = GuessLimit.unlimited
 
     package init(
         attempt: AttemptID,

@@ -18,6 +18,9 @@ extension Command {
         case checkDigest = 7
         case settings = 8
         case readmitInPlaceOf = 9
+        case feedOrigin = 10
+        case unlock = 11
+        case webhook = 12
     }
 
     /// Appends the command's bytes.
@@ -60,6 +63,16 @@ extension Command {
         case .settings(let settings):
             bytes.append(Kind.settings.rawValue)
             settings.encode(into: &bytes)
+        case .feedOrigin(let origin):
+            bytes.append(Kind.feedOrigin.rawValue)
+            bytes.append(fixed: origin)
+        case .unlock(let unlock):
+            bytes.append(Kind.unlock.rawValue)
+            bytes.append(text: unlock.subject)
+            bytes.append(unlock.request)
+        case .webhook(let command):
+            bytes.append(Kind.webhook.rawValue)
+            command.encode(into: &bytes)
         }
     }
 
@@ -99,6 +112,12 @@ extension Command {
             default: throw .invalid(field: "digest")
             }
         case .settings: self = .settings(try RetentionSettings(from: &reader))
+        case .feedOrigin: self = .feedOrigin(try reader.fixed())
+        case .unlock:
+            self = .unlock(
+                Unlock(subject: try reader.text("subject"), request: try reader.request())
+            )
+        case .webhook: self = .webhook(try WebhookCommand(from: &reader))
         case nil: throw .unknownCommand(kind)
         }
         guard version == level else { throw .unsupportedVersion(version.number) }
@@ -131,6 +150,26 @@ extension Command {
         return bytes[start..<start + length]
     }
 
+    /// What an encoded command says about the index records that it may touch, without decoding it.
+    ///
+    /// `judgedAttempt` is an attempt whose subject's count it may change.
+    static func indexedNames(in bytes: [UInt8]) throws(CommandDecodeError) -> (
+        subject: ArraySlice<UInt8>?, call: ArraySlice<UInt8>?, judgedAttempt: ArraySlice<UInt8>?
+    ) {
+        var reader = ByteReader(bytes[...])
+        _ = try reader.level()
+        switch Kind(rawValue: try reader.byte()) {
+        case .open:
+            let (subject, call) = try OpenAttempt.names(from: &reader)
+            return (subject.isEmpty ? nil : subject, call, nil)
+        case .callback:
+            let (attempt, event, call) = try Callback.names(from: &reader)
+            return (nil, call, event == .digits || event == .outcome ? attempt : nil)
+        case .unlock: return (try reader.counted(), nil, nil)
+        default: return (nil, nil, nil)
+        }
+    }
+
     /// The readmission that encoded bytes are; `nil` if they are another command, or none.
     package static func readmission(in bytes: [UInt8]) -> Readmission? {
         guard bytes.count > 1, bytes[0] == formatVersion,
@@ -142,10 +181,11 @@ extension Command {
 
     /// What an encoded command has to be in a log with which another cluster goes on.
     ///
-    /// A directory that was let in is one of the cluster that the log comes from. In its place stands a tick, which
-    /// has the same effect on the state and its digest, but lets nobody in.
+    /// A directory that was let in, and the feed's origin, belong to the cluster that the log comes from. In their place
+    /// stands a tick, which has the same effect on the rest of the state and on its digest.
     package static func forgettingAdmission(_ bytes: [UInt8]) -> [UInt8] {
-        guard readmission(in: bytes) != nil else { return bytes }
+        let isOrigin = bytes.starts(with: [FeatureLevel.two.number, Kind.feedOrigin.rawValue])
+        guard isOrigin || readmission(in: bytes) != nil else { return bytes }
         var tick: [UInt8] = []
         Command.tick.encode(into: &tick)
         return tick
@@ -174,6 +214,24 @@ extension OpenAttempt {
         bytes.append(orZero: codeShape)
         bytes.append(optionalText: proofKey)
         bytes.append(text: origin.client ?? "")
+        salt.encode(into: &bytes)
+        guessLimit.encode(into: &bytes)
+    }
+
+    /// Skips through `encode`'s fields.
+    fileprivate static func names(from reader: inout ByteReader) throws(CommandDecodeError) -> (
+        subject: ArraySlice<UInt8>, call: ArraySlice<UInt8>?
+    ) {
+        _ = try (reader.counted(), reader.counted())
+        let subject = try reader.counted()
+        _ = try reader.varint()
+        if try reader.flag("challenge") { _ = try reader.counted() }
+        _ = try reader.byte()
+        for _ in 0..<(try reader.count(ofAtLeast: 2)) { _ = try (reader.byte(), reader.counted()) }
+        _ = try (
+            reader.varint(), reader.varint(), reader.counted(), reader.fixed(), reader.request()
+        )
+        return (subject, try reader.flag("call") ? try reader.counted() : nil)
     }
 
     fileprivate init(level: FeatureLevel, from reader: inout ByteReader) throws(CommandDecodeError)
@@ -205,6 +263,8 @@ extension OpenAttempt {
         codeShape = try reader.rawOrZero("code shape")
         proofKey = try reader.optionalText("proof key")
         origin.client = try reader.textOrEmpty("client")
+        salt = try Salt(from: &reader)
+        guessLimit = try GuessLimit(from: &reader)
     }
 }
 
@@ -257,6 +317,17 @@ extension Callback {
         bytes.append(isFallback ? 1 : 0)
         bytes.append(text: origin.client ?? "")
         bytes.append(optionalText: requiredFlow)
+    }
+
+    /// Skips through `encode`'s fields.
+    fileprivate static func names(from reader: inout ByteReader) throws(CommandDecodeError) -> (
+        attempt: ArraySlice<UInt8>, event: EventKind, call: ArraySlice<UInt8>?
+    ) {
+        let (presence, attempt) = (Presence(rawValue: try reader.byte()), try reader.counted())
+        _ = try (reader.counted(), reader.counted())
+        let event: EventKind = try reader.raw("event")
+        _ = try reader.counted()
+        return (attempt, event, presence.contains(.call) ? try reader.counted() : nil)
     }
 
     fileprivate init(level: FeatureLevel, from reader: inout ByteReader) throws(CommandDecodeError)

@@ -10,6 +10,7 @@ package enum RefusalKind: Int, Hashable, Sendable, CaseIterable {
     case tooManyFlows
     case detailsRemoved
     case tooOld
+    case subjectLocked
 
     /// The name used in metrics.
     package var name: String {
@@ -24,6 +25,7 @@ package enum RefusalKind: Int, Hashable, Sendable, CaseIterable {
         case .tooManyFlows: "too_many_flows"
         case .detailsRemoved: "details_removed"
         case .tooOld: "too_old"
+        case .subjectLocked: "subject_locked"
         }
     }
 }
@@ -41,6 +43,7 @@ extension Refusal {
         case .tooManyFlows: .tooManyFlows
         case .detailsRemoved: .detailsRemoved
         case .tooOld: .tooOld
+        case .subjectLocked: .subjectLocked
         }
     }
 }
@@ -64,9 +67,10 @@ package struct Counters: Hashable, Sendable {
     package init() {}
 
     /// The counts as one row, the newest kinds last in each part.
-    var rows: [[UInt64]] {
+    func rows(at level: FeatureLevel) -> [[UInt64]] {
         [
-            attempts, dispositions, refusals,
+            attempts, dispositions,
+            level > .one ? refusals : Array(refusals[..<RefusalKind.subjectLocked.rawValue]),
             [undecodable, loggedPolls, ignoredRepeats, checkedDigests, uncheckedDigests],
         ]
     }

@@ -8,7 +8,7 @@ struct DeadlineHeap: Sendable {
         /// The attempt's position in the slab.
         var attempt: Int
     }
-    private var elements: [Element] = []
+    private(set) var elements: [Element] = []
     /// Place in `elements` by attempt; `absent` if it has no deadline.
     private var places: [UInt32] = []
     private static let absent = UInt32.max

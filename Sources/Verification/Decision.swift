@@ -126,6 +126,8 @@ package enum Refusal: Hashable, Sendable {
     case detailsRemoved
     /// The ID carries a time before which all is forgotten.
     case tooOld
+    /// The subject has had too many wrong codes in a row.
+    case subjectLocked
 }
 
 /// The result of applying one command.
@@ -277,5 +279,7 @@ package struct VerificationLimits: Hashable, Sendable {
     package var callsPerAttempt = 32
     package var callbacksPerAttempt = 256
     package var bytesPerAttempt = 64 * 1024
+    /// Items in a page of the feed; the state keeps the value that it was activated with.
+    package var feedPage: UInt64 = 256
     package init() {}
 }

@@ -33,6 +33,8 @@ package enum DigitsCheck: UInt8, Hashable, Sendable, CaseIterable {
     case incomplete = 3
     /// A wrong entry that had arrived by another route, and used no further try.
     case duplicate = 4
+    /// The subject was locked, so they were not compared.
+    case locked = 5
 
     /// The name used in timelines.
     package var name: String {
@@ -41,6 +43,7 @@ package enum DigitsCheck: UInt8, Hashable, Sendable, CaseIterable {
         case .wrong: "wrong"
         case .incomplete: "incomplete"
         case .duplicate: "duplicate"
+        case .locked: "locked"
         }
     }
 }
@@ -105,7 +108,9 @@ extension AttemptRecord {
             callback.key = CallbackKey(logged: "\(numbered)\(entries.count + 1)")
         }
         let secret =
-            entries.first { $0.disposition == .accepted && isRight($0.digits) }
+            entries.first {
+                $0.disposition == .accepted && $0.check != .locked && isRight($0.digits)
+            }
             ?? entries.last { $0.disposition == .late || $0.disposition == .contradicted }
         if let secret,
             entries.count > Self.maxRevealingMismatches

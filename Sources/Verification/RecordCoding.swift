@@ -26,6 +26,11 @@ extension AttemptRecord {
         bytes.append(optionalText: proofKey)
         bytes.append(optionalText: namedCall)
         bytes.append(orZero: codeShape)
+        if !isCompact {
+            salt.encode(into: &bytes)
+            bytes.append(previousOfSubject == nil ? 0 : 1)
+            if let previousOfSubject { bytes.append(text: previousOfSubject.text) }
+        }
         var client = origin.client
         bytes.append(text: client ?? "")
         for at in callbacks.indices {
@@ -124,6 +129,10 @@ extension AttemptRecord {
             proofKey = try reader.optionalText("proof key")
             namedCall = try reader.optionalText("call")
             codeShape = try reader.rawOrZero("code shape")
+            if !isCompact {
+                salt = try Salt(from: &reader)
+                previousOfSubject = try reader.flag("previous attempt") ? try reader.attempt() : nil
+            }
             var client = try reader.textOrEmpty("client")
             origin.client = client
             for at in callbacks.indices {

@@ -44,9 +44,16 @@ package struct RecordLocation: Hashable, Sendable {
 package struct RecordPlace: Hashable, Sendable {
     package var hash: UInt64
     package var location: RecordLocation
-    package init(hash: UInt64, location: RecordLocation) {
+    /// It is a subject, a call or a page of the feed, not an attempt.
+    package var isIndex: Bool
+
+    /// Set in the ordinals of index records, which are counted apart from attempts.
+    package static let indexOrdinalBit: UInt64 = 1 << 63
+
+    package init(hash: UInt64, location: RecordLocation, isIndex: Bool = false) {
         self.hash = hash
         self.location = location
+        self.isIndex = isIndex
     }
 }
 
@@ -68,7 +75,9 @@ package struct AttemptHash: Hashable, Sendable {
     package func listing(
         of record: ArraySlice<UInt8>
     ) throws(CommandDecodeError) -> (hash: UInt64, ordinal: UInt64, isOpen: Bool) {
-        try AttemptRecord.listing(of: record, self)
+        guard IndexRecord.isOne(record) else { return try AttemptRecord.listing(of: record, self) }
+        let decoded = try IndexRecord(decoding: record)
+        return (self(decoded.kind, decoded.key), decoded.ordinal, false)
     }
 
     /// Of an ID's UTF-8: words of eight bytes, folded by multiplication.

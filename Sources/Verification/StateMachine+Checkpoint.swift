@@ -54,7 +54,7 @@ extension StateMachine {
         paging.isFreezing = true
         paging.freezing = Freezing(
             positions: positions,
-            unsettled: positions.count,
+            unsettled: positions.count + index.beginCheckpoint(),
             retention: retention
         )
         return encodeHead()
@@ -73,7 +73,7 @@ extension StateMachine {
             paging.freezing.next += 1
             if attempts.residences[position].freeze == .waiting { encodeFrozen(position) }
         }
-        return true
+        return index.encodeCheckpoint(into: &paging.freezing.encoded, limit: limit)
     }
 
     /// Encodes a record before its turn, since it is about to change.
@@ -121,6 +121,10 @@ extension StateMachine {
         at location: RecordLocation
     ) -> RecordLocation? {
         let position = Int(item.position)
+        guard item.ordinal < RecordPlace.indexOrdinalBit else {
+            paging.freezing.unsettled -= 1
+            return index.settle(position, at: location)
+        }
         invariant(
             attempts.residences[position].freeze == .encoded
                 && attempts[position].ordinal == item.ordinal,
@@ -146,6 +150,7 @@ extension StateMachine {
             "a checkpoint ended with \(paging.freezing.unsettled) records not settled"
         )
         paging.isFreezing = false
+        index.endCheckpoint(isAbandoned: false)
         paging.checkpointed = paging.freezing.retention
         paging.freezing = Freezing()
     }
@@ -153,6 +158,7 @@ extension StateMachine {
     /// The checkpoint under way could not be written: its records belong to the next one.
     package mutating func abandonCheckpoint() {
         guard paging.isFreezing else { return }
+        index.endCheckpoint(isAbandoned: true)
         let positions = paging.freezing.positions
         paging.isFreezing = false
         paging.freezing = Freezing()
@@ -195,6 +201,12 @@ extension StateMachine {
     ) throws(CommandDecodeError) -> Copy {
         invariant(paging.merging != nil, "a record copied and no merge under way")
         guard isNewest(place) else { return .superseded }
+        if place.isIndex {
+            let record = try IndexRecord(decoding: bytes)
+            return record.isExpired(paging.durable)
+                ? .forgotten(decidedAt: record.time)
+                : .asItIs(decidedAt: record.time, isCompact: record.kind == .feedPage)
+        }
         guard let decided = AttemptRecord.decidedAt(in: bytes) else {
             return .asItIs(decidedAt: nil, isCompact: false)
         }
@@ -226,13 +238,15 @@ extension StateMachine {
 
     /// Whether the newest durable version of a record lies here.
     package func isNewest(_ place: RecordPlace) -> Bool {
-        settled.holdsUnloaded(place) || resident(at: place) != nil
+        if place.isIndex { return index.isNewest(place) }
+        return settled.holdsUnloaded(place) || resident(at: place) != nil
     }
 
     /// Has a record written again with the next checkpoint, since it cannot be read where it lies.
     ///
     /// - Returns: false if it is not in memory, so that nobody here has it any more.
     package mutating func writeAgain(_ place: RecordPlace) -> Bool {
+        if place.isIndex { return index.writeAgain(place) }
         guard let position = resident(at: place) else { return false }
         // The checkpoint under way may have it already.
         if attempts.residences[position].freeze == .none { willChange(position) }
@@ -251,6 +265,7 @@ extension StateMachine {
     ///
     /// - Returns: whether the copy is the newest version.
     package mutating func moved(_ place: RecordPlace, to location: RecordLocation) -> Bool {
+        if place.isIndex { return index.moved(place, to: location) }
         if settled.move(place, to: location) { return true }
         guard let position = resident(at: place) else { return false }
         attempts.residences[position].location = location
@@ -261,6 +276,7 @@ extension StateMachine {
     ///
     /// - Returns: false if it is in memory still, from where it goes by itself; its bytes must stay.
     package mutating func dropped(_ place: RecordPlace) -> Bool {
+        if place.isIndex { return index.dropped(place) }
         if settled.removeUnloaded(place) { return true }
         guard let position = resident(at: place) else { return true }
         guard !attempts.residences[position].isDirty, attempts.residences[position].freeze == .none

@@ -138,6 +138,11 @@ extension StateMachine {
 
     /// The record of an attempt in memory, as a run would hold it; takes a walk through all that are.
     package func residentRecord(ordinal: UInt64) -> [UInt8]? {
+        guard ordinal < RecordPlace.indexOrdinalBit else {
+            var bytes: [UInt8]?
+            index.forEachResident { if $0.ordinal == ordinal { bytes = $0.bytes } }
+            return bytes
+        }
         let position = (0..<attempts.end).first {
             attempts[$0].ordinal == ordinal && !attempts.residences[$0].isFree
         }
@@ -178,6 +183,7 @@ extension StateMachine {
 
     /// The records to be loaded before an encoded command can be applied.
     package func unloaded(forCommand payload: [UInt8], into places: inout [RecordPlace]) {
+        unloadedIndex(forCommand: payload, into: &places)
         guard !settled.isEmpty else { return }
         if let id = Command.attemptID(in: payload) {
             unloaded(hash(id), into: &places)
@@ -211,19 +217,10 @@ extension StateMachine {
         }
     }
 
-    /// Keeps what is loaded of an attempt, and of others with its hash, in memory until `release`.
-    ///
-    /// Who waits for several records needs them all at once.
-    package mutating func hold(_ id: AttemptID) { paging.held[hash(id), default: 0] += 1 }
-
-    package mutating func release(_ id: AttemptID) {
-        let hash = self.hash(id)
-        guard let count = paging.held[hash] else { return }
-        paging.held[hash] = count > 1 ? count - 1 : nil
-    }
-
     /// Whether a record is still where a load was begun from, and not in memory.
-    package func wants(_ place: RecordPlace) -> Bool { settled.holdsUnloaded(place) }
+    package func wants(_ place: RecordPlace) -> Bool {
+        place.isIndex ? index.isUnloaded(place) : settled.holdsUnloaded(place)
+    }
 
     /// Takes a record into memory.
     ///
@@ -238,6 +235,7 @@ extension StateMachine {
         _ bytes: ArraySlice<UInt8>,
         from place: RecordPlace
     ) throws(CommandDecodeError) {
+        guard !place.isIndex else { return try loadIndex(bytes, from: place) }
         guard settled.holdsUnloaded(place) else { return }
         let record = try AttemptRecord(decoding: bytes, flows: flowList)
         guard hash(record.id) == place.hash else { throw .invalid(field: "attempt") }
@@ -328,6 +326,13 @@ extension StateMachine {
     @discardableResult
     package mutating func evict(keeping limit: Int, maxSteps: Int = 512) -> Bool {
         paging.turn += 1
+        let hasMore = index.evict(
+            keeping: limit / 8,
+            maxSteps: maxSteps,
+            turn: paging.turn,
+            held: paging.held
+        )
+        let limit = limit - min(index.cachedBytes, limit / 8)
         // The first time round takes the marks of use away, the second one evicts.
         var steps = min(maxSteps, 2 * attempts.end)
         var isOfUse = false
@@ -346,7 +351,7 @@ extension StateMachine {
             isOfUse = true
         }
         // Where nothing may go now, asking again at once is in vain.
-        return paging.cachedBytes > limit && isOfUse
+        return hasMore || paging.cachedBytes > limit && isOfUse
     }
 
     /// Lets go of a record in memory that is forgotten.
@@ -393,6 +398,7 @@ extension StateMachine {
     package var unloadedPlaces: [RecordPlace] {
         var places: [RecordPlace] = []
         settled.forEachUnloaded { places.append($0) }
+        index.forEachUnloaded { places.append($0) }
         return places
     }
     /// Slots that a search in the index of settled attempts walks over, on average; takes a walk through
@@ -400,8 +406,16 @@ extension StateMachine {
     package var meanIndexWalk: Double { settled.meanWalk }
     /// Attempts changed since the newest checkpoint began.
     package var dirtyCount: Int { paging.dirty.count }
+    /// Records of all kinds that the next checkpoint writes.
+    package var dirtyRecordCount: Int { paging.dirty.count + index.dirtyCount }
+    /// Whether an entry may need a record from the disk.
+    package var mayNeedLoads: Bool { !settled.isEmpty || index.unloadedCount > 0 }
+    /// Whether a record may be missing from the index in memory for a good reason.
+    package var mayHaveDropped: Bool { !retention.keepsAll || index.hasDropped }
+    /// Index records ever created.
+    package var indexRecordCount: UInt64 { index.created }
     /// Cost of what may be evicted, in bytes.
-    package var cachedBytes: Int { paging.cachedBytes }
+    package var cachedBytes: Int { paging.cachedBytes + index.cachedBytes }
     package var loadCount: UInt64 { paging.loads }
     package var evictionCount: UInt64 { paging.evictions }
     /// Attempts that are open.

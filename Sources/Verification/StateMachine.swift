@@ -27,6 +27,9 @@ package struct StateMachine: ~Copyable {
     package internal(set) var openedCount: UInt64 = 0
     /// The highest level that was activated.
     package internal(set) var level = FeatureLevel.one
+    package internal(set) var feed = Feed()
+    /// In the order of their registration.
+    package internal(set) var webhooks: [WebhookState] = []
     /// Collects the attempts that entries decide, unless it is `nil`; no part of the replicated state.
     package var newlyDecided: [AttemptID]?
 
@@ -42,6 +45,7 @@ package struct StateMachine: ~Copyable {
 
     var settled = SettledIndex()
     var paging = Paging()
+    var index = IndexTable()
     /// Makes the type one that is passed by its address: without it, each call of a method that does not
     /// change the state copies all of it (Swift 6.3).
     private let place: (any Sendable)? = nil
@@ -87,6 +91,15 @@ package struct StateMachine: ~Copyable {
             retention.settings = settings
             retention.advance(to: moment.time)
             applied = .noted
+        case .feedOrigin(let origin):
+            feed.origin = feed.origin ?? origin
+            applied = .noted
+        case .unlock(let unlock):
+            apply(unlock)
+            applied = .noted
+        case .webhook(let command):
+            apply(command)
+            applied = .noted
         case .checkDigest(let mark):
             check(mark, at: index)
             return .noted
@@ -106,6 +119,7 @@ package struct StateMachine: ~Copyable {
     /// Applies an activation entry; the level never decreases.
     package mutating func activate(_ wanted: FeatureLevel, at index: EntryIndex, time: LogTime) {
         _ = begin(index, time)
+        if level == .one { feed.pageSize = limits.feedPage }
         level = max(level, wanted)
         let number = level.number
         digest.fold { $0.append(number) }
@@ -223,6 +237,7 @@ package struct StateMachine: ~Copyable {
     private mutating func noteDecision(of position: Int) {
         counters.decide(attempts[position].state)
         newlyDecided?.append(attempts[position].id)
+        appendToFeed(position)
     }
 
     // MARK: Commands
@@ -261,9 +276,10 @@ package struct StateMachine: ~Copyable {
         guard open.variableBytes <= limits.bytesPerAttempt else {
             return .refused(.tooManyBytes(limit: limits.bytesPerAttempt))
         }
-        let position = insert(
-            AttemptRecord(open, ordinal: openedCount, flow: flow, at: moment)
-        )
+        var record = AttemptRecord(open, ordinal: openedCount, flow: flow, at: moment)
+        guard link(&record, under: open.guessLimit) else { return .refused(.subjectLocked) }
+        let position = insert(record)
+        if let call = open.call { indexCall(call, of: position) }
         openedCount += 1
         willChange(position)
         deadlines.set(attempts[position].deadline, of: position)
@@ -291,11 +307,25 @@ package struct StateMachine: ~Copyable {
         }
         willChange(position)
         let (state, deadline) = (attempts[position].state, attempts[position].deadline)
-        switch attempts[position].receive(callback, at: moment, limits: limits) {
+        let (tries, isLocked) = (attempts[position].triesUsed, isLockedOut(callback, at: position))
+        let newCall = callback.call.flatMap { attempts[position].names(call: $0) ? nil : $0 }
+        switch attempts[position].receive(
+            callback,
+            at: moment,
+            limits: limits,
+            isSubjectLocked: isLocked
+        ) {
         case .refused(let refusal): return .refused(refusal)
         case .decided(let decision, let isCounted):
             if isCounted { counters.count(decision.disposition) }
             if attempts[position].state != state { noteDecision(of: position) }
+            if let newCall, attempts[position].names(call: newCall) {
+                indexCall(newCall, of: position)
+            }
+            let isWrong = attempts[position].triesUsed > tries
+            if isWrong || state == .open && attempts[position].state == .verified {
+                countGuess(of: position, isWrong: isWrong)
+            }
             let newDeadline = attempts[position].deadline
             if newDeadline != deadline { deadlines.set(newDeadline, of: position) }
             digest.fold { attempts[position].fold(into: &$0) }

@@ -4,8 +4,8 @@ import Digest
 /// where their records lie: two states have the same one if they are the same.
 ///
 /// It is the SHA-256 of: the head without the directories that were let in, which are a cluster's own and none of
-/// what was decided; the number of attempts; and the sum, modulo 2²⁵⁶, of the SHA-256 of each attempt's
-/// canonical record. So it can be made of any state in one pass, in no more memory than one record takes.
+/// what was decided; the number of attempts; and the sum, modulo 2²⁵⁶, of the SHA-256 of each canonical
+/// record, index records included. So it can be made of any state in one pass, in no more memory than one record takes.
 package struct StateSum: ~Copyable {
     private let machine: StateMachine
     private var sum: [UInt64] = [0, 0, 0, 0]
@@ -26,7 +26,7 @@ package struct StateSum: ~Copyable {
     ///   - hash: that of its attempt's ID, by what is said of it elsewhere.
     ///   - ordinal: the attempt's, by the same.
     ///   - isOpen: whether the attempt is open, by the same.
-    /// - Returns: the attempt; `nil` if it is forgotten.
+    /// - Returns: the attempt; `nil` if it is forgotten, or an index record.
     /// - Throws: `CommandDecodeError` if it does not decode, or is not what is said of it.
     @discardableResult
     package mutating func add(
@@ -35,6 +35,15 @@ package struct StateSum: ~Copyable {
         ordinal: UInt64,
         isOpen: Bool
     ) throws(CommandDecodeError) -> AttemptOutline? {
+        guard ordinal < RecordPlace.indexOrdinalBit else {
+            let record = try IndexRecord(decoding: stored)
+            guard machine.hash(record.kind, record.key) == hash else {
+                throw .invalid(field: "key")
+            }
+            guard record.ordinal == ordinal, !isOpen else { throw .invalid(field: "ordinal") }
+            if !record.isExpired(machine.retention) { add(record.bytes) }
+            return nil
+        }
         let record = try AttemptRecord(decoding: stored, flows: machine.flowList)
         guard machine.hash(record.id) == hash else { throw .invalid(field: "attempt") }
         guard record.ordinal == ordinal else { throw .invalid(field: "ordinal") }
@@ -42,6 +51,11 @@ package struct StateSum: ~Copyable {
         var bytes: [UInt8] = []
         guard machine.encodeCanonical(record, into: &bytes) else { return nil }
         attempts += 1
+        add(bytes)
+        return AttemptOutline(record: record)
+    }
+
+    private mutating func add(_ bytes: [UInt8]) {
         let digest = SHA256.hash(of: bytes)
         var carry: UInt64 = 0
         for lane in 0..<4 {
@@ -52,7 +66,6 @@ package struct StateSum: ~Copyable {
             sum[lane] = second
             carry = overflows || overflowsToo ? 1 : 0
         }
-        return AttemptOutline(record: record)
     }
 
     /// 32 bytes.
@@ -65,6 +78,9 @@ package struct StateSum: ~Copyable {
 }
 
 extension StateMachine {
-    /// The state goes on in another cluster, whose directories are others.
-    package mutating func forgetAdmissions() { readmissions = [] }
+    /// The state goes on in another cluster, which has its own directories and its own feed origin.
+    package mutating func forgetAdmissions() {
+        readmissions = []
+        feed.origin = nil
+    }
 }

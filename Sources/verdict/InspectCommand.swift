@@ -249,6 +249,9 @@ enum InspectCommand {
         case .tick: return "tick"
         case .settings(let settings): return "retention: \(settings)"
         case .readmit(let readmission): return "readmit node \(readmission.node)"
+        case .feedOrigin: return "set the feed's origin"
+        case .unlock: return "unlock a subject"
+        case .webhook(let command): return "update webhook \(command.name)"
         case .checkDigest(let mark): return "check digest of \(mark?.index.number ?? 0)"
         }
     }

@@ -622,7 +622,8 @@ extension Command {
         case .readmit(var readmission):
             readmission.request.node = node.number
             self = .readmit(readmission)
-        case .defineFlow, .repeats, .tick, .checkDigest, .settings: break
+        case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin, .unlock, .webhook:
+            break
         }
     }
 }

@@ -202,14 +202,14 @@ struct Proposer: ~Copyable {
 
     /// Proposes settings once this leader has applied a commit of its term and all others.
     mutating func propose(
-        _ settings: RetentionSettings,
+        settings commands: [Command],
         _ raft: borrowing RaftNode,
         applied: LogIndex
     ) {
         guard settingsIndex <= applied, raft.proposalRefusal == nil, applied == raft.commitIndex,
             raft.term(at: applied) == raft.currentTerm
         else { return }
-        propose(.settings(settings))
+        for command in commands { propose(command) }
         settingsIndex = raft.lastIndex.next
     }
 

@@ -105,7 +105,7 @@ extension ReplicaNode {
         guard let wanted = configuration.state.retention, raft.role == .leader,
             machine.retention.settings != wanted, isTimeKnown
         else { return }
-        proposer.propose(wanted, raft, applied: appliedIndex)
+        proposer.propose(settings: [.settings(wanted)], raft, applied: appliedIndex)
     }
 
     /// Reports the repeats counted so far at once rather than in time; for an orderly stop.
@@ -123,7 +123,9 @@ extension Command {
             case .open(let open): open.origin.request
             case .callback(let callback): callback.origin.request
             case .readmit(let readmission): readmission.request
-            case .defineFlow, .repeats, .tick, .checkDigest, .settings: nil
+            case .unlock(let unlock): unlock.request
+            case .webhook(let command): command.request
+            case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin: nil
             }
         }
         set {
@@ -138,7 +140,13 @@ extension Command {
             case .readmit(var readmission):
                 readmission.request = newValue
                 self = .readmit(readmission)
-            case .defineFlow, .repeats, .tick, .checkDigest, .settings:
+            case .unlock(var unlock):
+                unlock.request = newValue
+                self = .unlock(unlock)
+            case .webhook(var command):
+                command.request = newValue
+                self = .webhook(command)
+            case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin:
                 fatalError("invariant broken: nobody waits for \(self)")
             }
         }

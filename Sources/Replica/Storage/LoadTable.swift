@@ -6,7 +6,7 @@ import Verification
 struct LoadTable {
     struct Waiter {
         var context: UInt64
-        var attempt: AttemptID
+        var key: RecordKey
         var deadline: Instant
     }
 

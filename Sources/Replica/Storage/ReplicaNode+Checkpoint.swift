@@ -98,7 +98,7 @@ extension ReplicaNode {
         checkpointing.isWanted = false
         checkpointing.appliedBytes = 0
         checkpointing.written.removeAll(keepingCapacity: true)
-        checkpointing.written.reserveCapacity(machine.dirtyCount)
+        checkpointing.written.reserveCapacity(machine.dirtyRecordCount)
         checkpointing.settled = 0
         checkpointing.phase = .encoding
         store.beginCheckpoint(

@@ -19,20 +19,28 @@ extension ReplicaNode {
         at now: Instant
     ) -> Availability {
         guard machine.presence(of: attempt) == .unloaded else { return .ready }
+        return makeAvailable(.attempt(attempt), context: context, at: now)
+    }
+
+    /// The same for a record of any kind.
+    package mutating func makeAvailable(_ key: RecordKey, context: UInt64, at now: Instant)
+        -> Availability
+    {
+        guard machine.isUnloaded(key) else { return .ready }
         guard loads.waiting < configuration.maxPendingRequests else { return .refused }
         let waiter = LoadTable.Waiter(
             context: context,
-            attempt: attempt,
+            key: key,
             deadline: holdEnd(since: now)
         )
-        machine.hold(attempt)
+        machine.hold(key)
         enqueue(waiter)
         return .loading
     }
 
     private mutating func enqueue(_ waiter: LoadTable.Waiter) {
         placesToLoad.removeAll(keepingCapacity: true)
-        machine.unloaded(waiter.attempt, into: &placesToLoad)
+        machine.unloaded(waiter.key, into: &placesToLoad)
         // The last one's end finds the others in memory, or asks for them again.
         for place in placesToLoad where !loads.isUnderWay(place) { load(place) }
         if let place = placesToLoad.last { loads.wait(waiter, for: place) }
@@ -50,7 +58,7 @@ extension ReplicaNode {
 
     /// Whether all that a committed entry names is in memory; what is not is read.
     mutating func isLoaded(_ entry: Entry) -> Bool {
-        guard machine.settledCount > 0, entry.kind == .command else { return true }
+        guard machine.mayNeedLoads, entry.kind == .command else { return true }
         placesToLoad.removeAll(keepingCapacity: true)
         machine.unloaded(forCommand: entry.payload, into: &placesToLoad)
         guard !placesToLoad.isEmpty else { return true }
@@ -61,7 +69,7 @@ extension ReplicaNode {
     /// Reads ahead for entries that are in the log and not applied yet, so that applying hardly ever
     /// waits.
     mutating func prefetch() {
-        guard machine.settledCount > 0, !health.isStateUseless else { return }
+        guard machine.mayNeedLoads, !health.isStateUseless else { return }
         prefetched = max(min(prefetched, raft.lastIndex), appliedIndex)
         guard prefetched < raft.lastIndex, loads.count < configuration.state.maxLoads else {
             return
@@ -98,7 +106,7 @@ extension ReplicaNode {
     /// Who waited for a record finds the attempt in memory, or waits for another record; or there is no such attempt
     /// any more, which it finds as well.
     private mutating func goOn(_ waiter: LoadTable.Waiter) {
-        if machine.presence(of: waiter.attempt) == .unloaded {
+        if machine.isUnloaded(waiter.key) {
             enqueue(waiter)
         } else {
             tell(waiter, isReady: true)
@@ -109,13 +117,13 @@ extension ReplicaNode {
         // Its state may have turned out to be wrong meanwhile.
         let isReady = isReady && isServing
         output.loaded.append(LoadCompletion(context: waiter.context, isReady: isReady))
-        served.append(waiter.attempt)
+        served.append(waiter.key)
     }
 
     /// Part of the turn, after evictions: those told before it were served behind the turn before.
     mutating func releaseServed() {
         guard !served.isEmpty else { return }
-        for attempt in served[..<servedBefore] { machine.release(attempt) }
+        for key in served[..<servedBefore] { machine.release(key) }
         served.removeFirst(servedBefore)
         servedBefore = served.count
     }

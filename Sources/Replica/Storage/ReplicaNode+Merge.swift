@@ -127,7 +127,7 @@ extension ReplicaNode {
         guard end == entries.count else { return }
         // The store keeps its own count. No digest would miss an attempt that no entry touches any more.
         let missed = store.liveBytes(of: handle) - merging.liveBytes
-        if missed > 0, machine.retention.keepsAll, let run = store.run(handle) {
+        if missed > 0, !machine.mayHaveDropped, let run = store.run(handle) {
             abandonMerge(at: now)
             return giveUpState("\(run.file): the index in memory misses \(missed) bytes of records")
         }

@@ -20,7 +20,7 @@ extension StateStore {
         terms: [TermRun],
         asEvidence: Bool = false
     ) {
-        let records = machine.dirtyCount
+        let records = machine.dirtyRecordCount
         beginCheckpoint(
             Manifest(
                 cluster: cluster,

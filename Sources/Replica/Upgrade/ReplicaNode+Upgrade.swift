@@ -27,7 +27,8 @@ extension ReplicaNode {
 
     /// A new cluster is about to activate its level; clients that waited for it should find that done.
     package func isActivating(at now: Instant) -> Bool {
-        !isFullyUpgraded && activation.isFounder && upgradeBlockers(at: now).isEmpty
+        activation.isFounder
+            && (isFullyUpgraded ? awaitsFeedOrigin : upgradeBlockers(at: now).isEmpty)
     }
 
     private func upgradeBlockers(at now: Instant) -> [UpgradeBlocker] {

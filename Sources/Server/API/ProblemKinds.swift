@@ -18,6 +18,7 @@ extension Problem.Kind {
     static let notLeader = Self("not-leader", 409, "This node does not lead")
     static let detailsRemoved = Self("details-removed", 410, "Decided long ago")
     static let tooOld = Self("too-old", 410, "The ID is too old")
+    static let subjectLocked = Self("subject-locked", 429, "The subject is locked")
     static let notWaiting = Self("not-waiting", 409, "The node does not wait to be let in")
     static let otherNode = Self("other-node", 409, "Another node has to be asked")
     static let stateNeeded = Self("state-needed", 409, "This node's state is needed")
@@ -59,7 +60,7 @@ extension Problem.Kind {
         tooManyCallbacks, tooManyBytes, overloaded, noQuorum, undecidedInTime, stopping,
         diskStalled, quarantined, notAdmitted, flowNotReady, tooManyAttempts, tooManyFlows,
         diskFull, intakeFull, unknownBackup, noBackupNow, notHandedOver, stateNeeded, malformed,
-        upgradeNotFinished, upgradeRefused, noSigningKey,
+        upgradeNotFinished, upgradeRefused, noSigningKey, subjectLocked,
     ]
 }
 
@@ -302,7 +303,7 @@ extension Problem {
         busy(.noBackupNow, "\(reason); try another node", 5, leader: nil)
     }
 
-    package static func upgradeNotFinished(field: String) -> Problem {
+    package static func upgradeNotFinished(field: String?) -> Problem {
         var problem = Problem(
             .upgradeNotFinished,
             "this needs feature level 2; upgrade every node, then run verdict upgrade finish"
@@ -411,6 +412,11 @@ extension Problem {
             self.init(
                 .detailsRemoved,
                 "the attempt's details were removed after the retention period; read its outcome with GET"
+            )
+        case .subjectLocked:
+            self.init(
+                .subjectLocked,
+                "the subject has had too many wrong codes in a row; an operator can unlock it"
             )
         case .tooOld:
             self.init(

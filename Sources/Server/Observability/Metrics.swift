@@ -187,7 +187,7 @@ package enum OutcomeLabel: Int, CaseIterable, Sendable {
 package enum RefusalLabel: Int, CaseIterable, Sendable {
     case unknownAttempt, unknownFlow, openedDifferently
     case tooManyAttempts, tooManyCalls, tooManyCallbacks, tooManyBytes, tooManyFlows
-    case detailsRemoved, tooOld
+    case detailsRemoved, tooOld, subjectLocked
     init(_ refusal: Refusal) {
         switch refusal {
         case .unknownAttempt: self = .unknownAttempt
@@ -200,6 +200,7 @@ package enum RefusalLabel: Int, CaseIterable, Sendable {
         case .tooManyFlows: self = .tooManyFlows
         case .detailsRemoved: self = .detailsRemoved
         case .tooOld: self = .tooOld
+        case .subjectLocked: self = .subjectLocked
         }
     }
     var name: String {
@@ -214,6 +215,7 @@ package enum RefusalLabel: Int, CaseIterable, Sendable {
         case .tooManyFlows: "too_many_flows"
         case .detailsRemoved: "details_removed"
         case .tooOld: "too_old"
+        case .subjectLocked: "subject_locked"
         }
     }
 }

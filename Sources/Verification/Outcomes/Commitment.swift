@@ -1,0 +1,79 @@
+internal import Digest
+
+/// 128 random bits that keep a commitment from revealing its subject to somebody who guesses it.
+package struct Salt: Hashable, Sendable {
+    package var high: UInt64
+    package var low: UInt64
+
+    package static let zero = Salt(high: 0, low: 0)
+
+    package init(high: UInt64, low: UInt64) {
+        self.high = high
+        self.low = low
+    }
+
+    func encode(into bytes: inout [UInt8]) {
+        bytes.append(fixed: high)
+        bytes.append(fixed: low)
+    }
+
+    init(from reader: inout ByteReader) throws(CommandDecodeError) {
+        self.init(high: try reader.fixed(), low: try reader.fixed())
+    }
+}
+
+extension AttemptRecord {
+    /// Binds a feed item to the subject and to the timeline so far; call it at the decision.
+    ///
+    /// Published leaves depend on this encoding, so it must never change. It leaves out repeat counts, which change
+    /// later, and everything derived from digits.
+    var commitment: [UInt8] {
+        // Without a salt the hash would reveal the subject.
+        guard level > .one else { return [UInt8](repeating: 0, count: SHA256.byteCount) }
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(128 + 192 * callbacks.count)
+        salt.encode(into: &bytes)
+        bytes.append(text: subject)
+        bytes.append(optionalText: verifiedCall)
+        bytes.append(committed: opened, origin)
+        bytes.append(varint: UInt64(callbacks.count))
+        let lines = callbacks.span
+        for at in lines.indices { lines[at].commit(into: &bytes) }
+        return SHA256.hash(of: bytes)
+    }
+}
+
+extension CallbackRecord {
+    fileprivate func commit(into bytes: inout [UInt8]) {
+        bytes.append(committed: Moment(index: index, time: at), origin)
+        bytes.append(event.rawValue)
+        bytes.append(disposition.rawValue)
+        bytes.append(text: provider)
+        bytes.append(text: channel)
+        // The key of digits may contain a part of their digest.
+        bytes.append(text: event == .digits ? "" : key.text)
+        bytes.append(optionalText: call)
+        bytes.append(committed: sequence)
+        bytes.append(committed: occurredAt?.milliseconds)
+        bytes.append(committed: status.map { UInt64($0.rawValue) })
+        bytes.append(committed: outcome.map { UInt64($0.rawValue) })
+        bytes.append(orZero: check)
+        bytes.append(orZero: answeredBy)
+    }
+}
+
+extension [UInt8] {
+    fileprivate mutating func append(committed moment: Moment, _ origin: Origin) {
+        append(varint: moment.index.number)
+        append(fixed: moment.time.milliseconds)
+        append(fixed: origin.receivedAt.milliseconds)
+        append(varint: UInt64(origin.node))
+        append(text: origin.region)
+        append(text: origin.client ?? "")
+    }
+
+    fileprivate mutating func append(committed number: UInt64?) {
+        append(number == nil ? 0 : 1)
+        if let number { append(varint: number) }
+    }
+}

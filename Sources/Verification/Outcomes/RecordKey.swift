@@ -1,0 +1,49 @@
+/// Names a record that may have to be loaded before it is read.
+package enum RecordKey: Sendable {
+    case attempt(AttemptID)
+    case subject(String)
+    case call(String)
+    case feedPage(UInt64)
+}
+
+/// The key of an index record. It is bytes, because strings that differ in their bytes can be equal.
+struct IndexKey: Sendable {
+    enum Kind: UInt8, Sendable {
+        case subject = 1
+        case call = 2
+        case feedPage = 3
+    }
+
+    let kind: Kind
+    let bytes: [UInt8]
+
+    static func subject(_ text: String) -> IndexKey {
+        IndexKey(kind: .subject, bytes: Array(text.utf8))
+    }
+    static func call(_ text: String) -> IndexKey { IndexKey(kind: .call, bytes: Array(text.utf8)) }
+    static func feedPage(_ number: UInt64) -> IndexKey {
+        var bytes: [UInt8] = []
+        bytes.append(varint: number)
+        return IndexKey(kind: .feedPage, bytes: bytes)
+    }
+}
+
+extension AttemptHash {
+    func callAsFunction(_ kind: IndexKey.Kind, _ bytes: ArraySlice<UInt8>) -> UInt64 {
+        self(bytes) ^ UInt64(kind.rawValue)
+    }
+
+    func callAsFunction(_ key: IndexKey) -> UInt64 { self(key.kind, key.bytes[...]) }
+}
+
+extension RecordKey {
+    /// Nil for an attempt.
+    var indexKey: IndexKey? {
+        switch self {
+        case .attempt: nil
+        case .subject(let text): .subject(text)
+        case .call(let text): .call(text)
+        case .feedPage(let number): .feedPage(number)
+        }
+    }
+}

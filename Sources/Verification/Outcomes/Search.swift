@@ -1,0 +1,81 @@
+/// The attempts that have named a call ID, oldest first.
+struct CallAttempts {
+    /// Beyond this the second oldest goes: the first one stays the call's own.
+    static let limit = 32
+
+    var attempts: [AttemptID] = []
+
+    init() {}
+
+    init(from reader: inout ByteReader) throws(CommandDecodeError) {
+        while reader.remaining > 0 { attempts.append(try reader.attempt()) }
+    }
+
+    func encode(into bytes: inout [UInt8]) { for id in attempts { bytes.append(text: id.text) } }
+}
+
+/// An attempt that a search has reached.
+package struct SearchHit: Sendable {
+    package var view: AttemptView
+    /// Larger for attempts opened later.
+    package var ordinal: UInt64
+    /// The attempt that its subject had before.
+    package var previousOfSubject: AttemptID?
+}
+
+/// Finding attempts by call, by subject and while open.
+extension StateMachine {
+    /// The attempts that have named a call, oldest first; its record must be loaded.
+    package func attemptIDs(ofCall call: String) -> [AttemptID] {
+        indexValue(.call(call)).map { decodeChecked($0, CallAttempts.init(from:)).attempts } ?? []
+    }
+
+    /// An attempt, if it still has this call; its ID may have been forgotten and used again.
+    package func hit(_ id: AttemptID, call: String) -> SearchHit? {
+        look(id) { $0.names(call: call) ? $0.hit : nil } ?? nil
+    }
+
+    /// An attempt, if it still has this subject.
+    package func hit(_ id: AttemptID, subject: String) -> SearchHit? {
+        look(id) { $0.subject.utf8.elementsEqual(subject.utf8) ? $0.hit : nil } ?? nil
+    }
+
+    /// The newest open attempts below an ordinal; takes time in proportion to the number of open ones.
+    package func openAttempts(before ordinal: UInt64, limit: Int) -> [SearchHit] {
+        var newest: [(ordinal: UInt64, position: Int)] = []
+        var floor: UInt64 = 0
+        func trim() {
+            newest.sort { $0.ordinal > $1.ordinal }
+            guard newest.count > limit else { return }
+            floor = newest[limit].ordinal
+            newest.removeLast(newest.count - limit)
+        }
+        // The heap's last places mostly hold the newest attempts, so few candidates pass the floor.
+        for element in deadlines.elements.reversed() {
+            let own = attempts[element.attempt].ordinal
+            guard own < ordinal, own >= floor else { continue }
+            newest.append((own, element.attempt))
+            if newest.count > 2 * limit { trim() }
+        }
+        trim()
+        return newest.map { attempts[$0.position].hit }
+    }
+
+    /// Adds an attempt to the record of a call that it names for the first time.
+    mutating func indexCall(_ call: String, of position: Int) {
+        guard attempts[position].level > .one else { return }
+        var record = CallAttempts()
+        record.attempts = attemptIDs(ofCall: call).filter { $0 != attempts[position].id }
+        if record.attempts.count == CallAttempts.limit { record.attempts.remove(at: 1) }
+        record.attempts.append(attempts[position].id)
+        putIndex(.call(call), time: max(time, attempts[position].expiresAt), record.encode)
+    }
+}
+
+extension AttemptRecord {
+    fileprivate var hit: SearchHit {
+        SearchHit(view: view, ordinal: ordinal, previousOfSubject: previousOfSubject)
+    }
+
+    func names(call: String) -> Bool { namedCall == call || callbacks.contains { $0.call == call } }
+}

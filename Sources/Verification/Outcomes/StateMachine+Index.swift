@@ -1,0 +1,101 @@
+/// Reading, writing and loading index records.
+extension StateMachine {
+    /// The value of a record that has not expired; it must be loaded, unless there is a reader.
+    func indexValue(_ key: IndexKey) -> ArraySlice<UInt8>? {
+        let hash = self.hash(key)
+        if let record = index.record(key, hash, retention) { return record.value }
+        return readUnloaded(hash).first {
+            $0.record.kind == key.kind && $0.record.key == key.bytes[...]
+                && !$0.record.isExpired(retention)
+        }?.record.value
+    }
+
+    /// Writes a record that is kept at least as long as an attempt decided at `time`.
+    mutating func putIndex(_ key: IndexKey, time: LogTime, _ encode: (inout [UInt8]) -> Void) {
+        let hash = self.hash(key)
+        if paging.reader != nil {
+            for (place, record) in readUnloaded(hash) {
+                index.load(record, from: place, keptUntil: 0)
+            }
+        }
+        var value: [UInt8] = []
+        value.reserveCapacity(64)
+        encode(&value)
+        index.put(key, hash, time: time, value: value, retention)
+        if key.kind != .feedPage { digest.fold { $0.append(contentsOf: value) } }
+    }
+
+    private func readUnloaded(_ hash: UInt64) -> [(place: RecordPlace, record: IndexRecord)] {
+        guard index.hasUnloaded(hash) else { return [] }
+        guard let reader = paging.reader else {
+            fatalError("invariant broken: an index record is read before it is loaded")
+        }
+        var places: [RecordPlace] = []
+        index.unloaded(hash, into: &places)
+        return places.map { ($0, StateMachine.indexRecord(reader($0))) }
+    }
+
+    static func indexRecord(_ bytes: [UInt8]) -> IndexRecord {
+        do {
+            return try IndexRecord(decoding: bytes[...])
+        } catch {
+            fatalError("invariant broken: a record that was read does not decode: \(error)")
+        }
+    }
+
+    mutating func loadIndex(_ bytes: ArraySlice<UInt8>, from place: RecordPlace)
+        throws(CommandDecodeError)
+    {
+        guard index.isUnloaded(place) else { return }
+        let record = try IndexRecord(decoding: bytes)
+        guard hash(record.kind, record.key) == place.hash else { throw .invalid(field: "key") }
+        paging.loads += 1
+        index.load(record, from: place, keptUntil: paging.turn + 2)
+    }
+
+    /// Whether a record has to be loaded before it is read.
+    package func isUnloaded(_ key: RecordKey) -> Bool {
+        guard paging.reader == nil else { return false }
+        if case .attempt(let id) = key {
+            return positions[id] == nil && settled.hasUnloaded(hash(id))
+        }
+        return index.hasUnloaded(recordHash(of: key))
+    }
+
+    package func unloaded(_ key: RecordKey, into places: inout [RecordPlace]) {
+        if case .attempt(let id) = key { return unloaded(id, into: &places) }
+        index.unloaded(recordHash(of: key), into: &places)
+    }
+
+    private func recordHash(of key: RecordKey) -> UInt64 {
+        if case .attempt(let id) = key { return hash(id) }
+        return key.indexKey.map { hash($0) } ?? 0
+    }
+
+    /// Keeps what is loaded of a record, and of others with its hash, in memory until `release`.
+    package mutating func hold(_ key: RecordKey) {
+        paging.held[recordHash(of: key), default: 0] += 1
+    }
+
+    package mutating func release(_ key: RecordKey) {
+        let hash = recordHash(of: key)
+        guard let count = paging.held[hash] else { return }
+        paging.held[hash] = count > 1 ? count - 1 : nil
+    }
+
+    /// The index records to be loaded before an encoded command can be applied.
+    func unloadedIndex(forCommand payload: [UInt8], into places: inout [RecordPlace]) {
+        guard index.unloadedCount > 0, let names = try? Command.indexedNames(in: payload) else {
+            return
+        }
+        if let call = names.call { index.unloaded(hash(.call, call), into: &places) }
+        if let subject = names.subject { index.unloaded(hash(.subject, subject), into: &places) }
+        // Only an open attempt changes its subject's count, and those are always in memory.
+        guard let text = names.judgedAttempt,
+            let id = AttemptID(String(decoding: text, as: UTF8.self)),
+            let position = positions[id], attempts[position].state == .open,
+            !attempts[position].subject.isEmpty
+        else { return }
+        index.unloaded(hash(IndexKey.subject(attempts[position].subject)), into: &places)
+    }
+}
