@@ -1,0 +1,56 @@
+internal import Verification
+
+/// Collects the attempts of a search, newest first.
+struct AttemptScan {
+    private let filter: AttemptFilter
+    private let cursor: SearchCursor?
+    private let limit: Int
+    private var hits: [SearchHit] = []
+    /// Attempts still to be looked at, the next one last; nil until the index record is read.
+    private var pending: [AttemptID]?
+
+    init(_ filter: AttemptFilter, cursor: SearchCursor?, limit: Int) {
+        (self.filter, self.cursor, self.limit) = (filter, cursor, limit)
+    }
+
+    mutating func run(_ machine: borrowing StateMachine) -> Scan {
+        let before = cursor?.ordinal ?? .max
+        switch filter {
+        case .open: hits = machine.openAttempts(before: before, limit: limit + 1)
+        case .call(let call):
+            if pending == nil {
+                if machine.isUnloaded(.call(call)) { return .needs(.call(call)) }
+                pending = machine.attemptIDs(ofCall: call)
+            }
+            while let id = pending?.last {
+                if machine.isUnloaded(.attempt(id)) { return .needs(.attempt(id)) }
+                pending?.removeLast()
+                if let hit = machine.hit(id, call: call), hit.ordinal < before { hits.append(hit) }
+            }
+            hits.sort { $0.ordinal > $1.ordinal }
+        case .subject(let subject):
+            if pending == nil {
+                if cursor == nil, machine.isUnloaded(.subject(subject)) {
+                    return .needs(.subject(subject))
+                }
+                let first =
+                    cursor == nil
+                    ? machine.subject(subject, at: machine.time).newestAttempt : cursor?.next
+                pending = first.map { [$0] } ?? []
+            }
+            while let id = pending?.last, hits.count <= limit {
+                if machine.isUnloaded(.attempt(id)) { return .needs(.attempt(id)) }
+                // The chain ends at an attempt whose details are gone, or whose ID was used again.
+                guard let hit = machine.hit(id, subject: subject),
+                    hit.ordinal < hits.last?.ordinal ?? before
+                else { break }
+                hits.append(hit)
+                pending = hit.previousOfSubject.map { [$0] } ?? []
+            }
+        }
+        let next =
+            hits.count > limit
+            ? SearchCursor(ordinal: hits[limit - 1].ordinal, next: hits[limit].view.attempt) : nil
+        return .done(.attempts(hits.prefix(limit).map(\.view), next: next))
+    }
+}

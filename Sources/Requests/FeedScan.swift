@@ -1,0 +1,105 @@
+internal import Verification
+
+/// Collects the items of a range, page by page.
+struct FeedScan {
+    private let request: FeedRange
+    /// What is left to read; nil until the start is known.
+    private var remaining: Range<UInt64>?
+    private var search: FeedSearch?
+    private var items: [FeedItem] = []
+    private var hasMissedStart = false
+
+    init(_ request: FeedRange) { self.request = request }
+
+    mutating func run(_ machine: borrowing StateMachine) -> Scan {
+        let count = machine.feed.count
+        if request.after.map({ $0 >= count }) == true || request.before.map({ $0 > count }) == true
+        {
+            return .done(.beyondEnd(count: count))
+        }
+        if remaining == nil {
+            var start = request.after.map { $0 + 1 } ?? 0
+            let mayBeForgotten =
+                request.after == nil && !request.isDescending && !machine.retention.keepsAll
+            if request.since != nil || mayBeForgotten || hasMissedStart {
+                var search = self.search ?? FeedSearch(for: request.since, in: machine)
+                defer { self.search = search }
+                if let key = search.run(machine) { return .needs(key) }
+                if hasMissedStart, request.after != nil {
+                    return .done(.forgotten(oldest: search.result))
+                }
+                start = max(start, search.result)
+            }
+            remaining = start..<max(start, request.before ?? count)
+        }
+        return collect(machine)
+    }
+
+    private mutating func collect(_ machine: borrowing StateMachine) -> Scan {
+        while let range = remaining, !range.isEmpty, items.count < request.limit {
+            let room = request.limit - items.count
+            let page = machine.feed.page(
+                of: request.isDescending ? range.upperBound - 1 : range.lowerBound
+            )
+            if let key = machine.unloadedFeedPage(page) { return .needs(key) }
+            let inPage = machine.feed.sequences(ofPage: page).clamped(to: range)
+            let wanted = request.isDescending ? inPage.suffix(room) : inPage.prefix(room)
+            let found = machine.feedItems(page: page, in: wanted)
+            if request.isDescending {
+                items += found.reversed()
+                // Below a forgotten item all are forgotten.
+                remaining =
+                    found.count < wanted.count ? 0..<0 : range.lowerBound..<wanted.lowerBound
+            } else if found.count == wanted.count {
+                items += found
+                remaining = wanted.upperBound..<range.upperBound
+            } else if items.isEmpty, !machine.retention.keepsAll, search?.isCurrent(machine) != true
+            {
+                (hasMissedStart, remaining, search) = (true, nil, nil)
+                return run(machine)
+            } else {
+                // Never leave a gap: the next request learns what is missing.
+                if items.isEmpty { return .done(.unavailable(.recordUnread)) }
+                break
+            }
+        }
+        return .done(.feed(items, next: remaining?.lowerBound ?? 0))
+    }
+}
+
+/// Finds the first item that was decided at or after a time and is not forgotten, by bisecting the pages.
+struct FeedSearch {
+    private let time: LogTime
+    /// The item is in one of the pages `low...high`.
+    private var low: UInt64 = 0
+    private var high: UInt64
+    private(set) var result: UInt64
+
+    init(for time: LogTime?, in machine: borrowing StateMachine) {
+        self.time = max(time ?? machine.retention.forgetMark, machine.retention.forgetMark)
+        high = machine.feed.fullPages + 1
+        result = machine.feed.count
+    }
+
+    /// Whether nothing at or after its result has been forgotten since it began.
+    func isCurrent(_ machine: borrowing StateMachine) -> Bool {
+        time >= machine.retention.forgetMark
+    }
+
+    /// - Returns: the record to load before it is run again; nil once `result` is final.
+    mutating func run(_ machine: borrowing StateMachine) -> RecordKey? {
+        while low < high {
+            let page = low + (high - low) / 2
+            if let key = machine.unloadedFeedPage(page) { return key }
+            let items = machine.feedItems(page: page, in: 0..<UInt64.max)
+            if let first = items.first(where: { $0.decidedAt >= time }) {
+                (high, result) = (page, first.sequence)
+            } else if page < machine.feed.fullPages {
+                low = page + 1
+            } else {
+                high = page
+            }
+        }
+        return nil
+    }
+}

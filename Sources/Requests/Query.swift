@@ -1,0 +1,66 @@
+package import Verification
+
+/// A read of the feed, of a subject, or of attempts that are not named by their ID.
+package enum Query: Sendable {
+    case feed(FeedRange)
+    /// Newest first; `cursor` is the `next` of the page before.
+    case attempts(AttemptFilter, cursor: SearchCursor?, limit: Int)
+    /// The time is this node's, for a lock that ends by itself.
+    case subject(String, at: LogTime)
+    /// The attempt that a call belongs to: the first one that named it.
+    case attemptOfCall(String)
+}
+
+package struct FeedRange: Hashable, Sendable {
+    /// Both exclusive.
+    package var after: UInt64?
+    package var before: UInt64?
+    /// Inclusive.
+    package var since: LogTime?
+    package var isDescending = false
+    package var limit: Int
+
+    package init(after: UInt64? = nil, limit: Int) {
+        self.after = after
+        self.limit = limit
+    }
+}
+
+package enum AttemptFilter: Sendable {
+    case subject(String)
+    case call(String)
+    case open
+}
+
+/// Where a search continues: with the attempts opened before the last one that was returned.
+package struct SearchCursor: Hashable, Sendable {
+    package var ordinal: UInt64
+    /// For a subject, the next attempt in its chain.
+    package var next: AttemptID?
+
+    package init(ordinal: UInt64, next: AttemptID?) {
+        self.ordinal = ordinal
+        self.next = next
+    }
+}
+
+package enum QueryReply: Sendable {
+    /// An ascending reader continues at the sequence `next`, also if there are no items.
+    case feed([FeedItem], next: UInt64)
+    /// The cursor names an item that does not exist; the feed has `count` items.
+    case beyondEnd(count: UInt64)
+    /// The items after the cursor are forgotten; `oldest` is the first one that remains, or the end of the feed.
+    case forgotten(oldest: UInt64)
+    case attempts([AttemptView], next: SearchCursor?)
+    case subject(SubjectView)
+    case attemptOfCall(AttemptID?)
+    /// The cluster has not activated level 2.
+    case needsUpgrade
+    case unavailable(Unavailability)
+}
+
+/// Reads that may need several records; each keeps its place, so that it can go on after a load.
+enum Scan {
+    case done(QueryReply)
+    case needs(RecordKey)
+}

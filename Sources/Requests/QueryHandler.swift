@@ -1,0 +1,126 @@
+package import Raft
+package import Replica
+internal import Verification
+
+/// The state machine of one query, run by both the server and the simulator.
+///
+/// A query sees everything that was decided before it began (ReadIndex). Feed items and a call's attempt never change, so
+/// those are served from the local state where that is enough, and also without a quorum.
+package struct QueryHandler {
+    private enum Work {
+        case feed(FeedScan)
+        case attempts(AttemptScan)
+        case single
+    }
+
+    private let query: Query
+    private let context: UInt64
+    private let maxHold: Duration?
+    private var work = Work.single
+    /// Whether the state is known to be up to date.
+    private var isCurrent = false
+    private var hasTriedRead = false
+
+    /// With `isCurrent` no ReadIndex is made: for a reader that was up to date and has waited at this node since.
+    package init(_ query: Query, context: UInt64, isCurrent: Bool = false, maxHold: Duration? = nil)
+    {
+        (self.query, self.context, self.maxHold, self.isCurrent) = (
+            query, context, maxHold, isCurrent
+        )
+        restart()
+    }
+
+    /// - Returns: nil if it waits for a load or a read with its context; then call `resume`.
+    package mutating func start(_ replica: inout ReplicaNode, at now: Instant) -> QueryReply? {
+        guard replica.isServing else { return .unavailable(.notServing) }
+        let mayRead = !isCurrent && !hasTriedRead
+        guard replica.machine.level > .one else {
+            return mayRead
+                ? read(&replica, now) : isCurrent ? .needsUpgrade : .unavailable(.undecided)
+        }
+        switch query {
+        case .attempts, .subject:
+            guard isCurrent else { return mayRead ? read(&replica, now) : .unavailable(.undecided) }
+        case .feed:
+            guard replica.machine.feed.origin != nil else {
+                return mayRead ? read(&replica, now) : .unavailable(.undecided)
+            }
+        case .attemptOfCall: break
+        }
+        switch scan(replica.machine) {
+        case .needs(let key):
+            return replica.makeAvailable(key, context: context, at: now) == .refused
+                ? .unavailable(.overloaded) : nil
+        case .done(let reply) where isCurrent || isFinal(reply): return reply
+        case .done(let reply):
+            // A part of the feed is still true, so it need not wait for a quorum that is known to be lost.
+            if case .feed = reply, !mayRead || replica.isWithoutQuorum(at: now) { return reply }
+            return mayRead ? read(&replica, now) : .unavailable(.undecided)
+        }
+    }
+
+    package mutating func resume(
+        _ event: RequestHandler.Event,
+        _ replica: inout ReplicaNode,
+        at now: Instant
+    )
+        -> QueryReply?
+    {
+        switch event {
+        case .loaded(isReady: false): return .unavailable(.recordUnread)
+        case .loaded: break
+        case .read(let isReady):
+            isCurrent = isReady
+            restart()
+        case .completed: return nil
+        }
+        return start(&replica, at: now)
+    }
+
+    private mutating func restart() {
+        switch query {
+        case .feed(let range): work = .feed(FeedScan(range))
+        case .attempts(let filter, let cursor, let limit):
+            work = .attempts(AttemptScan(filter, cursor: cursor, limit: limit))
+        case .subject, .attemptOfCall: break
+        }
+    }
+
+    private mutating func read(_ replica: inout ReplicaNode, _ now: Instant) -> QueryReply? {
+        hasTriedRead = true
+        guard !replica.isCutOffByDisk else {
+            return resume(.read(isReady: false), &replica, at: now)
+        }
+        replica.beginRead(context: context, maxHold: maxHold, at: now)
+        return nil
+    }
+
+    private mutating func scan(_ machine: borrowing StateMachine) -> Scan {
+        switch (work, query) {
+        case (.feed(var scan), _):
+            defer { work = .feed(scan) }
+            return scan.run(machine)
+        case (.attempts(var scan), _):
+            defer { work = .attempts(scan) }
+            return scan.run(machine)
+        case (_, .subject(let subject, let time)):
+            if machine.isUnloaded(.subject(subject)) { return .needs(.subject(subject)) }
+            return .done(.subject(machine.subject(subject, at: time)))
+        case (_, .attemptOfCall(let call)):
+            if machine.isUnloaded(.call(call)) { return .needs(.call(call)) }
+            return .done(.attemptOfCall(machine.attemptIDs(ofCall: call).first))
+        case (.single, .feed), (.single, .attempts):
+            fatalError("invariant broken: a query without its scan")
+        }
+    }
+
+    /// Whether later entries cannot change a reply.
+    private func isFinal(_ reply: QueryReply) -> Bool {
+        switch (reply, query) {
+        case (.feed(let items, _), .feed(let range)):
+            range.before != nil || !range.isDescending && items.count == range.limit
+        case (.forgotten, _), (.attemptOfCall(.some), _), (.unavailable, _): true
+        default: false
+        }
+    }
+}
