@@ -267,6 +267,7 @@ private func replicaConfiguration(
     replica.state.checkpointAttempts = configuration.state.checkpointAttempts
     replica.state.cacheBytes = configuration.state.cacheBytes
     replica.state.retention = configuration.state.retention
+    replica.state.feedOrigin = randomNumber()
     var placement = PlacementSettings()
     placement.moves = configuration.movesLeader
     placement.stableFor = configuration.leaderStableFor

@@ -9,7 +9,19 @@ package enum Route: Hashable, Sendable {
     case callback(AttemptID)
     /// A callback in a platform's form; whether the provider is known is its caller's to say.
     case platformCallback(provider: String, AttemptID)
+    /// The same at a fixed URL; its call names the attempt.
+    case inboundCallback(provider: String)
     case timeline(AttemptID)
+    case feed
+    case findAttempts
+    /// The subject is as the path has it, still percent-encoded.
+    case showSubject(String)
+    case unlockSubject(String)
+    case webhooks
+    case replayWebhook(String)
+    case pauseWebhook(String)
+    case resumeWebhook(String)
+    case discardDeadLetters(String)
     case cluster
     case handOver
     /// Lets a node's data directory stand for it.
@@ -43,6 +55,16 @@ package enum Route: Hashable, Sendable {
         case .callback: .callback
         case .platformCallback: .platformCallback
         case .timeline: .timeline
+        case .feed: .feed
+        case .findAttempts: .findAttempts
+        case .showSubject: .showSubject
+        case .unlockSubject: .unlockSubject
+        case .inboundCallback: .inboundCallback
+        case .webhooks: .webhooks
+        case .replayWebhook: .replayWebhook
+        case .pauseWebhook: .pauseWebhook
+        case .resumeWebhook: .resumeWebhook
+        case .discardDeadLetters: .discardDeadLetters
         case .cluster: .cluster
         case .handOver: .handOver
         case .readmit: .readmit
@@ -65,6 +87,8 @@ package enum Route: Hashable, Sendable {
 /// The rows of the API's table; also the label `route` of the metrics.
 package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case openAttempt, showAttempt, callback, platformCallback, timeline
+    case inboundCallback, feed, findAttempts, showSubject, unlockSubject
+    case webhooks, replayWebhook, pauseWebhook, resumeWebhook, discardDeadLetters
     case cluster, handOver, readmit, rebuild, finishUpgrade, proofKeys
     case beginBackup, showBackup, endBackup, backupFile, backupLog
     case livez, readyz, routez, metrics
@@ -76,6 +100,16 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .callback: "callback"
         case .platformCallback: "platform_callback"
         case .timeline: "timeline"
+        case .feed: "feed"
+        case .findAttempts: "find_attempts"
+        case .showSubject: "show_subject"
+        case .unlockSubject: "unlock_subject"
+        case .inboundCallback: "inbound_callback"
+        case .webhooks: "webhooks"
+        case .replayWebhook: "replay_webhook"
+        case .pauseWebhook: "pause_webhook"
+        case .resumeWebhook: "resume_webhook"
+        case .discardDeadLetters: "discard_dead_letters"
         case .cluster: "cluster"
         case .handOver: "hand_over"
         case .readmit: "readmit"
@@ -98,11 +132,13 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     package var methods: [String] {
         switch self {
         case .openAttempt: ["PUT"]
-        case .callback, .handOver, .readmit, .rebuild, .finishUpgrade, .beginBackup: ["POST"]
+        case .callback, .handOver, .readmit, .rebuild, .finishUpgrade, .beginBackup, .unlockSubject,
+            .replayWebhook, .pauseWebhook, .resumeWebhook, .discardDeadLetters:
+            ["POST"]
         case .endBackup: ["DELETE"]
-        case .platformCallback: ["GET", "POST"]
+        case .platformCallback, .inboundCallback: ["GET", "POST"]
         case .showAttempt, .timeline, .cluster, .showBackup, .backupFile, .backupLog, .livez,
-            .readyz, .routez, .metrics, .proofKeys:
+            .readyz, .routez, .metrics, .proofKeys, .feed, .findAttempts, .showSubject, .webhooks:
             ["GET"]
         }
     }
@@ -114,6 +150,16 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .callback: "/v1/attempts/{attempt}/callbacks"
         case .platformCallback: "/v1/callbacks/{provider}/{attempt}"
         case .timeline: "/v1/attempts/{attempt}/timeline"
+        case .feed: "/v1/feed"
+        case .findAttempts: "/v1/attempts"
+        case .showSubject: "/v1/subjects/{subject}"
+        case .unlockSubject: "/v1/subjects/{subject}/unlock"
+        case .inboundCallback: "/v1/callbacks/{provider}"
+        case .webhooks: "/v1/webhooks"
+        case .replayWebhook: "/v1/webhooks/{name}/replay"
+        case .pauseWebhook: "/v1/webhooks/{name}/pause"
+        case .resumeWebhook: "/v1/webhooks/{name}/resume"
+        case .discardDeadLetters: "/v1/webhooks/{name}/discard"
         case .cluster: "/v1/cluster"
         case .handOver: "/v1/cluster/leader"
         case .readmit: "/v1/cluster/readmit"
@@ -137,11 +183,13 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .openAttempt: [.open]
         // The body's event says which.
         case .callback: [.report, .decide]
-        case .showAttempt, .timeline, .cluster: [.read]
+        case .showAttempt, .timeline, .cluster, .feed, .findAttempts, .showSubject, .webhooks:
+            [.read]
         case .handOver, .readmit, .rebuild, .beginBackup, .showBackup, .endBackup, .backupFile,
-            .backupLog, .finishUpgrade:
+            .backupLog, .finishUpgrade, .unlockSubject, .replayWebhook, .pauseWebhook,
+            .resumeWebhook, .discardDeadLetters:
             [.operate]
-        case .platformCallback, .livez, .readyz, .routez, .metrics, .proofKeys: []
+        case .platformCallback, .inboundCallback, .livez, .readyz, .routez, .metrics, .proofKeys: []
         }
     }
 
@@ -186,7 +234,7 @@ extension Route {
         // HAProxy's checks use OPTIONS by default.
         case .livez, .readyz, .routez: return match
         // This GET records a callback.
-        case .platformCallback: return matchExactly(method, path)
+        case .platformCallback, .inboundCallback: return matchExactly(method, path)
         default: return method == .head ? match : matchExactly(method, path)
         }
     }
@@ -224,7 +272,29 @@ extension Route {
             case "upgrade": return fixed(.finishUpgrade, method, .post)
             default: return .unknown
             }
+        case "feed" where rest.isEmpty && !path.hasSuffixSlash: return fixed(.feed, method, .get)
+        case "subjects" where !rest.isEmpty && !path.hasSuffixSlash:
+            let subject = String(nextSegment(of: &rest))
+            if rest.isEmpty { return fixed(.showSubject(subject), method, .get) }
+            return rest.utf8.elementsEqual("unlock".utf8)
+                ? fixed(.unlockSubject(subject), method, .post) : .unknown
+        case "webhooks" where !path.hasSuffixSlash: return matchWebhook(method, &rest)
         case "backups": return matchBackup(method, path, &rest)
+        default: return .unknown
+        }
+    }
+
+    private static func matchWebhook(_ method: Request.Method, _ rest: inout Substring)
+        -> RouteMatch
+    {
+        if rest.isEmpty { return fixed(.webhooks, method, .get) }
+        let name = String(nextSegment(of: &rest))
+        guard Token.isValid(name.utf8), Token.isValid(rest.utf8) else { return .unknown }
+        switch rest {
+        case "replay": return fixed(.replayWebhook(name), method, .post)
+        case "pause": return fixed(.pauseWebhook(name), method, .post)
+        case "resume": return fixed(.resumeWebhook(name), method, .post)
+        case "discard": return fixed(.discardDeadLetters(name), method, .post)
         default: return .unknown
         }
     }
@@ -260,8 +330,10 @@ extension Route {
         _ path: Substring,
         _ rest: inout Substring
     ) -> RouteMatch {
-        // "/v1/attempts" names no attempt and is no route; "/v1/attempts/" names an empty one.
-        guard !rest.isEmpty || path.hasSuffixSlash else { return .unknown }
+        // "/v1/attempts/" names an empty attempt.
+        guard !rest.isEmpty || path.hasSuffixSlash else {
+            return fixed(.findAttempts, method, .get)
+        }
         let encoded = nextSegment(of: &rest)
         guard !rest.isEmpty else {
             guard encoded.isEmpty || !path.hasSuffixSlash else { return .unknown }
@@ -291,7 +363,11 @@ extension Route {
     ) -> RouteMatch {
         let provider = nextSegment(of: &rest)
         guard !provider.isEmpty, Token.isValid(provider.utf8) else { return .unknown }
-        guard !rest.isEmpty || path.hasSuffixSlash else { return .unknown }
+        guard !rest.isEmpty || path.hasSuffixSlash else {
+            return method == .get || method == .post
+                ? .route(.inboundCallback(provider: String(provider)))
+                : .wrongMethod(allow: "GET, POST")
+        }
         let encoded = nextSegment(of: &rest)
         guard rest.isEmpty, encoded.isEmpty || !path.hasSuffixSlash else { return .unknown }
         guard method == .get || method == .post else { return .wrongMethod(allow: "GET, POST") }

@@ -15,6 +15,9 @@ final class Exchange {
         case transferring(NodeID)
         case readmitting(NodeID, DirectoryID)
         case readingBackup
+        case querying(QueryHandler, then: (QueryReply, Exchange) -> Void)
+        /// An operator's command is on its way through the log.
+        case committing(then: (Exchange) -> Void)
     }
 
     /// Names the request to `HTTPServer` and to the replica.

@@ -1,3 +1,4 @@
+import Digest
 import HTTP
 import Providers
 import Raft
@@ -46,6 +47,10 @@ extension NodeLoop {
 
     func resume(_ context: UInt64, _ event: RequestHandler.Event) {
         guard let exchange = exchanges[context] else { return }
+        if case .querying(var handler, let finish) = exchange.step {
+            let reply = handler.resume(event, &replica, at: now)
+            return advance(handler, reply, exchange, then: finish)
+        }
         let shouldMove = shouldMove(exchange)
         let step = exchange.handler?.resume(event, shouldMove: shouldMove, &replica, at: now)
         // This iteration's replica turn is over, so new work needs another.
@@ -87,7 +92,10 @@ extension NodeLoop {
                 level: replica.machine.level,
                 signingKey: signer.currentKey
             )
-            if opening.open.level > .one { opening.open.origin.client = exchange.client?.name }
+            if opening.open.level > .one {
+                opening.open.origin.client = exchange.client?.name
+                opening.open.salt = .random()
+            }
             return .open(opening.open, opening.flow)
         } catch {
             guard exchange.handler?.hasCheckedLevel == false else { throw error }
@@ -207,5 +215,13 @@ extension NodeLoop {
                 ?? received.digitsDigest,
             origin: makeOrigin()
         )
+    }
+}
+
+extension Salt {
+    fileprivate static func random() -> Salt {
+        let bytes = SecureRandom.bytes(16)
+        func word(_ half: ArraySlice<UInt8>) -> UInt64 { half.reduce(0) { $0 << 8 | UInt64($1) } }
+        return Salt(high: word(bytes[..<8]), low: word(bytes[8...]))
     }
 }

@@ -55,6 +55,17 @@ extension NodeLoop {
                 }
             case .platformCallback(let name, let attempt):
                 try servePlatform(name, attempt, request, exchange)
+            case .inboundCallback(let name): try serveInbound(name, request, exchange)
+            case .feed: try serveFeed(request, exchange)
+            case .findAttempts: try findAttempts(request, exchange)
+            case .showSubject(let subject): try showSubject(subject, exchange)
+            case .unlockSubject(let subject): try unlockSubject(subject, exchange)
+            case .webhooks: try showWebhooks(request, exchange)
+            case .replayWebhook(let name): try replayWebhook(name, request, exchange)
+            case .pauseWebhook(let name): try changeWebhook(name, .pause, exchange)
+            case .resumeWebhook(let name): try changeWebhook(name, .resume, exchange)
+            case .discardDeadLetters(let name):
+                try changeWebhook(name, .discardDeadLetters, exchange)
             case .cluster: answer(exchange, json(clusterBody().bytes))
             case .handOver: try handOver(to: member(in: request), exchange)
             case .readmit: try readmit(member(in: request), exchange)
@@ -94,6 +105,12 @@ extension NodeLoop {
         case .readmitting(let node, let directory):
             readmitted(node, directory, completion.result, exchange)
         case .upgrading: upgraded(completion.result, exchange)
+        case .committing(let finish):
+            exchange.step = nil
+            guard case .applied = completion.result else {
+                return answer(exchange, problem(.undecided).response)
+            }
+            finish(exchange)
         default:
             if case .applied(.refused(let refusal)) = completion.result { metrics.refused(refusal) }
             resume(completion.context, .completed(completion.result))

@@ -1,0 +1,75 @@
+import Raft
+import Replica
+import Requests
+import Verification
+
+/// Runs queries and operators' commands for an exchange.
+///
+/// The exchange keeps the closure, so that must capture the loop `unowned`.
+extension NodeLoop {
+    /// `finish` gets the reply, at once or later; it is not called if the connection closes first.
+    func run(
+        _ query: Query,
+        isCurrent: Bool = false,
+        maxHold: Duration? = nil,
+        _ exchange: Exchange,
+        then finish: @escaping (QueryReply, Exchange) -> Void
+    ) {
+        var handler = QueryHandler(
+            query,
+            context: exchange.context,
+            isCurrent: isCurrent,
+            maxHold: maxHold
+        )
+        let reply = handler.start(&replica, at: now)
+        advance(handler, reply, exchange, then: finish)
+    }
+
+    func advance(
+        _ handler: QueryHandler,
+        _ reply: QueryReply?,
+        _ exchange: Exchange,
+        then finish: @escaping (QueryReply, Exchange) -> Void
+    ) {
+        guard let reply else {
+            exchange.step = .querying(handler, then: finish)
+            needsTurn = true
+            return
+        }
+        exchange.step = nil
+        finish(reply, exchange)
+    }
+
+    /// The problem for a reply that any query can get.
+    func problem(_ reply: QueryReply) -> Problem {
+        switch reply {
+        case .unavailable(let reason): problem(reason)
+        case .needsUpgrade: .upgradeNotFinished(field: nil)
+        default: fatalError("invariant broken: a query's reply was not handled")
+        }
+    }
+
+    /// Commits a level-2 command; `finish` is called once this node has applied it.
+    func commit(_ command: Command, _ exchange: Exchange, then finish: @escaping (Exchange) -> Void)
+        throws(Problem)
+    {
+        guard replica.isServing else { throw problem(.notServing) }
+        guard replica.machine.level >= command.level else { throw .upgradeNotFinished(field: nil) }
+        guard
+            case .taken = replica.submit(
+                command,
+                context: exchange.context,
+                heldSince: exchange.startedAt,
+                at: now
+            )
+        else { throw .overloaded(retryAfter: 1) }
+        exchange.step = .committing(then: finish)
+        needsTurn = true
+    }
+
+    /// These routes span all flows, and leaving items out would put gaps into the feed.
+    func requireAllFlows(_ exchange: Exchange) throws(Problem) {
+        guard exchange.client?.flows != nil else { return }
+        throw Problem(.forbidden, "this route covers all flows, but the client is limited to some")
+    }
+}
