@@ -70,15 +70,14 @@ struct FeedScan {
 /// Finds the first item that was decided at or after a time and is not forgotten, by bisecting the pages.
 struct FeedSearch {
     private let time: LogTime
-    /// The item is in one of the pages `low...high`.
+    /// The pages below `low` have no such item.
     private var low: UInt64 = 0
-    private var high: UInt64
-    private(set) var result: UInt64
+    /// The lowest page known to have one.
+    private var high: UInt64?
+    private(set) var result: UInt64 = 0
 
     init(for time: LogTime?, in machine: borrowing StateMachine) {
         self.time = max(time ?? machine.retention.forgetMark, machine.retention.forgetMark)
-        high = machine.feed.fullPages + 1
-        result = machine.feed.count
     }
 
     /// Whether nothing at or after its result has been forgotten since it began.
@@ -86,20 +85,25 @@ struct FeedSearch {
         time >= machine.retention.forgetMark
     }
 
+    /// The feed may grow between two runs, so its end is never remembered.
+    ///
     /// - Returns: the record to load before it is run again; nil once `result` is final.
     mutating func run(_ machine: borrowing StateMachine) -> RecordKey? {
-        while low < high {
-            let page = low + (high - low) / 2
+        let tail = machine.feed.fullPages
+        while low < high ?? tail {
+            let page = low + ((high ?? tail) - low) / 2
             if let key = machine.unloadedFeedPage(page) { return key }
-            let items = machine.feedItems(page: page, in: 0..<UInt64.max)
-            if let first = items.first(where: { $0.decidedAt >= time }) {
-                (high, result) = (page, first.sequence)
-            } else if page < machine.feed.fullPages {
-                low = page + 1
+            if let first = first(in: page, machine) {
+                (high, result) = (page, first)
             } else {
-                high = page
+                low = page + 1
             }
         }
+        if high == nil { result = first(in: tail, machine) ?? machine.feed.count }
         return nil
+    }
+
+    private func first(in page: UInt64, _ machine: borrowing StateMachine) -> UInt64? {
+        machine.feedItems(page: page, in: 0..<UInt64.max).first { $0.decidedAt >= time }?.sequence
     }
 }
