@@ -6,6 +6,8 @@ package import Verification
 ///
 /// Delivery is at least once: the cursor never passes an item whose try has not ended. A new leader starts from the
 /// committed state, so it repeats at most `window` items.
+///
+/// Retries are due in log time, so that one leader's wrong clock cannot put them off under the next.
 package struct WebhookDispatcher {
     package struct Delivery: Sendable {
         /// Names it to `finish`.
@@ -28,6 +30,8 @@ package struct WebhookDispatcher {
     /// Items that may be sent beyond the committed cursor.
     private static let window: UInt64 = 4096
     private static let maxRetryAfterSeconds: UInt64 = 86_400
+    /// If the clock advances more than this between a turn and the end of a try, it has jumped.
+    private static let maxTurnMilliseconds: UInt64 = 10_000
 
     package let name: String
     private let states: Set<AttemptState>
@@ -50,6 +54,8 @@ package struct WebhookDispatcher {
         var quietUntil = WallTime(milliseconds: 0)
         var proposed: (at: Instant, cursor: UInt64)
         var loadAskedAt: Instant?
+        /// The log's time and this node's at the last turn, in milliseconds.
+        var clocks: (log: UInt64, own: UInt64) = (0, 0)
     }
 
     /// Record loads are reported under `context`; their completions need no handling.
@@ -69,6 +75,7 @@ package struct WebhookDispatcher {
             session = nil
             return []
         }
+        guard let logTime = replica.logTime(at: now, wall: wall) else { return [] }
         let term = replica.raft.currentTerm
         var current =
             session.take().flatMap {
@@ -80,9 +87,11 @@ package struct WebhookDispatcher {
                 next: committed.cursor,
                 proposed: (now, committed.cursor)
             )
+        current.clocks = (logTime.milliseconds, wall.milliseconds)
+        let time = WallTime(milliseconds: logTime.milliseconds)
         var deliveries: [Delivery] = []
-        if !committed.isPaused, wall.milliseconds >= current.quietUntil.milliseconds {
-            sendRetries(&current, &replica, now, wall, into: &deliveries)
+        if !committed.isPaused, time.milliseconds >= current.quietUntil.milliseconds {
+            sendRetries(&current, &replica, now, time, into: &deliveries)
             sendNew(
                 &current,
                 &replica,
@@ -105,15 +114,19 @@ package struct WebhookDispatcher {
         let retry = current.state.retries.firstIndex { $0.sequence == sequence }
         let tries = Int(retry.map { current.state.retries.remove(at: $0).tries } ?? 0)
         guard case .failed(let reason, let retryAfter) = outcome else { return }
-        current.state.lastFailure = WebhookState.Failure(reason: reason, at: wall)
-        let asked = wall.milliseconds + min(retryAfter ?? 0, Self.maxRetryAfterSeconds) * 1000
+        let elapsed = wall.milliseconds - min(wall.milliseconds, current.clocks.own)
+        let time = WallTime(
+            milliseconds: current.clocks.log + min(elapsed, Self.maxTurnMilliseconds)
+        )
+        current.state.lastFailure = WebhookState.Failure(reason: reason, at: time)
+        let asked = time.milliseconds + min(retryAfter ?? 0, Self.maxRetryAfterSeconds) * 1000
         if retryAfter != nil {
             current.quietUntil.milliseconds = max(current.quietUntil.milliseconds, asked)
         }
         guard tries < schedule.count else { return current.state.deadLetters.append(sequence) }
         // Up to a tenth of jitter, so that items that failed together do not return together.
         let delay = UInt64(schedule[tries]) * (1000 + sequence &* 37 % 100)
-        let due = WallTime(milliseconds: max(asked, wall.milliseconds + delay))
+        let due = WallTime(milliseconds: max(asked, time.milliseconds + delay))
         current.state.retries.append(
             .init(sequence: sequence, tries: UInt32(tries + 1), dueAt: due)
         )
@@ -124,13 +137,13 @@ package struct WebhookDispatcher {
         _ session: inout Session,
         _ replica: inout ReplicaNode,
         _ now: Instant,
-        _ wall: WallTime,
+        _ time: WallTime,
         into deliveries: inout [Delivery]
     ) {
-        guard session.nextRetryAt.milliseconds <= wall.milliseconds else { return }
+        guard session.nextRetryAt.milliseconds <= time.milliseconds else { return }
         var next = UInt64.max
         for retry in session.state.retries {
-            guard retry.dueAt.milliseconds <= wall.milliseconds else {
+            guard retry.dueAt.milliseconds <= time.milliseconds else {
                 next = min(next, retry.dueAt.milliseconds)
                 continue
             }

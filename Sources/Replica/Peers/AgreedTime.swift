@@ -1,5 +1,5 @@
-internal import Raft
-internal import Verification
+package import Raft
+package import Verification
 
 /// What time it is, as far as a majority's clocks show it.
 ///
@@ -153,7 +153,7 @@ extension ReplicaNode {
 
     /// The time of what this node, the leader, would propose now; `nil` while it proposes nothing, since too few
     /// clocks are known.
-    func logTime(at now: Instant, wall: WallTime) -> LogTime? {
+    package func logTime(at now: Instant, wall: WallTime) -> LogTime? {
         agreedTime(at: now, wall: wall).map {
             LogTime(milliseconds: raft.logTime(wall: $0, at: now).milliseconds)
         }
