@@ -139,7 +139,7 @@ extension ClusterChecker {
             if !mayActivate {
                 fail("rollback", "\(id) activates a level that nobody asked for", at: now)
             }
-            model.level = .newest
+            model.activatedAt = min(model.activatedAt, id.index.number)
         }
         if let command, command.level > model.level {
             fail("rollback", "\(id) is of level \(command.level), which is not active", at: now)

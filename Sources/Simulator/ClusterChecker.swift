@@ -29,7 +29,7 @@ struct ClusterChecker {
     var references: [UInt64: UInt64] = [:]
     /// What the replicas say that the entries up to one have changed, by its index.
     var rollingDigests: [UInt64: UInt64] = [:]
-    let reference = ReferenceState()
+    let reference: ReferenceState
     var canonical = CanonicalRecords()
     /// What is remembered in `canonical` is checked against the disks.
     var comparesAfresh = false
@@ -53,7 +53,8 @@ struct ClusterChecker {
         var term: Term
     }
 
-    init(nodes: Int, attempts: [AttemptPlan]) {
+    init(nodes: Int, attempts: [AttemptPlan], limits: VerificationLimits) {
+        reference = ReferenceState(limits: limits)
         model = DomainModel(attempts)
         records = [NodeRecord](repeating: NodeRecord(), count: nodes)
         quorum = nodes / 2 + 1

@@ -85,7 +85,15 @@ struct DomainModel {
     private(set) var passed: [AttemptID] = []
     /// Whether the newest entry opened an attempt whose ID carries a time, and was one's before.
     private(set) var runsAgain = false
-    var level = FeatureLevel.one
+    /// The entry that activated level 2.
+    var activatedAt = UInt64.max
+    var level: FeatureLevel { activatedAt == .max ? .one : .newest }
+    /// What the feed has to be.
+    var decisions: [Decided] = []
+    /// Every version of each subject, oldest first; looked up only.
+    var subjects: [String: [Subject]] = [:]
+    /// The first sequence that each webhook endpoint is owed.
+    private(set) var webhookStarts: [String: UInt64] = [:]
     /// What of the past is kept.
     var kept = Kept()
     /// The times that IDs carry, in milliseconds.
@@ -110,8 +118,15 @@ struct DomainModel {
             kept.settings = settings
             kept.pass(time)
             return .noted
-        case .repeats, .tick, .readmit, .checkDigest, .feedOrigin, .unlock, .webhook, nil:
+        case .unlock(let unlock):
+            apply(unlock, index, time)
             return .noted
+        case .webhook(let command):
+            if command.action == .register, webhookStarts[command.name] == nil {
+                webhookStarts[command.name] = UInt64(decisions.count)
+            }
+            return .noted
+        case .repeats, .tick, .readmit, .checkDigest, .feedOrigin, nil: return .noted
         }
     }
 
@@ -123,6 +138,7 @@ struct DomainModel {
         passed.removeAll(keepingCapacity: true)
         guard soonest <= time else { return }
         soonest = .max
+        var due: [(UInt64, String, AttemptID)] = []
         for id in open {
             guard let attempt = attempts[id], let deadline = attempt.deadline else { continue }
             guard deadline <= time else {
@@ -131,7 +147,9 @@ struct DomainModel {
             }
             attempts[id]?.decide(attempt.stateAtDeadline, index, time)
             passed.append(id)
+            due.append((deadline, id.text, id))
         }
+        for (_, _, id) in due.sorted(by: { ($0.0, $0.1) < ($1.0, $1.1) }) { noteDecision(of: id) }
         open.removeAll { attempts[$0]?.state != .open }
     }
 
@@ -156,6 +174,7 @@ struct DomainModel {
             idTime: times[opening.attempt],
             expiresAt: time + UInt64(opening.expiresInSeconds) * 1000
         )
+        guard admits(attempt) else { return .refused(.subjectLocked) }
         attempt.note(index)
         runsAgain = attempt.idTime != nil && attempts[opening.attempt] != nil
         attempts[opening.attempt] = attempt
@@ -178,9 +197,11 @@ struct DomainModel {
             return .refused(isTooOld(id) ? .tooOld : .unknownAttempt)
         }
         if kept.isCompact(attempt) { return .decided(attempt.answerWithoutDetails(callback)) }
-        guard let decision = attempts[id]?.receive(callback, index, time) else {
+        let isLocked = isLockedOut(attempt, at: time)
+        guard let decision = attempts[id]?.receive(callback, isLocked: isLocked, index, time) else {
             return .refused(.unknownAttempt)
         }
+        noteChange(from: attempt, index, time)
         soonest = min(soonest, attempts[id]?.graceEnds ?? .max)
         return .decided(decision)
     }
@@ -239,7 +260,12 @@ extension DomainModel.Attempt {
         )
     }
 
-    fileprivate mutating func receive(_ callback: Callback, _ index: UInt64, _ time: UInt64)
+    fileprivate mutating func receive(
+        _ callback: Callback,
+        isLocked: Bool,
+        _ index: UInt64,
+        _ time: UInt64
+    )
         -> Decision
     {
         let callback = renamed(callback)
@@ -255,7 +281,10 @@ extension DomainModel.Attempt {
             if !isKnown { record(callback, .mismatched, first.answer, index) }
             return Decision(disposition: .mismatched, answer: first.answer, differs: differs)
         }
-        let claim = claim(of: callback)
+        let isGuess =
+            callback.event == .digits && flow.kind == .code && open.challenge != nil
+        let claim: AttemptState? =
+            isLocked && isGuess && !isRelayed(callback) ? .rejected : claim(of: callback)
         if state != .open {
             let disposition: Disposition =
                 claim == nil || claim == state ? .late : .contradicted

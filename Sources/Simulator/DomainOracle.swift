@@ -149,7 +149,9 @@ struct DomainOracle {
                 checker.fail("linearizability", "\(plan.id) is not found any more", at: now)
             }
             return
-        case .refused(.unknownFlow), .forbidden, .unavailable, .noConnection: return
+        case .refused(.unknownFlow), .refused(.subjectLocked), .forbidden, .unavailable,
+            .noConnection:
+            return
         case .takenIn:
             // Of an attempt that nobody knows yet, the log may say that there is none.
             guard facts[number].knownAt != nil,

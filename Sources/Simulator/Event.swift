@@ -42,12 +42,19 @@ enum Event {
     /// An operator restarts a node with a release.
     case install(node: Int, Release)
     case finishUpgrade
+    /// Clients read the feed and search at a node.
+    case query(node: Int)
+    /// An operator unlocks an attempt's subject.
+    case unlock(attempt: Int)
+    indirect case webhookEnded(node: Int, run: Int, WebhookResult)
+    case operateWebhooks
 
     /// The node whose process must run for this to have an effect, and wait for if it is paused.
     var process: Int? {
         switch self {
         case .turn(let node, _), .linkUp(let node, _, _), .linkDown(let node, _, _, _),
-            .diskRead(let node, _, _), .batchDone(let node, _, _, _, _):
+            .diskRead(let node, _, _), .batchDone(let node, _, _, _, _),
+            .webhookEnded(let node, _, _):
             node
         case .arrive(let parcel): parcel.to
         default: nil

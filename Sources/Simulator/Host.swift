@@ -1,6 +1,7 @@
 internal import Journal
 internal import Raft
 internal import Replica
+internal import Requests
 internal import Verification
 
 /// A running node: what a crash takes away.
@@ -11,6 +12,10 @@ final class Process {
     let run: Int
     /// Requests of clients that wait in the replica, by context.
     var frontEnd = SimulatedFrontEnd()
+    /// By context; looked up only.
+    var queries: [UInt64: PendingQuery] = [:]
+    var dispatchers: [WebhookDispatcher] = []
+    var dispatchedAt: UInt64 = 0
 
     init(replica: consuming ReplicaNode, run: Int) {
         self.replica = replica

@@ -5,8 +5,10 @@ internal import Verification
 /// What the committed log makes of a state, applied as far as somebody has asked: one machine, which no checkpoint,
 /// eviction, crash or damage ever touches.
 final class ReferenceState {
-    private var machine = StateMachine()
+    private var machine: StateMachine
     private var sums = CanonicalSums()
+
+    init(limits: VerificationLimits) { machine = StateMachine(limits: limits) }
 
     /// The sum of the whole state as of an entry, as ``StateMachine/canonicalFingerprint(version:reading:remembering:)``
     /// has it.
@@ -21,7 +23,7 @@ final class ReferenceState {
             ReferenceState.apply(&machine, through: index, committed, book, without: nil)
             return machine.canonicalFingerprint(since: &sums)
         }
-        var earlier = StateMachine()
+        var earlier = StateMachine(limits: machine.limits)
         var nothing = CanonicalSums()
         ReferenceState.apply(&earlier, through: index, committed, book, without: nil)
         return earlier.canonicalFingerprint(since: &nothing)

@@ -117,6 +117,8 @@ extension World {
             if open.level > .one {
                 open.origin.client = "backend"
                 open.call = plan.call
+                open.salt = Salt(high: plan.seed, low: now)
+                open.guessLimit = self.plan.outcomes.guessLimits[host.number]
                 open.codeShape = plan.challenge == nil ? nil : Flows.codeShape
                 open.proofKey = plan.hasProof ? "key" : nil
             }
@@ -158,6 +160,11 @@ extension World {
     /// The replica reports on a request that waits.
     func resume(_ number: UInt64, _ event: RequestHandler.Event, _ process: Process) {
         if process.frontEnd.operations.remove(number) != nil { return }
+        if number == Receivers.context {
+            dispatch(host(of: process), process)
+            return wake(host(of: process).number, after: plan.turnDelay)
+        }
+        if number >= QueryClients.firstContext { return resumeQuery(number, event, process) }
         guard case (var handler, let wait)? = process.frontEnd.waiting.removeValue(forKey: number),
             let request = requests[number]
         else {

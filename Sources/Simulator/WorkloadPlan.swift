@@ -32,7 +32,7 @@ struct AttemptPlan: Sendable {
     /// The time that the ID carries, in milliseconds since the Unix epoch; nil: none.
     let idTime: UInt64?
     let kind: FlowKind
-    let subject: String
+    var subject: String
     let challenge: [UInt8]?
     let expiresInSeconds: UInt32
     let maxTries: UInt8
@@ -260,7 +260,15 @@ private struct Story {
     }
 
     /// One of the first two calls, which need not take place.
-    private mutating func anyCall() -> String { "CA\(number)-\(random.below(2))" }
+    private mutating func anyCall() -> String {
+        let call: Int = random.below(2)
+        return callName(call)
+    }
+
+    /// Every fourth attempt shares its call IDs with the one before.
+    private func callName(_ call: Int) -> String {
+        "CA\(number % 4 == 1 ? number - 1 : number)-\(call)"
+    }
 
     /// Stands for a keyed digest of some digits.
     private func secret(_ kind: UInt8) -> [UInt8] {
@@ -348,7 +356,7 @@ private struct Story {
     }
 
     private mutating func tellCall(_ number: Int, _ kind: FlowKind) {
-        let call = "CA\(self.number)-\(number)"
+        let call = callName(number)
         var at = opensAt + random.between(100, 4000) * Story.ms
         let isNumbered = random.chance(percent: 60)
         func sequence(_ n: UInt64) -> UInt64? { isNumbered ? n : nil }

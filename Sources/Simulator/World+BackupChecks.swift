@@ -188,11 +188,13 @@ extension World {
         )
     }
 
-    /// Directories that were let in are the old cluster's: where an entry did that, time passes, and that is all.
+    /// Readmissions and the feed's origin belong to the old cluster: in their entries time passes, and that is all.
     private static func inAnotherCluster(_ committed: Entry) -> Entry {
-        guard committed.kind == .command,
-            case .readmit? = try? Command(decoding: committed.payload)
-        else { return committed }
+        guard committed.kind == .command else { return committed }
+        switch try? Command(decoding: committed.payload) {
+        case .readmit?, .feedOrigin?: break
+        default: return committed
+        }
         var entry = committed
         entry.payload = []
         Command.tick.encode(into: &entry.payload)

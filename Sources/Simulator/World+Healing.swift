@@ -217,6 +217,7 @@ extension World {
                 )
             }
         }
+        checkOutcomesArrived()
         checkPlacement()
         checkBackups()
         checkLogs()

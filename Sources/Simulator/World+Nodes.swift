@@ -37,6 +37,9 @@ extension World {
         replica.forwardRetry = .nanoseconds(Int64(plan.forwardRetry))
         replica.maxForwardedBytes = plan.maxUncommittedBytes
         replica.state = plan.state
+        replica.limits = plan.outcomes.limits
+        replica.state.feedOrigin = UInt64(host.number) << 32 | UInt64(host.run)
+        replica.state.webhooks = plan.outcomes.endpoints.map(\.name)
         if !plan.retentions.isEmpty { replica.state.retention = plan.retentions[host.number] }
         replica.keepsLog = plan.keepsLog
         if !plan.keepsLog { replica.snapshotLag = 30 }
@@ -81,6 +84,7 @@ extension World {
             return
         }
         let process = Process(replica: replica, run: host.run)
+        process.dispatchers = makeDispatchers()
         host.process = process
         if process.replica.condition != .rebuilding { host.rebuildBegan = nil }
         host.isPaused = false
@@ -222,6 +226,8 @@ extension World {
         host.turnAt = .max
         if now >= checker.clocksSeenAt + WorldPlan.millisecond * 100 { lookAtClocks() }
         let wall = host.wall(at: now)
+        // Less often than in the server, which keeps runs fast.
+        if now >= process.dispatchedAt + 100 * WorldPlan.millisecond { dispatch(host, process) }
         let hasMore = process.replica.turn(at: instant, wall: wall)
         checker.observe(node, &process.replica, at: now)
         checker.observeRest(node, &process.replica, at: now)

@@ -14,6 +14,8 @@ package final class World {
     var network: Network
     var checker: ClusterChecker
     var oracle: DomainOracle
+    var clients: QueryClients
+    var receivers: Receivers
     var trace: Trace
     var statistics = RunStatistics()
     var isHealing = false
@@ -69,7 +71,13 @@ package final class World {
             Host(number: $0, plan: plan, seed: options.seed)
         }
         network = Network(nodes: plan.nodes, seed: options.seed)
-        checker = ClusterChecker(nodes: plan.nodes, attempts: plan.attempts)
+        checker = ClusterChecker(
+            nodes: plan.nodes,
+            attempts: plan.attempts,
+            limits: plan.outcomes.limits
+        )
+        clients = QueryClients(seed: options.seed, nodes: plan.nodes)
+        receivers = Receivers(seed: options.seed, endpoints: plan.outcomes.endpoints.count)
         oracle = DomainOracle(attempts: plan.attempts.count)
         trace = Trace(since: since, print: print)
         platforms = plan.attempts.map { SeededRandom(seed: $0.seed, stream: "platform") }
@@ -93,6 +101,8 @@ package final class World {
         schedulePosts(of: 0..<plan.restAttempts, from: 0, until: .max)
         for host in hosts { queue.schedule(.restart(node: host.number, run: 0), at: 0) }
         scheduleUpgrade()
+        for host in hosts { queue.schedule(.query(node: host.number), at: WorldPlan.second) }
+        queue.schedule(.operateWebhooks, at: 10 * WorldPlan.second)
         queue.schedule(.heal, at: plan.chaosEnds)
         queue.schedule(.inspect, at: 5 * WorldPlan.second)
     }
@@ -188,6 +198,10 @@ package final class World {
         case .backup(let number): goOnWithBackup(number)
         case .install(let node, let release): install(release, on: hosts[node])
         case .finishUpgrade: finishUpgrade()
+        case .query(let node): query(node)
+        case .unlock(let attempt): unlock(attempt)
+        case .webhookEnded(let node, let run, let result): webhookEnded(node, run: run, result)
+        case .operateWebhooks: operateWebhooks()
         }
     }
 }

@@ -72,6 +72,7 @@ package struct WorldPlan: Sendable {
     package internal(set) var faults: [Fault] = []
     var story: FaultStory?
     private(set) var upgrade = UpgradePlan()
+    private(set) var outcomes = OutcomePlan()
     /// Of the story in which two nodes are neighbours, far from the others.
     var near = (rotten: 0, candidate: 0)
     private(set) var attempts: [AttemptPlan] = []
@@ -187,6 +188,9 @@ package struct WorldPlan: Sendable {
             first: restAttempts,
             hasTime: forgets
         )
+        let outcomes = OutcomePlan(seed: seed, nodes: nodes)
+        outcomes.shareSubjects(of: &attempts)
+        self.outcomes = outcomes
         applyExclusions(options)
     }
 

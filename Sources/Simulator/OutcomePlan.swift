@@ -1,0 +1,55 @@
+internal import Verification
+
+/// A run's feed pages, guess limits and webhook endpoints, drawn from a stream of their own.
+struct OutcomePlan: Sendable {
+    struct Endpoint: Sendable {
+        var name: String
+        var states: Set<AttemptState>
+        /// Seconds before each retry.
+        var schedule: [UInt32]
+        /// Of the tries before the healing.
+        var failingPercent: UInt64
+    }
+
+    private(set) var limits = VerificationLimits()
+    /// By node; nodes may be configured differently.
+    private(set) var guessLimits: [GuessLimit] = []
+    private(set) var endpoints: [Endpoint] = []
+    /// Most attempts have one of these.
+    private(set) var sharedSubjects: [String] = []
+
+    init() {}
+
+    init(seed: UInt64, nodes: Int) {
+        var random = SeededRandom(seed: seed, stream: "outcomes")
+        limits.feedPage = random.pick([1, 3, 8, 256])
+        sharedSubjects = (0..<random.pick([2, 5, 12])).map { "shared-\($0)" }
+        for _ in 0..<nodes {
+            let own = GuessLimit(
+                failures: random.pick([0, 2, 3, 3, 5]),
+                lockSeconds: random.pick([0, 0, 3, 30])
+            )
+            guessLimits.append(random.chance(percent: 85) ? guessLimits.first ?? own : own)
+        }
+        let filters: [Set<AttemptState>] = [
+            Set(AttemptState.allCases.filter(\.isTerminal)), [.verified, .rejected],
+        ]
+        for number in 0..<random.pick([1, 1, 2]) {
+            endpoints.append(
+                Endpoint(
+                    name: "hook-\(number)",
+                    states: filters[number],
+                    schedule: random.pick([[1], [1, 2, 4]]),
+                    failingPercent: random.pick([5, 30, 70])
+                )
+            )
+        }
+    }
+
+    func shareSubjects(of attempts: inout [AttemptPlan]) {
+        for at in attempts.indices {
+            var random = SeededRandom(seed: attempts[at].seed, stream: "subject")
+            if random.chance(percent: 60) { attempts[at].subject = random.pick(sharedSubjects) }
+        }
+    }
+}
