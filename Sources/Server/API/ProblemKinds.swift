@@ -17,6 +17,7 @@ extension Problem.Kind {
     static let openedDifferently = Self("opened-differently", 409, "Opened with another meaning")
     static let notLeader = Self("not-leader", 409, "This node does not lead")
     static let detailsRemoved = Self("details-removed", 410, "Decided long ago")
+    static let cursorForgotten = Self("cursor-forgotten", 410, "The cursor is too old")
     static let tooOld = Self("too-old", 410, "The ID is too old")
     static let subjectLocked = Self("subject-locked", 429, "The subject is locked")
     static let notWaiting = Self("not-waiting", 409, "The node does not wait to be let in")
@@ -55,6 +56,7 @@ extension Problem.Kind {
     /// Every kind, for the documentation to be held against.
     package static let all: [Self] = [
         invalid, unauthenticated, forbidden, badSignature, unknownRoute, unknownProvider,
+        cursorForgotten,
         unknownAttempt, wrongMethod, requestTimedOut, openedDifferently, notLeader, notWaiting,
         otherNode, detailsRemoved, tooOld, tooLarge, unsupportedType, mismatched, tooManyCalls,
         tooManyCallbacks, tooManyBytes, overloaded, noQuorum, undecidedInTime, stopping,
@@ -179,6 +181,24 @@ extension Problem {
             retryAfter,
             leader: nil
         )
+    }
+
+    static func tooManyWaiting(limit: Int) -> Problem {
+        var problem = overloaded(retryAfter: 1)
+        problem.detail =
+            "the node has reached its limit of waiting requests and streams; try another node, or raise limits.waiting_requests"
+        problem.limit = limit
+        return problem
+    }
+
+    static func cursorForgotten(field: String, oldest: UInt64) -> Problem {
+        var problem = Problem(
+            .cursorForgotten,
+            "the outcomes after the cursor were deleted after their retention period; the feed now starts at \(oldest)"
+        )
+        problem.field = field
+        problem.oldest = oldest
+        return problem
     }
 
     package static func noQuorum(retryAfter: UInt32, leader: UInt32? = nil) -> Problem {

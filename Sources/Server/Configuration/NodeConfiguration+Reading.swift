@@ -216,6 +216,7 @@ extension NodeConfiguration.Limits {
             1...1_000_000,
             default: pendingRequests
         )
+        waitingRequests = fields.integer("waiting_requests", 1...500_000, default: waitingRequests)
         let mebibyte = 1024 * 1024
         intakeBytes =
             mebibyte * fields.integer("intake_mib", 1...4096, default: intakeBytes / mebibyte)

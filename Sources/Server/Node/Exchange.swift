@@ -30,6 +30,8 @@ final class Exchange {
     var request: Request?
     var handler: RequestHandler?
     var step: Step?
+    /// When a request with `wait` is answered at the latest, or a stream sends its next keep-alive.
+    var waitsUntil: Instant?
     /// Set for a platform's callback; other requests get JSON.
     var platform: (provider: any Provider, received: NormalizedCallback)?
     /// Takes the place of any error: the request came to the fallback URL, so the platform has nowhere else to go.

@@ -69,6 +69,10 @@ package struct Gauges: Sendable {
     package var inferredCommits: UInt64 = 0
     package var attempts: UInt64 = 0
     package var connections: UInt64 = 0
+    package var feedItems: UInt64 = 0
+    /// Requests with `wait`, and event streams.
+    package var waitingRequests: UInt64 = 0
+    package var waitingRequestsLimit: UInt64 = 0
     /// Requests that wait for their entry to be committed.
     package var waitingProposals: UInt64 = 0
     /// Reads that wait for the leader to prove itself.

@@ -42,6 +42,7 @@ extension Metrics {
         )
         writeHTTP(gauges, &text)
         writeDecisions(gauges, &text)
+        Metrics.writeFeed(gauges, &text)
         writeConsensus(gauges, &text)
         writeQueues(gauges, &text)
         writeJournal(gauges, &text)
