@@ -5,12 +5,18 @@ import Reactor
 /// One client's connection: at most one request of it is being answered at a time, so that
 /// pipelined requests are answered in their order.
 final class HTTPConnection {
+    enum StreamFraming { case chunked, untilClose }
+
     let stream: ByteStream
     /// Its slot and generation; names the connection to those who answer its requests.
     let context: UInt64
     var parser: RequestParser
     /// How the response to the request in flight is framed; nil if there is none.
     var pending: (isHead: Bool, keepsAlive: Bool)?
+    /// The request in flight may last long, so the end of input and of a blocked write are reported.
+    var isWatched = false
+    /// Set once the response in flight is a stream; it ends with the connection.
+    var streamFraming: StreamFraming?
     /// No request is taken any more; it is closed when all is written.
     var isClosing = false
     /// The client is in the middle of a request that is refused: closing at once would have its

@@ -5,7 +5,8 @@ import TLS
 
 /// HTTP/1.1 connections: limits, timeouts, pipelining and backpressure; it knows nothing about routes.
 ///
-/// A call that can produce requests takes a sink. Each input needs one `respond`, from inside the sink or later.
+/// A call that can produce requests takes a sink. Each input needs one `respond` or `beginStream`, from inside the sink
+/// or later.
 final class HTTPServer {
     enum Input {
         case request(Request)
@@ -37,13 +38,14 @@ final class HTTPServer {
     private static let lingerTime = Duration.seconds(2)
 
     private(set) var counters = Counters()
+    /// `limits.connections`, or fewer if descriptors are short.
+    let maxConnections: Int
     private let poller: Poller
     private let log: Log
     private let tls: NodeTLS
     private var handshakeLines = LineLimit(perSecond: 5)
     private let timers: NodeConfiguration.Timers
     private var limits = MessageLimits()
-    private let maxConnections: Int
     private let nodeHeader: String
     /// Sent to a client beyond the connection limit.
     private let refusal: Response
@@ -56,6 +58,7 @@ final class HTTPServer {
     /// Connections that were answered and may hold a further request.
     private var ready: [HTTPConnection] = []
     private var abandoned: [UInt64] = []
+    private var woken: [UInt64] = []
     private var now: Instant
     private var nextEvictionAt: Instant
     private var date = (second: UInt64(0), text: "")
@@ -223,6 +226,7 @@ final class HTTPServer {
         switch connection.stream.read(into: &readBuffer) {
         case .bytes(let count):
             counters.bytesReceived += UInt64(count)
+            guard connection.streamFraming == nil else { return }
             connection.parser.feed(readBuffer[..<count])
             parse(connection, sink)
             watchInput(connection)
@@ -234,6 +238,7 @@ final class HTTPServer {
         case .closed:
             // The client may have closed its side only: its requests are still answered.
             connection.inputHasEnded = true
+            if connection.isWatched { woken.append(connection.context) }
             watchInput(connection)
             parse(connection, sink)
         case .failed: close(connection)
@@ -360,6 +365,7 @@ final class HTTPServer {
         guard let pending = connection.pending.take() else {
             fatalError("invariant broken: a response without a request")
         }
+        connection.isWatched = false
         let isLast = connection.inputHasEnded && connection.parser.bufferedByteCount == 0
         let keepsAlive = pending.keepsAlive && !connection.isClosing && !isLast && offersKeepAlive
         write(response, keepsAlive: keepsAlive, isHead: pending.isHead, to: connection.stream)
@@ -411,6 +417,9 @@ final class HTTPServer {
     }
 
     private func didFlush(_ connection: HTTPConnection) {
+        if connection.streamFraming != nil, connection.blockedSince != nil {
+            woken.append(connection.context)
+        }
         connection.blockedSince = nil
         if connection.isClosing, connection.pending == nil {
             guard connection.lingers else { return close(connection) }
@@ -421,6 +430,68 @@ final class HTTPServer {
             connection.isThrottled = false
             markReady(connection)
         }
+    }
+
+    // MARK: Long polls and streams
+
+    /// Makes `nextWoken` report when the client stops sending, before the request in flight is answered.
+    func watch(_ context: UInt64) {
+        guard let connection = connections.find(context) else { return }
+        connection.isWatched = true
+        if connection.inputHasEnded { woken.append(context) }
+    }
+
+    /// A watched connection whose input has ended, or a stream that is no longer blocked.
+    func nextWoken() -> UInt64? { woken.popLast() }
+    var hasWoken: Bool { !woken.isEmpty }
+
+    func hasInputEnded(_ context: UInt64) -> Bool {
+        connections.find(context)?.inputHasEnded ?? true
+    }
+
+    /// Whether the socket has refused some of the output.
+    func isBlocked(_ context: UInt64) -> Bool { connections.find(context)?.blockedSince != nil }
+
+    /// Answers the request in flight with 200 and a body of unknown length; no header may come from a client.
+    ///
+    /// This is the whole response to HEAD.
+    func beginStream(to context: UInt64, headers: [(String, String)]) {
+        guard let connection = connections.find(context), let pending = connection.pending else {
+            return
+        }
+        // Many clients buffer a body that has no chunks. HTTP/1.0 lacks them, and by default keeps no connection alive.
+        let isChunked = pending.keepsAlive && !pending.isHead
+        connection.streamFraming = isChunked ? .chunked : .untilClose
+        var head = "HTTP/1.1 200 OK\r\nDate: \(date.text)\r\nConnection: close\r\n"
+        if isChunked { head += "Transfer-Encoding: chunked\r\n" }
+        for (name, value) in headers { head += "\(name): \(value)\r\n" }
+        head += "Verdict-Node: \(nodeHeader)\r\n\r\n"
+        connection.stream.output.bytes.append(contentsOf: head.utf8)
+        markDirty(connection)
+        guard pending.isHead else { return }
+        connection.pending = nil
+        closeWhenWritten(connection)
+    }
+
+    /// Queues a part of a stream's body; an empty part ends a chunked body.
+    func write(_ bytes: [UInt8], toStream context: UInt64) {
+        guard let connection = connections.find(context) else { return }
+        let (stream, isChunked) = (connection.stream, connection.streamFraming == .chunked)
+        if isChunked {
+            stream.output.bytes.append(contentsOf: "\(String(bytes.count, radix: 16))\r\n".utf8)
+        }
+        stream.output.bytes.append(contentsOf: bytes)
+        if isChunked { stream.output.bytes.append(contentsOf: "\r\n".utf8) }
+        markDirty(connection)
+    }
+
+    /// Closes a stream at once, so not from inside a sink; a slow client loses what its socket does not take now.
+    func endStream(_ context: UInt64) {
+        guard let connection = connections.find(context) else { return }
+        write([], toStream: context)
+        counters.bytesSent += UInt64(connection.stream.flush().sent)
+        connection.pending = nil
+        close(connection)
     }
 
     // MARK: Closing
