@@ -1,7 +1,7 @@
 import Raft
 import Verification
 
-/// Polls of waiting calls that stay unanswered until their attempt is decided or their time is over.
+/// Requests that stay unanswered until their attempt is decided or their time is over.
 struct HeldPolls {
     private struct Poll {
         var context: UInt64
@@ -14,6 +14,11 @@ struct HeldPolls {
 
     mutating func hold(_ context: UInt64, for attempt: AttemptID, until deadline: Instant) {
         polls[attempt, default: []].append(Poll(context: context, deadline: deadline))
+    }
+
+    mutating func remove(_ context: UInt64, for attempt: AttemptID) {
+        polls[attempt]?.removeAll { $0.context == context }
+        if polls[attempt]?.isEmpty == true { polls[attempt] = nil }
     }
 
     /// Removes the polls of attempts that have been decided, and returns their contexts.

@@ -30,11 +30,12 @@ extension NodeLoop {
         exchange.step = .awaitingOutcome(step)
     }
 
-    /// Answers the held polls of attempts that were decided in this iteration.
+    /// Answers the held polls of attempts that were decided in this iteration, and wakes their waiting readers.
     func releaseDecidedPolls() {
         guard let decided = replica.newlyDecided, !decided.isEmpty else { return }
         let released = replica.isServing ? heldPolls.take(decided: decided) : []
-        replica.newlyDecided = heldPolls.isEmpty ? nil : []
+        readers.wake(decided: decided)
+        replica.newlyDecided = heldPolls.isEmpty && !readers.awaitsAttempts ? nil : []
         for context in released {
             guard let exchange = exchanges[context], case .awaitingOutcome = exchange.step.take()
             else { continue }

@@ -26,7 +26,7 @@ extension NodeLoop {
             response.headers.append(NodeLoop.pendingHeader, "intake")
             answer(exchange, response)
         case .polled(let step): answerPoll(step, exchange)
-        case .attempt(let view?): answer(exchange, json(AttemptBody.bytes(view)))
+        case .attempt(let view?): answerOrWait(view, exchange)
         case .timeline(let attempt, let entries?):
             answer(exchange, json(TimelineBody.bytes(attempt, entries)))
         case .attempt(nil), .timeline(_, nil): answer(exchange, Problem.unknownAttempt.response)

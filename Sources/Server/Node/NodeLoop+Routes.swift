@@ -39,6 +39,8 @@ extension NodeLoop {
                     try opening(attempt, request, exchange)
                 }
             case .showAttempt(let attempt):
+                let wait = try Duration.wait(inQuery: request.query)
+                exchange.waitsUntil = wait.map { exchange.startedAt.advanced(by: $0) }
                 try handle(attempt, request, exchange) { () throws(Problem) in
                     .attempt(isLocal: try ReadConsistency(query: request.query) == .local)
                 }
@@ -121,6 +123,7 @@ extension NodeLoop {
         while let context = http.nextAbandoned() {
             exchanges[context]?.handler?.abandon(&replica, at: now)
             exchanges[context] = nil
+            readers.remove(context)
             needsTurn = true
         }
     }
@@ -130,8 +133,10 @@ extension NodeLoop {
         auditResult(status: response.status, exchange)
         // Only the public keys may be cached: a kept poll, read or health check would be stale.
         if exchange.route != .proofKeys { response.headers.append("Cache-Control", "no-store") }
+        // The time that a client asked to wait is not latency.
+        let end = readers.remove(exchange.context)?.since ?? now
         if let route = exchange.route {
-            let time = now.nanoseconds(since: exchange.startedAt)
+            let time = end.nanoseconds(since: exchange.startedAt)
             metrics.answered(route.kind, status: response.status, nanoseconds: time)
         } else {
             metrics.answeredNoRoute(status: response.status)

@@ -1,0 +1,132 @@
+internal import HTTP
+internal import Requests
+internal import Verification
+
+/// The parameters of `GET /v1/feed`.
+struct FeedRequest {
+    static let eventStreamType = "text/event-stream"
+    private static let names = ["after", "before", "since", "order", "limit", "wait"]
+    /// Items that a stream reads at a time; this bounds its buffer.
+    static let streamBatch = 256
+
+    private(set) var range: FeedRange
+    let wait: Duration?
+    let isStream: Bool
+    /// The parameter or header that holds the cursor.
+    private(set) var cursorField: String
+
+    init(_ request: Request) throws(Problem) {
+        let query = try FeedRequest.parameters(of: request)
+        func number(_ name: String, _ range: ClosedRange<UInt64> = 0...UInt64.max)
+            throws(Problem) -> UInt64?
+        {
+            guard let text = query[name] else { return nil }
+            return try wholeNumber(text, in: range, field: name)
+        }
+        range = FeedRange(
+            after: try number("after"),
+            limit: Int(try number("limit", 1...1000) ?? 100)
+        )
+        range.before = try number("before")
+        if let text = query["since"] {
+            guard let time = RFC3339.parse(text) else {
+                throw .invalid(field: "since", "must be an RFC 3339 time, with + written as %2B")
+            }
+            range.since = LogTime(milliseconds: time)
+        }
+        switch query["order"] ?? "asc" {
+        case "asc": break
+        case "desc": range.isDescending = true
+        default: throw .invalid(field: "order", "must be asc or desc")
+        }
+        wait = try Duration.wait(query["wait"])
+        isStream = FeedRequest.acceptsEvents(request.headers)
+        cursorField = range.isDescending ? "before" : "after"
+        try refuseConflicts()
+        guard isStream else { return }
+        range.limit = FeedRequest.streamBatch
+        // A client reconnects with its first URL, so the header overrides the query.
+        if let last = request.headers.first("last-event-id"), !last.isEmpty {
+            cursorField = "Last-Event-ID"
+            range.after = try wholeNumber(last, in: 0...UInt64.max, field: cursorField)
+            range.since = nil
+        }
+    }
+
+    private func refuseConflicts() throws(Problem) {
+        if range.isDescending {
+            guard range.after == nil, range.since == nil, wait == nil, !isStream else {
+                throw .invalid(
+                    field: "order",
+                    "desc cannot be combined with after, since, wait or an event stream"
+                )
+            }
+        } else if range.before != nil {
+            throw .invalid(field: "before", "needs order=desc")
+        } else if range.after != nil, range.since != nil {
+            throw .invalid(field: "since", "cannot be combined with after")
+        }
+    }
+
+    private static func parameters(of request: Request) throws(Problem) -> [String: String] {
+        let form: Form
+        do {
+            form = try Form(query: request.query)
+        } catch {
+            throw .invalid(field: "query", "has \(error)")
+        }
+        var parameters: [String: String] = [:]
+        for (name, value) in form.pairs {
+            guard names.contains(name) else {
+                throw .invalid(
+                    field: Token.isValid(name.utf8) ? name : "query",
+                    "unknown parameter; the feed takes \(names.joined(separator: ", "))"
+                )
+            }
+            guard parameters.updateValue(value, forKey: name) == nil else {
+                throw .invalid(field: name, "must appear only once")
+            }
+        }
+        return parameters
+    }
+
+    private static func acceptsEvents(_ headers: Headers) -> Bool {
+        let accepted = (headers.first("accept") ?? "").lowercased().filter { !$0.isWhitespace }
+        return accepted.split(separator: ",").contains { choice in
+            let parts = choice.split(separator: ";")
+            return parts.first == eventStreamType[...]
+                && !parts.contains { $0.hasPrefix("q=") && Double($0.dropFirst(2)) == 0 }
+        }
+    }
+}
+
+extension Duration {
+    /// The value of a `wait` parameter; nil if it is absent or 0.
+    fileprivate static func wait(_ text: String?) throws(Problem) -> Duration? {
+        guard let text else { return nil }
+        let count = try wholeNumber(text, in: 0...60, field: "wait")
+        return count == 0 ? nil : Duration.seconds(count)
+    }
+
+    /// The `wait` in the query of an attempt, where other parameters pass.
+    static func wait(inQuery query: Substring?) throws(Problem) -> Duration? {
+        guard let query else { return nil }
+        let given = query.split(separator: "&").filter { $0.hasPrefix("wait=") }
+        guard given.count < 2 else { throw .invalid(field: "wait", "must appear only once") }
+        return try wait(given.first.map { String($0.dropFirst("wait=".count)) })
+    }
+}
+
+private func wholeNumber(_ text: String, in range: ClosedRange<UInt64>, field: String)
+    throws(Problem) -> UInt64
+{
+    guard text.first?.isNumber == true, let number = UInt64(text), range.contains(number) else {
+        throw .invalid(
+            field: field,
+            range.upperBound == UInt64.max
+                ? "must be the sequence number of a feed item"
+                : "must be a whole number from \(range.lowerBound) to \(range.upperBound)"
+        )
+    }
+    return number
+}
