@@ -226,6 +226,9 @@ extension NodeLoop {
         gauges.logScrub = Gauges.Scrub(replica.logScrubCounts)
         gauges.stateScrub = Gauges.Scrub(replica.stateScrubCounts)
         gauges.connections = UInt64(http.connectionCount)
+        gauges.feedItems = replica.machine.feed.count
+        gauges.waitingRequests = UInt64(readers.count)
+        gauges.waitingRequestsLimit = UInt64(waitingLimit)
         gauges.waitingProposals = UInt64(replica.forwardedCount)
         gauges.waitingReads = UInt64(replica.pendingReads)
         gauges.heldRequests = UInt64(replica.pendingRequests)

@@ -24,6 +24,7 @@ final class NodeLoop {
     var bodies: BodyReader
     var signer: ProofSigner
     var heldPolls = HeldPolls()
+    var readers = WaitingReaders()
     var failover: CallFailover
     /// Definitions and targets of the configured flows, ready for the log.
     let flows: [String: ConfiguredFlow]
@@ -184,6 +185,7 @@ final class NodeLoop {
         http.servePipelined(serve)
         http.flush()
         peers.flush()
+        serveReaders(isSweepDue: nextSweepAt <= now)
         if nextSweepAt <= now { sweep() }
         takePeerEvents()
         takeAbandoned()
