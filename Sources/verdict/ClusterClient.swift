@@ -26,9 +26,9 @@ struct ClusterClient {
         timeout = .seconds(try arguments.integer("--timeout", 1...600) ?? 12)
     }
 
-    /// The same, but for one node only.
-    func only(_ node: ClusterFile.Node) -> ClusterClient {
-        ClusterClient(file: file, nodes: [node], timeout: timeout)
+    /// The same, but for one node only, which may hold a request for `waiting`.
+    func only(_ node: ClusterFile.Node, waiting: Duration = .zero) -> ClusterClient {
+        ClusterClient(file: file, nodes: [node], timeout: timeout + waiting)
     }
 
     private init(file: ClusterFile, nodes: [ClusterFile.Node], timeout: Duration) {

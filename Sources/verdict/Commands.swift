@@ -9,7 +9,7 @@ package enum Commands {
             ServeCommand.command, CheckConfigCommand.command, StatusCommand.command,
             BenchCommand.command, SimulateCommand.command, ChaosCommand.command,
             RegionCommand.command, InspectCommand.command, BackupCommand.command,
-            RestoreCommand.command, CompletionCommand.command,
+            RestoreCommand.command, CompletionCommand.command, FeedCommand.command,
         ]
         + [InitCommand.command] + CertificateCommands.all
         + AttemptCommands.all + MemberCommands.all + UpgradeCommands.all + LocalCommands.all
