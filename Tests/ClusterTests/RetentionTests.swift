@@ -153,7 +153,7 @@ extension ClusterTests {
 }
 
 /// A wall clock for nodes that is ahead by what a file says, through a preloaded library.
-private struct WrongClock {
+struct WrongClock {
     private static let source = """
         #define _GNU_SOURCE
         #include <dlfcn.h>
