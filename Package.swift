@@ -121,7 +121,10 @@ let package = Package(
             resources: [.copy("Fixtures")]
         ),
         tests(of: "Store", ["Store", "Raft", "Verification", "Journal"]),
-        tests(of: "Replica", ["Replica", "Backup", "Raft", "Verification", "Journal", "Store"]),
+        tests(
+            of: "Replica",
+            ["Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store"]
+        ),
         tests(
             of: "Backup",
             ["Backup", "Replica", "Raft", "Verification", "Journal", "Store", "Digest"],
