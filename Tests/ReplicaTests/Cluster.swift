@@ -573,6 +573,9 @@ final class Cluster {
         look(node) { $0.intakeDepth(wall: WallTime(milliseconds: 0)).records } ?? 0
     }
 
+    /// Lets a context wait for another load or read.
+    func forget(_ context: UInt64) { (loaded[context], reads[context]) = (nil, nil) }
+
     func beginRead(at node: Int) -> UInt64 {
         let context = nextContext
         nextContext += 1

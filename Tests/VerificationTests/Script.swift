@@ -62,6 +62,12 @@ struct Script: ~Copyable {
         return machine.paged(through: store) { $0.apply(command, at: entry, time: time) }
     }
 
+    mutating func activate() {
+        index += 1
+        let (entry, time) = (entry, time)
+        machine.activate(.two, at: entry, time: time)
+    }
+
     mutating func advance(seconds: UInt64) { milliseconds += seconds * 1000 }
     mutating func advance(milliseconds more: UInt64) { milliseconds += more }
 

@@ -36,7 +36,11 @@ final class TestStore: Sendable {
             contents.waiting = []
             contents.head = contents.waitingHead
             for (item, location) in waiting {
-                contents.newest[item.ordinal] = RecordPlace(hash: item.hash, location: location)
+                contents.newest[item.ordinal] = RecordPlace(
+                    hash: item.hash,
+                    location: location,
+                    isIndex: item.ordinal >= RecordPlace.indexOrdinalBit
+                )
                 if item.decidedAt == nil {
                     contents.open.insert(item.ordinal)
                 } else {
