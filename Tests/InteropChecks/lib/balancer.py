@@ -148,6 +148,30 @@ def check_private_paths(client: Client) -> None:
     assert set(client.responses) == {None}, "a private path reached a node"
 
 
+def check_waiting(cluster: Cluster, tls: ssl.SSLContext) -> None:
+    """A wait, a long poll and a stream stay open for longer than the timeout of other requests."""
+    client = Client(cluster, tls)
+    client.call("ingest", "PUT", "/v1/attempts/va_slow", '{"flow": "login", "challenge": {"digits": "1"}}')
+    headers = {"Authorization": f"Bearer {client.tokens['read']}"}
+    for path in ("/v1/attempts?state=open", "/v1/subjects/s"):
+        client.send("GET", path, headers)
+    assert None not in client.responses, "an application's path reached no node"
+    stream = Client(cluster, tls).connection
+    stream.request("GET", "/v1/feed?after=0", headers=headers | {"Accept": "text/event-stream"})
+    events = stream.getresponse()
+    with futures.ThreadPoolExecutor(2) as pool:
+        paths = ("/v1/attempts/va_slow?wait=60", "/v1/feed?after=0&wait=60")
+        waits = [pool.submit(Client(cluster, tls).call, "read", "GET", path) for path in paths]
+        # Comments come 5 s apart, so this outlasts all three tries of 12 s.
+        for _ in range(9):
+            assert events.readline() + events.readline() == b": keep-alive\n\n"
+        digits = '{"event": "digits", "call": "c", "sequence": 1, "digits": "1"}'
+        Client(cluster, tls).call("ingest", "POST", "/v1/attempts/va_slow/callbacks", digits)
+        assert all("verified" in str(wait.result()) for wait in waits)
+    assert b"id: 1\n" in iter(events.readline, b"")
+    stream.close()
+
+
 def restart_all(cluster: Cluster, clients: list[Client]) -> None:
     def await_traffic(node: int) -> None:
         def served() -> int:
@@ -190,6 +214,7 @@ def main(balancer: str) -> None:
         check_private_paths(client)
         client.verify("va_first")
         client.connection.close()
+        check_waiting(cluster, tls)
 
         with load(clients):
             restart_all(cluster, clients)
