@@ -26,7 +26,7 @@ package func serve(configurationAt path: String) -> Int32 {
     let tls: NodeTLS
     do throws(ConfigurationError) {
         configuration = try NodeConfiguration.load(path)
-        secrets = try Secrets.load(configuration.secretsFile)
+        secrets = try Secrets.load(for: configuration)
         tls = try NodeTLS(configuration)
     } catch {
         writeToStandardError("\(error)\n")
@@ -268,6 +268,7 @@ private func replicaConfiguration(
     replica.state.cacheBytes = configuration.state.cacheBytes
     replica.state.retention = configuration.state.retention
     replica.state.feedOrigin = randomNumber()
+    replica.state.webhooks = configuration.webhooks.map(\.name)
     var placement = PlacementSettings()
     placement.moves = configuration.movesLeader
     placement.stableFor = configuration.leaderStableFor

@@ -33,7 +33,7 @@ enum CheckConfigCommand {
         let tls: NodeTLS
         do throws(ConfigurationError) {
             configuration = try NodeConfiguration.load(arguments.operands[0])
-            secrets = try Secrets.load(configuration.secretsFile)
+            secrets = try Secrets.load(for: configuration)
             tls = try NodeTLS(configuration)
         } catch {
             Terminal.error("\(error)")
@@ -44,6 +44,9 @@ enum CheckConfigCommand {
         }
         let twilio = secrets.providers["twilio"] == nil ? "not set" : "set"
         Terminal.print("\(configuration.summary)\ntwilio   \(twilio)")
+        for webhook in configuration.webhooks {
+            Terminal.print("webhook  \(webhook.name) (\(webhook.origin))")
+        }
         return .done
     }
 }

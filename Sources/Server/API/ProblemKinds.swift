@@ -12,6 +12,7 @@ extension Problem.Kind {
     static let unknownProvider = Self("unknown-provider", 404, "No such provider")
     static let unknownAttempt = Self("unknown-attempt", 404, "No such attempt")
     static let unknownBackup = Self("unknown-backup", 404, "No such backup")
+    static let unknownWebhook = Self("unknown-webhook", 404, "No such webhook")
     static let wrongMethod = Self("wrong-method", 405, "The route has other methods")
     static let requestTimedOut = Self("request-timed-out", 408, "The request was too slow")
     static let openedDifferently = Self("opened-differently", 409, "Opened with another meaning")
@@ -57,6 +58,7 @@ extension Problem.Kind {
     package static let all: [Self] = [
         invalid, unauthenticated, forbidden, badSignature, unknownRoute, unknownProvider,
         cursorForgotten,
+        unknownWebhook,
         unknownAttempt, wrongMethod, requestTimedOut, openedDifferently, notLeader, notWaiting,
         otherNode, detailsRemoved, tooOld, tooLarge, unsupportedType, mismatched, tooManyCalls,
         tooManyCallbacks, tooManyBytes, overloaded, noQuorum, undecidedInTime, stopping,

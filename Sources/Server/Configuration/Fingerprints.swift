@@ -27,6 +27,12 @@ extension NodeConfiguration {
                 [Hex.string(flow.definition.canonicalBytes), "\(flow.hasProof)"]
                 + flow.targets.map { "\($0.state.rawValue) \($0.url)" }
         }
+        for webhook in webhooks {
+            values["webhooks.\(webhook.name)"] = [
+                "\(webhook.states.map(\.rawValue).sorted())", "\(webhook.retrySchedule)",
+                "\(webhook.timeoutSeconds)", "\(webhook.authority != nil)",
+            ]
+        }
         return values.mapValues { shortened(SHA256.hash(of: Array(joined($0).utf8))) }
     }
 }
@@ -53,6 +59,10 @@ extension Secrets {
                 values["secrets.\(section.name).\(member.name)"] = member.value.canonical
             }
         }
+        return keyed(values, with: digestKey)
+    }
+
+    static func keyed(_ values: [String: String], with digestKey: Secret) -> [String: String] {
         let key = HMACKey(algorithm: .sha256, key: digestKey.bytes)
         // No attempt ID has a space, so no message here is that of a code's digest.
         return Dictionary(

@@ -49,6 +49,7 @@ extension NodeConfiguration {
             flows.sort { $0.name < $1.name }
         }
 
+        webhooks = WebhookSettings.read(fields.object("webhooks"))
         timers = Timers(reading: fields.object("timers"))
         limits = Limits(reading: fields.object("limits"))
         log = Log(reading: fields.object("log"))

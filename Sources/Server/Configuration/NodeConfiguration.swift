@@ -114,6 +114,8 @@ package struct NodeConfiguration: Sendable {
     /// Sorted by name; `default` is among them.
     package var flows: [FlowSettings]
     package var allowedTargets: TargetAllowList
+    /// Sorted by name.
+    package var webhooks: [WebhookSettings]
     package var timers: Timers
     package var limits: Limits
     package var state: State

@@ -35,6 +35,7 @@ extension Secrets {
             TwilioProvider(reading: $0, &seen)
         }
         platforms.close()
+        webhooks = Secrets.readWebhooks(fields.object("webhooks"), &seen)
         fields.close()
         try document.finish()
         fingerprints = Secrets.fingerprints(

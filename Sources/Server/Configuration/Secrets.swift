@@ -11,6 +11,8 @@ package struct Secrets: Sendable, CustomStringConvertible, CustomReflectable {
     package var signingKeys: [Secret]
     /// The platforms whose secrets are configured, by name.
     package var providers: [String: any Provider] = [:]
+    /// By endpoint name.
+    package var webhooks: [String: WebhookSigner] = [:]
     /// For comparing nodes, by setting; they reveal nothing of the secrets.
     package var fingerprints: [String: String] = [:]
 

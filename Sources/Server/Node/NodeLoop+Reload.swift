@@ -9,7 +9,9 @@ extension NodeLoop {
             settings.peer = newer.tls.peer
             if newer.scheme == configuration.scheme { settings.http = newer.tls.http }
         }
-        let results = [newer != nil, reloadCertificates(settings), reloadSecrets()]
+        let results = [
+            newer != nil, reloadCertificates(settings), reloadWebhookTrust(), reloadSecrets(),
+        ]
         metrics.history.lastReloadSucceeded = !results.contains(false)
         for warning in (newer ?? configuration).warnings(with: secrets) + tls.warnings {
             log.warning("node", "check the configuration", ["finding": .text(warning)])
@@ -59,9 +61,23 @@ extension NodeLoop {
         }
     }
 
+    private func reloadWebhookTrust() -> Bool {
+        do throws(ConfigurationError) {
+            try tls.webhooks.load()
+            return true
+        } catch {
+            log.error(
+                "webhook",
+                "ca files not reloaded; the old ones stay in use",
+                ["error": .text("\(error)")]
+            )
+            return false
+        }
+    }
+
     private func reloadSecrets() -> Bool {
         do throws(ConfigurationError) {
-            let fresh = try Secrets.load(configuration.secretsFile)
+            let fresh = try Secrets.load(for: configuration)
             guard fresh.digestKey.bytes == secrets.digestKey.bytes else {
                 log.error(
                     "node",

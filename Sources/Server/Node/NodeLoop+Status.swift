@@ -249,6 +249,7 @@ extension NodeLoop {
         gauges.isReady = readiness().status == 200
         gauges.isRoutable = routability().status == 200
         gauges.process = .measure()
+        gauges.webhooks = webhookStatuses
         gauges.certificateExpiries = tls.expiries.map { ($0.use, UInt64(clamping: $0.seconds)) }
         gauges.clientExpiries = secrets.clients.compactMap { client in
             client.expiresAt.map { (client.name, $0.milliseconds / 1000) }

@@ -1,14 +1,105 @@
 import HTTP
+import Replica
+import Requests
 import Verification
 
+/// The routes under `/v1/webhooks`.
 extension NodeLoop {
+    var webhookStatuses: [WebhookStatus] {
+        webhooks.endpoints.map {
+            WebhookStatus(
+                settings: $0.settings,
+                state: replica.machine.webhook($0.settings.name),
+                feedCount: replica.machine.feed.count,
+                delivered: $0.delivered,
+                failed: $0.failed
+            )
+        }
+    }
+
     func showWebhooks(_ request: Request, _ exchange: Exchange) throws(Problem) {
-        throw .unknownRoute
+        try requireAllFlows(exchange)
+        guard !webhooks.endpoints.isEmpty else { return answer(exchange, webhookList()) }
+        // Asking for the newest item brings this node up to date, if there is a quorum.
+        var newest = FeedRange(limit: 1)
+        newest.isDescending = true
+        run(.feed(newest), exchange) { [unowned self] reply, exchange in
+            guard case .feed = reply else { return answer(exchange, problem(reply).response) }
+            answer(exchange, webhookList())
+        }
     }
+
+    private func webhookList() -> Response {
+        var body = JSONText()
+        body.beginObject()
+        body.key("webhooks")
+        body.beginArray()
+        for status in webhookStatuses { status.write(into: &body) }
+        body.endArray()
+        body.endObject()
+        return json(body.bytes)
+    }
+
     func replayWebhook(_ name: String, _ request: Request, _ exchange: Exchange) throws(Problem) {
-        throw .unknownRoute
+        try requireWebhook(name)
+        guard let from = try Self.replayStart(in: request) else {
+            return try changeWebhook(name, .replayDeadLetters, exchange)
+        }
+        let range = FeedRange(after: from == 0 ? nil : from - 1, limit: 1)
+        run(.feed(range), exchange) { [unowned self] reply, exchange in
+            do throws(Problem) {
+                try changeWebhook(name, .rewind(to: try rewindTarget(reply)), exchange)
+            } catch {
+                answer(exchange, error.response)
+            }
+        }
     }
+
+    private static func replayStart(in request: Request) throws(Problem) -> UInt64? {
+        guard !request.body.isEmpty else { return nil }
+        try JSONBody.checkType(request.headers)
+        let object = try StrictObject(try JSONBody.parse(request.body), members: ["from"])
+        return try object.integer("from", expected: "a sequence number, 0 or more")
+    }
+
+    /// The first item of the reply, so that a replay from 0 starts at the oldest item that remains.
+    private func rewindTarget(_ reply: QueryReply) throws(Problem) -> UInt64 {
+        switch reply {
+        case .feed(let items, let next): return items.first?.sequence ?? next
+        case .beyondEnd(let count):
+            throw .invalid(field: "from", "is beyond the end of the feed, which has \(count) items")
+        case .forgotten(let oldest):
+            throw Problem(.detailsRemoved, "from is forgotten; the oldest sequence is \(oldest)")
+        default: throw problem(reply)
+        }
+    }
+
     func changeWebhook(_ name: String, _ action: WebhookState.Action, _ exchange: Exchange)
         throws(Problem)
-    { throw .unknownRoute }
+    {
+        try requireWebhook(name)
+        try commit(.webhook(WebhookCommand(action, name: name)), exchange) {
+            [unowned self] exchange in
+            guard let status = webhookStatuses.first(where: { $0.settings.name == name }),
+                status.state != nil
+            else {
+                let detail = "the webhook is not registered; add it to the leader's configuration"
+                return answer(exchange, Problem(.unknownWebhook, detail).response)
+            }
+            log.info(
+                "webhook",
+                "operator action applied",
+                ["webhook": .text(name), "route": .text(exchange.route?.kind.name ?? "-")]
+            )
+            var body = JSONText()
+            status.write(into: &body)
+            answer(exchange, json(body.bytes))
+        }
+    }
+
+    private func requireWebhook(_ name: String) throws(Problem) {
+        guard configuration.webhooks.contains(where: { $0.name == name }) else {
+            throw Problem(.unknownWebhook, "this node's configuration has no webhook of that name")
+        }
+    }
 }

@@ -39,6 +39,7 @@ final class NodeLoop {
     var replica: ReplicaNode
     let http: HTTPServer
     let peers: PeerTransport
+    let webhooks: WebhookSender
     var exchanges = ExchangeTable()
 
     private(set) var now: Instant
@@ -105,6 +106,13 @@ final class NodeLoop {
             mailbox: mailbox,
             log: log,
             at: now
+        )
+        webhooks = try WebhookSender(
+            configuration.webhooks,
+            trust: tls.webhooks,
+            poller: poller,
+            mailbox: mailbox,
+            log: log
         )
         try poller.add(self.signals.descriptor, token: PollToken.make(.signals), interest: .read)
         try poller.add(mailbox.event.descriptor, token: PollToken.make(.mailbox), interest: .read)
@@ -173,6 +181,7 @@ final class NodeLoop {
         peers.connectDueLinks()
         takePeerEvents()
         applyCommitted()
+        webhooks.dispatch(&replica, at: now, wall: wall)
         let start = Clock.monotonic()
         if replica.turn(at: now, wall: wall) { needsTurn = true }
         metrics.replicaTurned(nanoseconds: Clock.monotonic() - start + mailTime)
@@ -186,6 +195,9 @@ final class NodeLoop {
         http.flush()
         peers.flush()
         serveReaders(isSweepDue: nextSweepAt <= now)
+        if webhooks.send(secrets, feedCount: replica.machine.feed.count, at: now, wall: wall) {
+            needsTurn = true
+        }
         if nextSweepAt <= now { sweep() }
         takePeerEvents()
         takeAbandoned()
@@ -221,6 +233,7 @@ final class NodeLoop {
         case .peerListener: peers.accept()
         case .peerInbound: peers.readInbound(token: event.token)
         case .peerOutbound: peers.linkIsReady(event)
+        case .webhook: webhooks.handle(event, at: now)
         case nil: log.error("node", "event of an unknown kind")
         }
         takePeerEvents()
@@ -274,6 +287,8 @@ final class NodeLoop {
             case .resolved(let slot, let result):
                 peers.resolved(slot: slot, result)
                 takePeerEvents()
+            case .webhookResolved(let slot, let result):
+                webhooks.resolved(slot: slot, result, at: now)
             case .probed(let node, let result): failover.probed(node, result, at: now)
             }
         }
@@ -366,6 +381,7 @@ enum LoopMessage: Sendable {
     case intake(DiskCompletion)
     /// Where the peer of this link is.
     case resolved(slot: Int, Result<[ResolvedAddress], SystemError>)
+    case webhookResolved(slot: Int, Result<[ResolvedAddress], SystemError>)
     /// What a peer's `/readyz` said.
     case probed(NodeID, Probe.Result)
 }

@@ -122,6 +122,7 @@ package struct Gauges: Sendable {
     package var clientExpiries: [(client: String, seconds: UInt64)] = []
     package var lastReloadSucceeded = true
     package var process = ProcessUsage()
+    var webhooks: [WebhookStatus] = []
 
     package init(node: UInt32, region: String, version: String) {
         self.node = node

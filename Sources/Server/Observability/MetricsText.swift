@@ -51,6 +51,7 @@ extension Metrics {
         writeIntake(gauges, &text)
         writeIntegrity(gauges, &text)
         Metrics.writePeers(gauges.peers, &text)
+        Metrics.writeWebhooks(gauges.webhooks, &text)
         writeCredentials(gauges, &text)
         writeProcess(gauges.process, &text)
     }

@@ -85,7 +85,11 @@ final class HTTPServer {
         let (descriptors, configured) = (
             try DescriptorLimit.raise(), configuration.limits.connections
         )
-        let free = max(descriptors - HTTPServer.reservedDescriptors, descriptors / 4)
+        let webhooks = WebhookSender.connectionLimit(
+            endpoints: configuration.webhooks.count,
+            descriptors: descriptors
+        )
+        let free = max(descriptors - HTTPServer.reservedDescriptors - webhooks, descriptors / 4)
         let limit = max(1, min(configured, free))
         maxConnections = limit
         if limit < configured {

@@ -13,6 +13,7 @@ package final class NodeTLS {
     private(set) var expiries: [Expiry] = []
     /// For asking other nodes whether they are ready; their HTTPS certificates may be for other names.
     private(set) var probeContext: TLSContext?
+    let webhooks: WebhookTrust
     private let cluster: String
     private let node: NodeID
     private var http: TLSContext?
@@ -21,6 +22,7 @@ package final class NodeTLS {
     package init(_ configuration: NodeConfiguration) throws(ConfigurationError) {
         cluster = configuration.cluster
         node = configuration.node
+        webhooks = try WebhookTrust(configuration.webhooks)
         try load(configuration.tls)
     }
 

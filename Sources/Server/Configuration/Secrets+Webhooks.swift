@@ -1,0 +1,57 @@
+internal import Providers
+
+extension Secrets {
+    /// Reads a node's secrets file, which must have a secret for each of its webhooks.
+    package static func load(for configuration: NodeConfiguration) throws(ConfigurationError)
+        -> Secrets
+    {
+        try load(configuration.secretsFile).matched(with: configuration)
+    }
+
+    /// Checks that every webhook can sign, and adds the fingerprints of their URLs.
+    package func matched(with configuration: NodeConfiguration) throws(ConfigurationError)
+        -> Secrets
+    {
+        let missing = configuration.webhooks.filter { webhooks[$0.name] == nil }.map {
+            ConfigurationError.Finding(
+                file: configuration.secretsFile,
+                field: FieldPath.root.appending("webhooks").appending($0.name).appending("secrets"),
+                problem:
+                    "is missing, but the configuration has this webhook; add whsec_ followed by "
+                    + "the output of openssl rand -base64 32"
+            )
+        }
+        guard missing.isEmpty else { throw ConfigurationError(missing) }
+        var matched = self
+        // A URL may hold a token, so its fingerprint is keyed like a secret's.
+        let urls = configuration.webhooks.map {
+            ("webhooks.\($0.name).url", "\($0.origin)\($0.target)")
+        }
+        matched.fingerprints.merge(
+            Secrets.keyed(Dictionary(uniqueKeysWithValues: urls), with: digestKey)
+        ) { $1 }
+        return matched
+    }
+
+    static func readWebhooks(_ section: FieldReader, _ seen: inout SecretUses)
+        -> [String: WebhookSigner]
+    {
+        var signers: [String: WebhookSigner] = [:]
+        for name in section.names {
+            let fields = section.object(name)
+            let items = fields.strings("secrets", isRequired: true) {
+                WebhookSigner.key(of: $0) != nil
+                    ? nil
+                    : SecretText.characterProblem($0)
+                        ?? "must be whsec_ followed by 16…256 bytes in padded base64"
+            }
+            if let count = fields.count(of: "secrets"), !(1...2).contains(count) {
+                fields.report("secrets", "must be a list of 1…2, has \(count)")
+            }
+            fields.close()
+            for item in items { seen.note(item.text, at: item.path) }
+            signers[name] = WebhookSigner(keys: items.compactMap { WebhookSigner.key(of: $0.text) })
+        }
+        return signers
+    }
+}

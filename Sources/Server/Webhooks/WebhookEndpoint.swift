@@ -1,0 +1,110 @@
+internal import Raft
+internal import Reactor
+internal import Replica
+internal import Requests
+internal import Verification
+
+/// Carries one endpoint's deliveries from its dispatcher to its client, and their results back.
+final class WebhookEndpoint {
+    /// The dispatcher starts again from the committed state when either changes.
+    private struct Epoch: Equatable {
+        let term: Term
+        let revision: UInt64
+    }
+
+    let settings: WebhookSettings
+    private(set) var delivered: UInt64 = 0
+    private(set) var failed: UInt64 = 0
+    private let client: WebhookClient
+    private let log: Log
+    /// Nanoseconds of a loop iteration for socket events, and as many for new requests.
+    private let budget: UInt64
+    private var spent: UInt64 = 0
+    private var dispatcher: WebhookDispatcher
+    /// Nil unless this node leads.
+    private var epoch: Epoch?
+    private var queue: [WebhookDispatcher.Delivery] = []
+    private var failureLines = LineLimit(perSecond: 1)
+
+    init(
+        _ settings: WebhookSettings,
+        context: UInt64,
+        client: WebhookClient,
+        budget: UInt64,
+        log: Log
+    ) {
+        self.settings = settings
+        self.client = client
+        self.budget = budget
+        self.log = log
+        dispatcher = WebhookDispatcher(
+            name: settings.name,
+            states: settings.states,
+            schedule: settings.retrySchedule,
+            context: context
+        )
+    }
+
+    /// An event beyond the budget is reported again by the next wait.
+    func handle(_ event: Poller.Event, at now: Instant) {
+        guard spent < budget else { return }
+        let start = Clock.monotonic()
+        client.handle(event, at: now)
+        spent += Clock.monotonic() - start
+    }
+
+    func resolved(_ answer: WebhookAddresses.Answer, at now: Instant) {
+        client.resolved(answer, at: now)
+    }
+
+    func dispatch(_ replica: inout ReplicaNode, at now: Instant, wall: WallTime) {
+        spent = 0
+        var current: Epoch?
+        if replica.isCurrentLeader, let state = replica.machine.webhook(settings.name) {
+            current = Epoch(term: replica.raft.currentTerm, revision: state.revision)
+        }
+        if current != epoch {
+            epoch = current
+            queue = []
+            client.cancelAll()
+        }
+        client.expire(at: now)
+        for (id, result) in client.takeResults() {
+            let outcome = WebhookMessage.outcome(of: result, at: wall)
+            record(outcome, at: now)
+            dispatcher.finish(id, outcome, wall: wall)
+        }
+        queue += dispatcher.turn(&replica, at: now, wall: wall)
+    }
+
+    /// - Returns: whether work is left that no event will announce.
+    func send(_ secrets: Secrets, at now: Instant, wall: WallTime) -> Bool {
+        guard !queue.isEmpty, let signer = secrets.webhooks[settings.name] else { return false }
+        let end = Clock.monotonic() + budget
+        while !queue.isEmpty, client.canSend {
+            let delivery = queue.removeFirst()
+            client.send(
+                WebhookMessage.request(for: delivery.item, to: settings, signer: signer, at: wall),
+                id: delivery.id,
+                at: now
+            )
+            if Clock.monotonic() >= end { return true }
+        }
+        return client.hasResults
+    }
+
+    private func record(_ outcome: WebhookDispatcher.Outcome, at now: Instant) {
+        guard case .failed(let reason, _) = outcome else { return delivered += 1 }
+        failed += 1
+        guard failureLines.allows(at: now) else { return }
+        let leftOut = failureLines.takeLeftOut()
+        log.warning(
+            "webhook",
+            "delivery failed",
+            [
+                "webhook": .text(settings.name), "destination": .text("\(settings.origin)"),
+                "error": .text(reason), "left_out": .count(leftOut),
+            ]
+        )
+    }
+}

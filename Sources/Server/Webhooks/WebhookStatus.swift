@@ -1,0 +1,47 @@
+internal import HTTP
+internal import Raft
+internal import Verification
+
+/// What the API and the metrics show of an endpoint: its committed state, and this node's tries.
+struct WebhookStatus: Sendable {
+    let settings: WebhookSettings
+    /// Nil until a leader has registered the endpoint.
+    let state: WebhookState?
+    let feedCount: UInt64
+    let delivered: UInt64
+    let failed: UInt64
+
+    /// Items at or beyond the cursor.
+    var lag: UInt64 { feedCount - min(state?.cursor ?? feedCount, feedCount) }
+
+    func write(into json: inout JSONText) {
+        let cursor = state?.cursor ?? feedCount
+        json.beginObject()
+        json.member("name", settings.name)
+        json.member("destination", settings.origin.description)
+        json.member("registered", state != nil)
+        json.member("paused", state?.isPaused ?? false)
+        json.member("cursor", cursor)
+        json.member("lag", lag)
+        json.key("oldest_undelivered")
+        let pending = [state?.retries.first?.sequence, lag > 0 ? cursor : nil].compactMap { $0 }
+        if let oldest = pending.min() { json.integer(oldest) } else { json.null() }
+        json.member("retries", state?.retries.count ?? 0)
+        json.member("dead_letters", state?.deadLetters.count ?? 0)
+        json.key("dead_letter_sequences")
+        json.beginArray()
+        for sequence in state?.deadLetters ?? [] { json.integer(sequence) }
+        json.endArray()
+        json.member("skipped", state?.skipped ?? 0)
+        if let failure = state?.lastFailure {
+            json.member("last_error", failure.reason)
+            json.member("last_error_at", milliseconds: failure.at.milliseconds)
+        } else {
+            for name in ["last_error", "last_error_at"] {
+                json.key(name)
+                json.null()
+            }
+        }
+        json.endObject()
+    }
+}
