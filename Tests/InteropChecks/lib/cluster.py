@@ -1,5 +1,6 @@
 """A local three-node HTTPS cluster, and the outside programs that run beside it."""
 
+import base64
 import contextlib
 import http.client
 import json
@@ -12,17 +13,18 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import Any
 
 NODES = (1, 2, 3)
 
 
-def wait_until(what: str, condition: Callable[[], object]) -> None:
-    """Polls a condition; a failed connection counts as not yet."""
+def wait_until(what: str, condition: Callable[[], object]) -> Any:
+    """Polls a condition and returns its value; a failed connection counts as not yet."""
     deadline = time.monotonic() + 60
     while time.monotonic() < deadline:
         with contextlib.suppress(OSError, http.client.HTTPException):
-            if condition():
-                return
+            if value := condition():
+                return value
         time.sleep(0.05)
     raise TimeoutError(f"timed out waiting until {what}")
 
@@ -32,6 +34,10 @@ def substitute(text: str, replacements: dict[str, str]) -> str:
         assert old in text, f"{old!r} is not in the file"
         text = text.replace(old, new)
     return text
+
+
+def new_webhook_secret() -> str:
+    return "whsec_" + base64.b64encode(os.urandom(32)).decode()
 
 
 def free_base_port() -> int:
@@ -56,6 +62,7 @@ class Cluster:
         init = ["local", "init", "--tls", "--dir", str(directory), "--base-port", str(self.port)]
         subprocess.run([self.binary, *init], check=True)
         self.file = json.loads((directory / "cluster.json").read_text())
+        self.secrets = (directory / "secrets.json5").read_text()
         self.addresses = {f"10.0.{n}.1:8443": f"127.0.0.1:{self.port + n}" for n in NODES}
         self.tls = ssl.create_default_context(cafile=self.ca)
         self.configure({"allowed_targets:": "journal: {segment_mib: 4}, allowed_targets:"})
@@ -64,6 +71,11 @@ class Cluster:
         for node in NODES:
             path = self.directory / f"node-{node}.json5"
             path.write_text(substitute(path.read_text(), replacements))
+
+    def set_webhook_secrets(self, secrets: dict[str, list[str]]) -> None:
+        section = json.dumps({name: {"secrets": values} for name, values in secrets.items()})
+        text = substitute(self.secrets, {"digest_key:": f"webhooks: {section}, digest_key:"})
+        (self.directory / "secrets.json5").write_text(text)
 
     def run(self, name: str, *command: str | Path) -> None:
         with (self.directory / f"{name}.log").open("ab") as log:
@@ -81,9 +93,13 @@ class Cluster:
         return process.wait(60)
 
     def get(self, node: int, path: str) -> tuple[int, bytes]:
+        return self.request(node, "GET", path)
+
+    def request(self, node: int, method: str, path: str, body: object = None, role: str = "") -> tuple[int, bytes]:
+        headers = {"Authorization": f"Bearer {self.file['tokens'][role]}"} if role else {}
         connection = http.client.HTTPSConnection("127.0.0.1", self.port + node, timeout=10, context=self.tls)
         with contextlib.closing(connection):
-            connection.request("GET", path)
+            connection.request(method, path, None if body is None else json.dumps(body), headers)
             response = connection.getresponse()
             return response.status, response.read()
 

@@ -8,7 +8,7 @@ import urllib.parse
 from contextlib import closing
 from pathlib import Path
 
-from cluster import NODES, local_cluster, substitute, wait_until
+from cluster import NODES, local_cluster, new_webhook_secret, substitute, wait_until
 
 EXAMPLES = Path("cluster/examples")
 
@@ -38,6 +38,9 @@ def main() -> None:
         configuration = cluster.directory / "prometheus.yml"
         example = (EXAMPLES / "prometheus/prometheus.yml").read_text()
         configuration.write_text(substitute(example, cluster.addresses | {"15s": "1s"}))
+        webhook = f"webhooks: {{crm: {{url: 'http://127.0.0.1:{cluster.port}/'}}}}"
+        cluster.configure({"allowed_targets:": f"{webhook}, allowed_targets:"})
+        cluster.set_webhook_secrets({"crm": [new_webhook_secret()]})
         cluster.start(*NODES)
         subprocess.run(["promtool", "check", "metrics"], input=cluster.get(1, "/metrics")[1], check=True)
         cluster.run(

@@ -368,3 +368,63 @@ tests:
         expr: &firing 'count by (instance) (ALERTS{alertname="VerdictPeerHandshakesFailing", alertstate="firing"})'
         exp_samples: []
       - {eval_time: 12m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictWebhookBehind: a burst is tolerated"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_webhook_lag{webhook="crm",job="verdict",instance="a"}', values: 3000x15}
+      - {series: 'verdict_webhook_lag{webhook="crm",job="verdict",instance="b"}', values: 3000x15}
+      - {series: 'verdict_webhook_lag{webhook="app",job="verdict",instance="a"}', values: 3000x4 900x10}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: &firing 'count by (webhook) (ALERTS{alertname="VerdictWebhookBehind", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 10m, expr: *firing, exp_samples: [{labels: '{webhook="crm"}', value: 1}]}
+
+  - name: "VerdictWebhookFailing: a retry that succeeds is tolerated"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_webhook_retries{webhook="crm",job="verdict",instance="a"}', values: 1x35}
+      - {series: 'verdict_webhook_retries{webhook="crm",job="verdict",instance="b"}', values: 1x35}
+      - {series: 'verdict_webhook_retries{webhook="app",job="verdict",instance="a"}', values: 1x6 0x28}
+    promql_expr_test:
+      - eval_time: 29m
+        expr: &firing 'count by (webhook) (ALERTS{alertname="VerdictWebhookFailing", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 30m, expr: *firing, exp_samples: [{labels: '{webhook="crm"}', value: 1}]}
+
+  - name: "VerdictWebhookDeadLetters: one is enough"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_webhook_dead_letters{webhook="crm",job="verdict",instance="a"}', values: 0 0 1x3}
+      - {series: 'verdict_webhook_dead_letters{webhook="crm",job="verdict",instance="b"}', values: 0 0 1x3}
+      - {series: 'verdict_webhook_dead_letters{webhook="app",job="verdict",instance="a"}', values: 0x5}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (webhook) (ALERTS{alertname="VerdictWebhookDeadLetters", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 2m, expr: *firing, exp_samples: [{labels: '{webhook="crm"}', value: 1}]}
+
+  - name: "VerdictWebhookPaused: short maintenance is tolerated"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_webhook_paused{webhook="crm",job="verdict",instance="a"}', values: 1x65}
+      - {series: 'verdict_webhook_paused{webhook="crm",job="verdict",instance="b"}', values: 1x65}
+      - {series: 'verdict_webhook_paused{webhook="app",job="verdict",instance="a"}', values: 1x20 0x44}
+    promql_expr_test:
+      - eval_time: 59m
+        expr: &firing 'count by (webhook) (ALERTS{alertname="VerdictWebhookPaused", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 60m, expr: *firing, exp_samples: [{labels: '{webhook="crm"}', value: 1}]}
+
+  - name: "VerdictWebhookSkipping: an old loss does not count"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_webhook_skipped{webhook="crm",job="verdict",instance="a"}', values: 0 0 0 4x3}
+      - {series: 'verdict_webhook_skipped{webhook="crm",job="verdict",instance="b"}', values: 0 0 0 4x3}
+      - {series: 'verdict_webhook_skipped{webhook="app",job="verdict",instance="a"}', values: 4x6}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: &firing 'count by (webhook) (ALERTS{alertname="VerdictWebhookSkipping", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 4m, expr: *firing, exp_samples: [{labels: '{webhook="crm"}', value: 1}]}

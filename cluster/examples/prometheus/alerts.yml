@@ -213,3 +213,43 @@ groups:
         annotations:
           summary: "TLS handshakes with peers keep failing at {{ $labels.instance }}."
           runbook_url: docs/troubleshooting.md#certificates-and-clients
+
+  - name: verdict-webhooks
+    rules:
+      - alert: VerdictWebhookBehind
+        expr: max by (job, webhook) (verdict_webhook_lag) > 2000
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Webhook {{ $labels.webhook }} is more than 2000 outcomes behind."
+          runbook_url: docs/troubleshooting.md#webhooks
+
+      - alert: VerdictWebhookFailing
+        expr: max by (job, webhook) (verdict_webhook_retries) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Deliveries to webhook {{ $labels.webhook }} keep failing."
+          runbook_url: docs/troubleshooting.md#webhooks
+
+      - alert: VerdictWebhookDeadLetters
+        expr: max by (job, webhook) (verdict_webhook_dead_letters) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Webhook {{ $labels.webhook }} has outcomes that are no longer retried."
+          runbook_url: docs/troubleshooting.md#webhooks
+
+      - alert: VerdictWebhookPaused
+        expr: max by (job, webhook) (verdict_webhook_paused) == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Webhook {{ $labels.webhook }} has been paused for an hour."
+          runbook_url: docs/troubleshooting.md#webhooks
+
+      - alert: VerdictWebhookSkipping
+        expr: delta(max by (job, webhook) (verdict_webhook_skipped)[1h:1m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Outcomes were forgotten before they reached webhook {{ $labels.webhook }}."
+          runbook_url: docs/troubleshooting.md#webhooks
