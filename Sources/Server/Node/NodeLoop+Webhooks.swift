@@ -68,8 +68,7 @@ extension NodeLoop {
         case .feed(let items, let next): return items.first?.sequence ?? next
         case .beyondEnd(let count):
             throw .invalid(field: "from", "is beyond the end of the feed, which has \(count) items")
-        case .forgotten(let oldest):
-            throw Problem(.detailsRemoved, "from is forgotten; the oldest sequence is \(oldest)")
+        case .forgotten(let oldest): throw .cursorForgotten(field: "from", oldest: oldest)
         default: throw problem(reply)
         }
     }
