@@ -22,6 +22,12 @@ extension NodeConfiguration {
             values["state.retention_days"] = ["\(kept.retentionSeconds)"]
             values["state.forget_after_days"] = kept.forgetAfterSeconds.map { ["\($0)"] }
         }
+        if guessLimit.failures != NodeConfiguration.defaultGuessLimit.failures {
+            values["subjects.max_failures"] = ["\(guessLimit.failures)"]
+        }
+        if guessLimit.lockSeconds != NodeConfiguration.defaultGuessLimit.lockSeconds {
+            values["subjects.lock_seconds"] = ["\(guessLimit.lockSeconds)"]
+        }
         for flow in flows {
             values["flows.\(flow.name)"] =
                 [Hex.string(flow.definition.canonicalBytes), "\(flow.hasProof)"]

@@ -54,6 +54,7 @@ extension NodeConfiguration {
         limits = Limits(reading: fields.object("limits"))
         log = Log(reading: fields.object("log"))
         state = State(reading: fields.object("state"))
+        guessLimit = GuessLimit(reading: fields.object("subjects"))
         let journal = fields.object("journal")
         journalSegmentBytes = journal.integer("segment_mib", 1...1024, default: 64) * 1024 * 1024
         journalReserveBytes =
@@ -258,6 +259,20 @@ extension NodeConfiguration.State {
             default: checkpointAttempts
         )
         cacheBytes = fields.integer("cache_mib", 0...1_048_576, default: 128) * 1024 * 1024
+        fields.close()
+    }
+}
+
+extension GuessLimit {
+    fileprivate init(reading fields: FieldReader) {
+        let usual = NodeConfiguration.defaultGuessLimit
+        let failures = fields.integer("max_failures", 0...1_000_000, default: Int(usual.failures))
+        let seconds = fields.integer(
+            "lock_seconds",
+            0...31_536_000,
+            default: Int(usual.lockSeconds)
+        )
+        self.init(failures: UInt32(failures), lockSeconds: UInt32(seconds))
         fields.close()
     }
 }

@@ -119,6 +119,8 @@ package struct NodeConfiguration: Sendable {
     package var timers: Timers
     package var limits: Limits
     package var state: State
+    /// Goes into every open that this node receives.
+    package var guessLimit: GuessLimit
     package var log: Log
     /// Whether leadership moves to where it is best, after so long.
     package var movesLeader: Bool
@@ -135,6 +137,9 @@ package struct NodeConfiguration: Sendable {
     var warnings: [ConfigurationError.Finding]
     /// The file's top-level members, for telling which ones were edited.
     var settings: [String: String] = [:]
+
+    /// NIST SP 800-63B allows at most 100 failures in a row.
+    static let defaultGuessLimit = GuessLimit(failures: 100, lockSeconds: 0)
 
     /// The scheme of the nodes' `http` addresses.
     package var scheme: String { tls.http == nil ? "http" : "https" }
