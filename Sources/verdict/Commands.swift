@@ -13,6 +13,9 @@ package enum Commands {
         ]
         + [InitCommand.command] + CertificateCommands.all + WebhookCommands.all
         + AttemptCommands.all + MemberCommands.all + UpgradeCommands.all + LocalCommands.all
+        + [InitCommand.command] + CertificateCommands.all
+        + AttemptCommands.all + SearchCommands.all + MemberCommands.all + UpgradeCommands.all
+        + LocalCommands.all
 
     package static func run(_ words: [String]) -> ExitStatus {
         do throws(CommandFailure) {

@@ -28,7 +28,12 @@ import Verification
             digits: digits,
             origin: origin
         )
-        let response = twilio.hold(callback, as: taken, flow: TwilioAnswerTests.flow)
+        let response = twilio.hold(
+            callback,
+            as: taken,
+            at: origin.receivedAt,
+            flow: TwilioAnswerTests.flow
+        )
         return response.map { String(decoding: $0.body, as: UTF8.self) }
     }
 

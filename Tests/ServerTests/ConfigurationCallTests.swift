@@ -28,7 +28,7 @@ struct ConfigurationCallTests {
         let request = Request(method: .post, target: "/x", headers: headers, body: Array(body.utf8))
         let provider = try #require(secrets.providers["twilio"])
         let origin = try #require(PublicOrigin("https://a.example"))
-        return (try? provider.receive(request, at: [origin], level: .newest)) != nil
+        return (try? provider.receive(request, at: [origin], level: .newest, attempt: nil)) != nil
     }
 
     @Test("a token signs for the listed accounts only")

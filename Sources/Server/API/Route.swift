@@ -259,6 +259,10 @@ extension Route {
         switch area {
         case "attempts": return matchAttempt(method, path, &rest)
         case "callbacks": return matchPlatformCallback(method, path, &rest)
+        // Where TwiML's relative URLs lead from the fixed URL, which is one segment shorter than an attempt's.
+        case "twilio" where !rest.isEmpty:
+            var whole = path[area.startIndex...]
+            return matchPlatformCallback(method, path, &whole)
         case "cluster":
             if rest.isEmpty {
                 return path.hasSuffixSlash ? .unknown : fixed(.cluster, method, .get)

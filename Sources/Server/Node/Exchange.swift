@@ -34,6 +34,8 @@ final class Exchange {
     var waitsUntil: Instant?
     /// Set for a platform's callback; other requests get JSON.
     var platform: (provider: any Provider, received: NormalizedCallback)?
+    /// The attempt of a platform's callback; at a fixed URL, set once the call's attempt is found.
+    var platformAttempt: AttemptID?
     /// Takes the place of any error: the request came to the fallback URL, so the platform has nowhere else to go.
     var apology: Response?
 

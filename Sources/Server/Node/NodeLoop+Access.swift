@@ -54,17 +54,17 @@ extension NodeLoop {
     }
 
     /// `failure` is `nil` if this node has no secrets for the provider.
-    func denySignature(_ failure: AuthenticationFailure?, _ exchange: Exchange) -> Problem {
-        if case .platformCallback(let provider, let attempt) = exchange.route {
-            audit.signatureRefused(
-                failure,
-                provider: provider,
-                attempt: attempt,
-                origins: configuration.publicOrigins,
-                from: http.remoteAddress(of: exchange.context),
-                at: now
-            )
-        }
+    func denySignature(_ failure: AuthenticationFailure?, of provider: String, _ exchange: Exchange)
+        -> Problem
+    {
+        audit.signatureRefused(
+            failure,
+            provider: provider,
+            attempt: exchange.platformAttempt,
+            origins: configuration.publicOrigins,
+            from: http.remoteAddress(of: exchange.context),
+            at: now
+        )
         guard let failure else { return .unknownProvider }
         metrics.unauthenticated += 1
         return .badSignature(failure.rawValue)

@@ -64,9 +64,7 @@ extension NodeLoop {
     ///
     /// A client that cannot be held gets the problem for `reason`.
     func holdOn(_ exchange: Exchange, else reason: Unavailability = .undecided) {
-        guard let (provider, received) = exchange.platform,
-            case .platformCallback(_, let attempt) = exchange.route
-        else {
+        guard let (provider, received) = exchange.platform else {
             return answer(exchange, problem(reason).response)
         }
         var destination: PublicOrigin?
@@ -77,11 +75,15 @@ extension NodeLoop {
             return answer(exchange, problem(reason).response)
         case .here, .fallbackURL: break
         }
-        let callback = exchange.handler?.callback ?? callback(received, from: provider, of: attempt)
+        let attempt = exchange.platformAttempt
+        let callback =
+            exchange.handler?.callback
+            ?? attempt.map { self.callback(received, from: provider, of: $0) }
         guard
             var document = provider.hold(
                 received,
                 as: callback,
+                at: wall,
                 flow: spokenFlow(of: attempt),
                 movingTo: destination
             )
@@ -114,8 +116,8 @@ extension NodeLoop {
     }
 
     /// The flow whose prompts a call hears: its attempt's, if this node can tell, else the default flow.
-    func spokenFlow(of attempt: AttemptID) -> FlowDefinition {
-        if replica.isServing, replica.isAtHand(attempt),
+    func spokenFlow(of attempt: AttemptID?) -> FlowDefinition {
+        if let attempt, replica.isServing, replica.isAtHand(attempt),
             let flow = replica.machine.flow(of: attempt)
         {
             return flow

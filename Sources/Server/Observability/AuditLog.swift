@@ -71,7 +71,7 @@ struct AuditLog {
     mutating func signatureRefused(
         _ failure: AuthenticationFailure?,
         provider: String,
-        attempt: AttemptID,
+        attempt: AttemptID?,
         origins: [PublicOrigin],
         from remote: @autoclosure () -> String?,
         at now: Instant
@@ -85,7 +85,7 @@ struct AuditLog {
             "callback signature refused; check the platform's secret, and that it calls one of these origins",
             [
                 "reason": .text(reason), "provider": .text(provider),
-                "attempt": .text(attempt.text),
+                "attempt": .text(attempt?.text ?? "-"),
                 "origins": .text(origins.map(\.text).joined(separator: ",")),
                 "remote": .text(remote() ?? "-"), "left_out": .count(leftOut),
             ]
