@@ -9,16 +9,18 @@ package protocol Provider: Sendable {
     /// How long a callback may wait in all: the platform's read timeout, less the time on the network.
     var maxHold: Duration { get }
 
-    /// Authenticates and parses a request to `/v1/callbacks/{provider}/{attempt}`.
+    /// Authenticates and parses a request to `/v1/callbacks/{provider}`, with or without an attempt.
     ///
-    /// `level` is the attempt's, so that a request has the same key before and after an upgrade.
+    /// `level` is the attempt's, so that a request has the same key before and after an upgrade. `attempt` is nil
+    /// while the attempt of a call at the fixed URL is not known.
     func receive(
         _ request: Request,
         at origins: [PublicOrigin],
-        level: FeatureLevel
+        level: FeatureLevel,
+        attempt: AttemptID?
     ) throws(CallbackError) -> NormalizedCallback
 
-    /// Renders a decision; the same arguments give the same bytes.
+    /// Renders a decision; the same arguments give the same bytes, whose URLs work from both forms of the URL.
     ///
     /// `wasHeld` says that a poll has waited at this node, so the call need not pause before the next one.
     func response(
@@ -35,13 +37,16 @@ package protocol Provider: Sendable {
     ///
     /// - Parameters:
     ///   - received: the request.
-    ///   - callback: the same, with its digits' digest and its time of receipt.
+    ///   - callback: the same, with its digits' digest and its time of receipt; nil if this node cannot tell
+    ///     the call's attempt.
+    ///   - now: the time of receipt, for want of a callback.
     ///   - flow: the attempt's, or the default flow if this node does not know the attempt.
     ///   - destination: the node that the call asks next; `nil` for this one.
     /// - Returns: nil if the platform cannot hold a call, or wants no document.
     func hold(
         _ received: NormalizedCallback,
-        as callback: Callback,
+        as callback: Callback?,
+        at now: WallTime,
         flow: FlowDefinition,
         movingTo destination: PublicOrigin?
     ) -> Response?

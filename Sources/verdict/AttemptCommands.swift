@@ -25,6 +25,7 @@ enum AttemptCommands {
                 value: "TEXT",
                 help: "your identifier for the person being verified"
             ),
+            .init(name: "--call", value: "ID", help: "the platform's ID of the call to verify"),
             .init(
                 name: "--digits",
                 value: "DIGITS",
@@ -45,7 +46,8 @@ enum AttemptCommands {
         var body = OpenBody(
             flow: arguments.value("--flow"),
             subject: arguments.value("--subject"),
-            expires_in: try arguments.integer("--expires-in", 1...31_536_000)
+            expires_in: try arguments.integer("--expires-in", 1...31_536_000),
+            call: arguments.value("--call")
         )
         let tries = try arguments.integer("--max-tries", 1...255)
         if let text = arguments.value("--digits") {
@@ -127,7 +129,7 @@ enum AttemptCommands {
     }
 
     /// Prints a reply as it came, or as `show` words it; an error of the cluster is a no.
-    private static func finish<Body: Decodable>(
+    static func finish<Body: Decodable>(
         _ reply: Response,
         _ arguments: Arguments,
         show: (Body) -> String
@@ -157,4 +159,5 @@ struct OpenBody: Encodable, Sendable {
     var expires_in: Int?
     var challenge: Challenge?
     var targets: [String: String]?
+    var call: String?
 }

@@ -110,7 +110,8 @@ package struct Timeline: Decodable, Sendable {
 extension Timeline.Entry {
     fileprivate var notes: String {
         [
-            code.map { "\($0) code" }, answered_by.map { "answered by \($0)" },
+            code.map { $0 == "locked" ? "subject locked" : "\($0) code" },
+            answered_by.map { "answered by \($0)" },
             turned_away == true ? "turned away" : nil,
             received_in_time == true ? "received before the expiry" : nil,
         ].compactMap(\.self).joined(separator: ", ")

@@ -6,7 +6,8 @@ package import Verification
 ///
 /// A pure function of the decision, the flow's definition and the place in a row of polls, so every
 /// node gives the same bytes for ever. URLs of our own are relative to the callback's
-/// (`…/callbacks/twilio/ATTEMPT`): no origin stands in a document, and a proxy's prefix is kept.
+/// (`…/callbacks/twilio/ATTEMPT`): no origin stands in a document, and a proxy's prefix is kept. From the
+/// fixed URL they lead to `/v1/twilio/ATTEMPT`, which the router serves too, so both forms get the same bytes.
 extension TwilioProvider {
     /// Silent polls in a row after which a call that is asked for digits is hung up.
     package static let maxSilentPolls: UInt32 = 3
@@ -81,17 +82,22 @@ extension TwilioProvider {
     /// and the keyed digest of the digits, since Twilio sends what was keyed in only once; a poll
     /// its place in the row, since a hold is no silence of the caller.
     ///
+    /// Digits have no digest without their attempt, so a call whose attempt is unknown will be asked for them again.
+    ///
     /// - Returns: nil for a status callback, which wants no document.
     package func hold(
         _ received: NormalizedCallback,
-        as callback: Callback,
+        as callback: Callback?,
+        at now: WallTime,
         flow: FlowDefinition,
         movingTo destination: PublicOrigin? = nil
     ) -> Response? {
         guard received.wantsDocument else { return nil }
         var query: [String] = []
-        if received.event == .poll { query.append("poll=\(received.pollNumber)") }
-        if let digits = callback.digits {
+        if received.event == .poll || callback == nil && received.sequence != nil {
+            query.append("poll=\(received.pollNumber)")
+        }
+        if let digits = callback?.digits {
             if let step = received.sequence { query.append("step=\(step)") }
             query.append("digest=" + Hex.string(digits))
             if let shape = received.shape { query.append("shape=\(shape.rawValue)") }
@@ -99,14 +105,14 @@ extension TwilioProvider {
         let before = received.hold?.count ?? 0
         let history = HoldHistory(
             count: before + 1,
-            since: callback.origin.receivedAt,
+            since: callback?.origin.receivedAt ?? received.hold?.since ?? now,
             hasUsedFallback: received.isLastResort || received.hold?.hasUsedFallback == true
         )
         query.append("held=" + history.text)
         var document = TwiML()
         if before % 2 == 0 { document.say(flow.speech(.hold)) }
         if destination == nil { document.pause(seconds: Self.holdSeconds) }
-        document.redirect(url(callback.attempt, query, flow, at: destination))
+        document.redirect(url(callback?.attempt, query, flow, at: destination))
         return response(document)
     }
 
@@ -121,16 +127,18 @@ extension TwilioProvider {
         Response(status: 200, contentType: Self.contentType, body: document.finish())
     }
 
-    /// An attempt ID needs no escaping in a path.
+    /// The attempt's URL, or without one the fixed URL; an attempt ID needs no escaping in a path.
     private func url(
-        _ attempt: AttemptID,
+        _ attempt: AttemptID?,
         _ query: [String],
         _ flow: FlowDefinition,
         at origin: PublicOrigin? = nil
     ) -> String {
-        let base = origin.map { "\($0.text)/v1/callbacks" } ?? ".."
+        let base =
+            origin.map { "\($0.text)/v1/callbacks" } ?? (attempt == nil ? "../callbacks" : "..")
+        let path = attempt.map { "twilio/\($0.text)" } ?? "twilio"
         let overrides = flow.call?.connectionOverrides ?? ""
-        return "\(base)/twilio/\(attempt.text)?\(query.joined(separator: "&"))"
+        return "\(base)/\(path)?\(query.joined(separator: "&"))"
             + (overrides.isEmpty ? "" : "#\(overrides)")
     }
 }

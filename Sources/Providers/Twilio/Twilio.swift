@@ -53,7 +53,8 @@ package struct TwilioProvider: Provider {
     package func receive(
         _ request: Request,
         at origins: [PublicOrigin],
-        level: FeatureLevel = .newest
+        level: FeatureLevel = .newest,
+        attempt: AttemptID? = nil
     ) throws(CallbackError) -> NormalizedCallback {
         let signed = try authenticate(request, at: origins)
         guard let form = signed.form else {
@@ -65,7 +66,7 @@ package struct TwilioProvider: Provider {
                 accounts.contains(where: { $0.utf8.elementsEqual(account) })
             else { throw .unauthenticated(.accountNotAllowed) }
         }
-        var callback = try TwilioRequest(request, form: form, level: level).read()
+        var callback = try TwilioRequest(request, form: form, level: level, attempt: attempt).read()
         callback.signer = signed.signer
         return callback
     }

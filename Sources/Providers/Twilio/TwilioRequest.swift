@@ -11,6 +11,7 @@ struct TwilioRequest {
     private let form: Form
     private let call: String
     private let level: FeatureLevel
+    private let attempt: AttemptID?
 
     /// Fields of callbacks about a recording, stream, transcription or conference; Twilio plays no response to them.
     private static let otherSubjects = [
@@ -21,7 +22,9 @@ struct TwilioRequest {
         "AccountSid", "ApplicationSid", "CallSid", "ParentCallSid",
     ]
 
-    init(_ request: Request, form: Form, level: FeatureLevel) throws(CallbackError) {
+    init(_ request: Request, form: Form, level: FeatureLevel, attempt: AttemptID?)
+        throws(CallbackError)
+    {
         guard let call = try TwilioProvider.single(form, "CallSid") else {
             throw .malformed(field: "CallSid", detail: "missing")
         }
@@ -32,6 +35,7 @@ struct TwilioRequest {
         self.form = form
         self.call = String(decoding: call, as: UTF8.self)
         self.level = level
+        self.attempt = attempt
     }
 
     func read() throws(CallbackError) -> NormalizedCallback {
@@ -166,12 +170,20 @@ struct TwilioRequest {
             $0 != UInt8(ascii: "#")
         }
         let path = url.prefix { $0 != UInt8(ascii: "?") }
-        guard path.suffix(request.path.utf8.count).elementsEqual(request.path.utf8) else {
+        guard ownPaths.contains(where: { path.suffix($0.utf8.count).elementsEqual($0.utf8) }) else {
             return nil
         }
         do throws(FormError) { return try Form(Array(url.dropFirst(path.count + 1))) } catch {
             throw .malformed(field: "ErrorUrl", detail: error.description)
         }
+    }
+
+    /// The paths at which the call may have reached this attempt.
+    private var ownPaths: [String] {
+        let own = String(request.path)
+        guard level > .one, let attempt else { return [own] }
+        let fixed = "/v1/callbacks/twilio"
+        return [own, fixed, "\(fixed)/\(attempt.text)", "/v1/twilio/\(attempt.text)"]
     }
 
     private func documentRequest(_ query: Form) throws(CallbackError) -> NormalizedCallback {

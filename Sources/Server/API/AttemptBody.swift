@@ -7,8 +7,27 @@ package enum AttemptBody {
     ///
     /// Once its retention time is over only what is kept for ever is shown, and `details` is false.
     package static func bytes(_ view: AttemptView) -> [UInt8] {
-        guard !view.isCompact else { return compact(view) }
         var json = JSONText()
+        write(view, to: &json)
+        return json.bytes
+    }
+
+    /// One page of a search; `next` is the cursor of the following page.
+    static func page(_ views: [AttemptView], next: String?) -> [UInt8] {
+        var json = JSONText()
+        json.beginObject()
+        json.key("attempts")
+        json.beginArray()
+        for view in views { write(view, to: &json) }
+        json.endArray()
+        json.key("next")
+        if let next { json.string(next) } else { json.null() }
+        json.endObject()
+        return json.bytes
+    }
+
+    private static func write(_ view: AttemptView, to json: inout JSONText) {
+        guard !view.isCompact else { return writeCompact(view, to: &json) }
         json.beginObject()
         json.member("attempt", view.attempt.text)
         json.member("flow", view.flow)
@@ -32,11 +51,9 @@ package enum AttemptBody {
         json.member("stale", view.counts.stale)
         json.endObject()
         json.endObject()
-        return json.bytes
     }
 
-    private static func compact(_ view: AttemptView) -> [UInt8] {
-        var json = JSONText()
+    private static func writeCompact(_ view: AttemptView, to json: inout JSONText) {
         json.beginObject()
         json.member("attempt", view.attempt.text)
         json.member("flow", view.flow)
@@ -48,7 +65,6 @@ package enum AttemptBody {
             write(outcome, to: &json)
         }
         json.endObject()
-        return json.bytes
     }
 
     private static func write(_ outcome: Outcome, to json: inout JSONText) {

@@ -27,7 +27,7 @@ extension NodeLoop {
             exchange.handler = RequestHandler(
                 attempt,
                 context: exchange.context,
-                arrivedAt: now,
+                arrivedAt: exchange.startedAt,
                 flows: exchange.client?.flows
             )
             exchange.request = request
@@ -95,6 +95,7 @@ extension NodeLoop {
             if opening.open.level > .one {
                 opening.open.origin.client = exchange.client?.name
                 opening.open.salt = .random()
+                opening.open.guessLimit = configuration.guessLimit
             }
             return .open(opening.open, opening.flow)
         } catch {
@@ -138,17 +139,18 @@ extension NodeLoop {
         _ request: Request,
         _ exchange: Exchange
     ) throws(Problem) {
-        guard let provider = secrets.providers[name] else { throw denySignature(nil, exchange) }
+        exchange.platformAttempt = attempt
+        let provider = try self.provider(named: name, exchange)
         var received = try receive(request, from: provider, level: replica.machine.level, exchange)
         let step = admit(attempt, request, exchange)
         guard case .admitted = step else {
-            note(received, from: provider, attempt, exchange)
+            note(received, from: provider, exchange)
             return perform(step, exchange)
         }
         if let level = replica.machine.flow(of: attempt)?.level, level != received.level {
             received = try receive(request, from: provider, level: level, exchange)
         }
-        note(received, from: provider, attempt, exchange)
+        note(received, from: provider, exchange)
         let acknowledgement = exchange.acknowledgement
         if received.isIgnored, let acknowledgement { return answer(exchange, acknowledgement) }
         if let field = received.unreadableField {
@@ -169,6 +171,43 @@ extension NodeLoop {
         start(.callback(callback(received, from: provider, of: attempt), client), exchange)
     }
 
+    /// Serves a request to a platform's fixed URL as one to the URL of its call's attempt.
+    func serveInbound(_ name: String, _ request: Request, _ exchange: Exchange) throws(Problem) {
+        if let attempt = exchange.platformAttempt {
+            return try servePlatform(name, attempt, request, exchange)
+        }
+        let provider = try self.provider(named: name, exchange)
+        let received = try receive(request, from: provider, level: .newest, exchange)
+        note(received, from: provider, exchange)
+        // A call that can move does not wait for a quorum, so a miss in the local state proves nothing.
+        let isLocal = shouldMove(exchange)
+        // A poll may wait once more, and both waits must fit the platform's timeout.
+        let maxHold = received.wantsDocument ? provider.maxHold / 4 : provider.maxHold
+        run(.attemptOfCall(received.call), isCurrent: isLocal, maxHold: maxHold, exchange) {
+            [unowned self] reply, exchange in
+            switch reply {
+            case .attemptOfCall(let attempt?):
+                exchange.platformAttempt = attempt
+                needsTurn = true
+                serve(.inboundCallback(provider: name), request, exchange)
+            case .unavailable(.notServing) where replica.quarantine != nil && !replica.isRebuilding:
+                answer(exchange, problem(reply).response)
+            case .unavailable(let reason): holdOn(exchange, else: reason)
+            case _ where isLocal: holdOn(exchange)
+            case .attemptOfCall(nil): answer(exchange, Problem.unknownCall.response)
+            default: answer(exchange, problem(reply).response)
+            }
+        }
+    }
+
+    private func provider(named name: String, _ exchange: Exchange) throws(Problem) -> any Provider
+    {
+        guard let provider = secrets.providers[name] else {
+            throw denySignature(nil, of: name, exchange)
+        }
+        return provider
+    }
+
     private func receive(
         _ request: Request,
         from provider: any Provider,
@@ -179,13 +218,15 @@ extension NodeLoop {
             let received = try provider.receive(
                 request,
                 at: configuration.publicOrigins,
-                level: level
+                level: level,
+                attempt: exchange.platformAttempt
             )
             if received.wantsDocument { failover.noteCall(at: now) }
             return received
         } catch {
             switch error {
-            case .unauthenticated(let reason): throw denySignature(reason, exchange)
+            case .unauthenticated(let reason):
+                throw denySignature(reason, of: provider.name, exchange)
             case .malformed(let field, let detail): throw .invalid(field: field, detail)
             case .unsupportedType(let expected): throw .unsupportedType(expected: expected)
             }
@@ -195,12 +236,12 @@ extension NodeLoop {
     private func note(
         _ received: NormalizedCallback,
         from provider: any Provider,
-        _ attempt: AttemptID,
         _ exchange: Exchange
     ) {
         exchange.platform = (provider, received)
         exchange.apology =
-            received.isLastResort ? provider.apology(flow: spokenFlow(of: attempt)) : nil
+            received.isLastResort
+            ? provider.apology(flow: spokenFlow(of: exchange.platformAttempt)) : nil
     }
 
     func callback(
@@ -216,6 +257,13 @@ extension NodeLoop {
             origin: makeOrigin()
         )
     }
+}
+
+extension Problem {
+    fileprivate static let unknownCall = Problem(
+        .unknownAttempt,
+        "no attempt has named this call; open one with the call's ID in the member call"
+    )
 }
 
 extension Salt {

@@ -17,7 +17,8 @@ struct RouteTests {
 
     private func path(_ kind: RouteKind) -> String {
         kind.template.split(separator: "/").map { part in
-            part == "{attempt}" ? "va_1" : part == "{provider}" ? "twilio" : String(part)
+            ["{attempt}": "va_1", "{provider}": "twilio", "{name}": "crm"][String(part)]
+                ?? String(part)
         }.reduce("") { "\($0)/\($1)" }
     }
 
@@ -62,6 +63,29 @@ struct RouteTests {
             Route.match(.get, "/v1/callbacks/vonage/va:1.x-Y_2")
                 == .route(.platformCallback(provider: "vonage", attempt))
         )
+        #expect(Route.match(.get, "/v1/subjects/unlock") == .route(.showSubject("unlock")))
+        #expect(Route.match(.post, "/v1/subjects/a%2F+/unlock") == .route(.unlockSubject("a%2F+")))
+        #expect(Route.match(.post, "/v1/webhooks/crm/pause") == .route(.pauseWebhook("crm")))
+    }
+
+    @Test(
+        "TwiML's URLs, resolved against the fixed URL, are the attempt's",
+        arguments: ["GET", "POST", "PUT"],
+        ["va_1", "va%3A1", "a%20b", "a/", "a/b"]
+    )
+    func twilioShortForm(name: String, rest: String) {
+        #expect(
+            Route.match(method(name), "/v1/twilio/\(rest)")
+                == Route.match(method(name), "/v1/callbacks/twilio/\(rest)")
+        )
+    }
+
+    @Test(
+        "HEAD records no callback",
+        arguments: ["/v1/callbacks/twilio", "/v1/callbacks/twilio/a", "/v1/twilio/a"]
+    )
+    func head(path: String) {
+        #expect(Route.match(.head, path[...]) == .wrongMethod(allow: "GET, POST"))
     }
 
     @Test(
@@ -83,11 +107,15 @@ struct RouteTests {
         "what is not in the table is unknown",
         arguments: [
             "", "/", "*", "livez", "/livez/", "/livez/x", "//livez", "/LIVEZ", "/v1", "/v1/",
-            "/v1/attempts", "/v1/attempts/a/", "/v1/attempts/a/b", "/v1/attempts/a/timeline/",
+            "/v1/attempts/a/", "/v1/attempts/a/b", "/v1/attempts/a/timeline/",
             "/v1/attempts/a//timeline", "/v1/attempts/a/callbacks/b", "/v1/callbacks",
-            "/v1/callbacks/", "/v1/callbacks/twilio", "/v1/callbacks/twilio/a/",
+            "/v1/callbacks/", "/v1/callbacks/twilio/a/",
             "/v1/callbacks/twilio/a/b", "/v1/callbacks//a", "/v1/callbacks/tw%69lio/a",
-            "/v1/cluster/", "/v1/cluster/leader/", "/v1/cluster/leader/x", "/v1/feed",
+            "/v1/cluster/", "/v1/cluster/leader/", "/v1/cluster/leader/x", "/v1/feed/",
+            "/v1/feed/x", "/v1/subjects", "/v1/subjects/", "/v1/subjects/a/", "/v1/subjects/a/b",
+            "/v1/subjects/a/unlock/", "/v1/subjects/a/unlock/x", "/v1/webhooks/", "/v1/webhooks/a",
+            "/v1/webhooks/a/b", "/v1/webhooks/a/pause/", "/v1/webhooks/a/pause/x",
+            "/v1/webhooks//pause", "/v1/twilio", "/v1/twilio/", "/v1/vonage/a",
             "/v2/cluster",
             "/v1x/cluster", "/v1/clusters", "/v1/backups/", "/v1/backups//log",
             "/v1/backups/b/", "/v1/backups/b/files", "/v1/backups/b/files/",

@@ -1,0 +1,102 @@
+import Digest
+import HTTP
+import Requests
+import Verification
+
+/// The query string of `GET /v1/attempts`, and its cursors.
+struct AttemptSearch {
+    private static let filters = ["subject", "call", "state"]
+    private static let parameters = filters + ["limit", "cursor"]
+    /// In hexadecimal: a checksum, an ordinal and an attempt ID.
+    private static let maxCursorLength = 2 * (checksumLength + 21 + 128)
+    private static let checksumLength = 4
+
+    private let filter: AttemptFilter
+    private var limit = 100
+    private var cursor: SearchCursor?
+
+    var query: Query { .attempts(filter, cursor: cursor, limit: limit) }
+
+    init(query: Substring?) throws(Problem) {
+        let form = try AttemptSearch.form(query)
+        filter = try AttemptSearch.filter(in: form)
+        if let text = form.firstText("limit") {
+            guard text.utf8.count <= 4, let number = Int(text), (1...1000).contains(number) else {
+                throw .invalid(field: "limit", "must be a number from 1 to 1000")
+            }
+            limit = number
+        }
+        if let text = form.first("cursor") {
+            guard let decoded = decode(text) else {
+                throw .invalid(field: "cursor", "must be the next of a search with the same filter")
+            }
+            cursor = decoded
+        }
+    }
+
+    private static func form(_ query: Substring?) throws(Problem) -> Form {
+        let form: Form
+        do throws(FormError) { form = try Form(query: query, maxPairs: 16) } catch {
+            throw .invalid(field: "query", error.description)
+        }
+        for index in 0..<form.count {
+            let bytes = form.name(index)
+            let name = Token.isValid(bytes) ? String(decoding: bytes, as: UTF8.self) : "query"
+            guard parameters.contains(name) else {
+                let known = parameters.joined(separator: ", ")
+                throw .invalid(field: name, "unknown parameter; this route takes \(known)")
+            }
+            guard form.count(name) == 1 else {
+                throw .invalid(field: name, "must appear only once")
+            }
+        }
+        return form
+    }
+
+    private static func filter(in form: Form) throws(Problem) -> AttemptFilter {
+        guard filters.count(where: { form.count($0) > 0 }) == 1 else {
+            throw .invalid(field: "query", "needs exactly one of subject, call and state=open")
+        }
+        if let subject = form.first("subject") { return .subject(try Subject.text(subject)) }
+        if let call = form.first("call") {
+            guard Token.isValid(call) else {
+                throw .invalid(field: "call", "must be 1 to 128 characters of A-Z a-z 0-9 . _ : -")
+            }
+            return .call(String(decoding: call, as: UTF8.self))
+        }
+        guard form.first("state")?.elementsEqual("open".utf8) == true else {
+            throw .invalid(field: "state", "must be open; decided attempts are in /v1/feed")
+        }
+        return .open
+    }
+
+    func encode(_ cursor: SearchCursor) -> String {
+        let position = Array("\(cursor.ordinal) \(cursor.next?.text ?? "")".utf8)
+        return Hex.string(checksum(position) + position)
+    }
+
+    private func decode(_ text: ArraySlice<UInt8>) -> SearchCursor? {
+        guard text.count <= AttemptSearch.maxCursorLength, let bytes = Hex.decode(text) else {
+            return nil
+        }
+        let position = Array(bytes.dropFirst(AttemptSearch.checksumLength))
+        guard bytes.starts(with: checksum(position)) else { return nil }
+        let parts = position.split(separator: UInt8(ascii: " ")).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+        guard let ordinal = parts.first.flatMap({ UInt64($0) }) else { return nil }
+        return SearchCursor(ordinal: ordinal, next: parts.count > 1 ? AttemptID(parts[1]) : nil)
+    }
+
+    /// Makes a cursor that is cut short, or from another search, an error instead of a wrong page.
+    private func checksum(_ position: [UInt8]) -> [UInt8] {
+        let search =
+            switch filter {
+            case .subject(let subject): "subject \(subject)"
+            case .call(let call): "call \(call)"
+            case .open: "open"
+            }
+        let hash = SHA256.hash(of: position + Array(search.utf8))
+        return Array(hash.prefix(AttemptSearch.checksumLength))
+    }
+}

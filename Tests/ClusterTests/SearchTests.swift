@@ -1,0 +1,304 @@
+import Digest
+import HTTP
+import Testing
+
+/// Percent-encodes every byte.
+private func escaped(_ text: String) -> String { text.utf8.map { "%" + Hex.string([$0]) }.joined() }
+
+private struct Page: Decodable {
+    var attempts: [AttemptDocument]
+    var next: String?
+}
+
+private struct SubjectDocument: Decodable {
+    var subject: String
+    var failures: Int
+    var locked: Bool
+    var locked_until: String?
+}
+
+extension LocalCluster {
+    /// The IDs on all pages of a search; each page comes from another node.
+    fileprivate func find(_ filter: String, limit: Int = 2) throws -> [String] {
+        var found: [String] = []
+        var cursor = ""
+        for number in 0..<200 {
+            let target = "/v1/attempts?\(filter)&limit=\(limit)\(cursor)"
+            let page: Page = try decode(get(target, at: numbers[number % numbers.count]))
+            found += page.attempts.map(\.attempt)
+            guard let next = page.next else { break }
+            #expect(page.attempts.count == limit)
+            cursor = "&cursor=\(next)"
+        }
+        return found
+    }
+
+    fileprivate func subject(_ name: String, at node: Int = 1) throws -> SubjectDocument {
+        try decode(get("/v1/subjects/\(escaped(name))", at: node))
+    }
+
+    fileprivate func start(subjects: String) throws {
+        for node in numbers {
+            try edit(configuration(of: node)) {
+                $0.replacingFirst("journal: {", with: "subjects: { \(subjects) }, journal: {")
+            }
+            try start(node)
+        }
+        try awaitReady()
+    }
+
+    fileprivate func guess(_ digits: String, _ attempt: String, at node: Int = 1) throws {
+        let body = #"{"event":"digits","digits":"\#(digits)"}"#
+        try #require(try report(attempt, body, key: digits, at: node).status == 200)
+    }
+
+    /// Restarts all nodes from a checkpoint that has everything so far.
+    fileprivate func restartFromCheckpoints() throws {
+        let index = try commitIndex(at: leader())
+        for number in 0..<220 {
+            try #require(try open("filler-\(index)-\(number)", at: 1, body: "{}").status == 201)
+        }
+        for node in numbers { try awaitCheckpoint(beyond: index, at: node) }
+        for node in numbers { kill(node) }
+        for node in numbers { try start(node) }
+        try awaitReady()
+    }
+}
+
+extension ClusterTests {
+    @Suite("searches and the guess limit")
+    struct Searches {
+        private static let ada = #""subject":"ada","#
+
+        @Test("attempts are found by subject, by call and while open, newest first")
+        func found() throws {
+            try withCluster { cluster in
+                for number in 1...5 {
+                    let call = number == 2 ? #""call":"CA7","# : ""
+                    try cluster.begin("va_\(number)", Self.ada + call, at: number % 3 + 1)
+                    try cluster.begin("other_\(number)", #""subject":"bob","#)
+                    try cluster.guess(LocalCluster.digits, "other_\(number)")
+                }
+                try Phone(cluster, "va_4", call: "CA7").post()
+                try cluster.guess(LocalCluster.digits, "va_3")
+                #expect(
+                    try cluster.find("subject=ada") == ["va_5", "va_4", "va_3", "va_2", "va_1"]
+                )
+                #expect(try cluster.find("call=CA7", limit: 1) == ["va_4", "va_2"])
+                #expect(try cluster.find("state=open") == ["va_5", "va_4", "va_2", "va_1"])
+                let shown = try cluster.get("/v1/attempts/va_5", at: 1).text
+                let first = try cluster.get("/v1/attempts?subject=ada&limit=1", at: 2)
+                #expect(first.text.hasPrefix(#"{"attempts":[\#(shown)],"next":""#))
+                #expect(
+                    try cluster.get("/v1/attempts?call=CA8", at: 3).text
+                        == #"{"attempts":[],"next":null}"#
+                )
+                let page: Page = try cluster.decode(first)
+                let cursor = try #require(page.next)
+                for query in [
+                    "subject=bob&cursor=\(cursor)", "subject=ada&cursor=\(cursor.dropLast(2))",
+                ] {
+                    #expect(
+                        try cluster.get("/v1/attempts?\(query)", at: 1).problem?.field == "cursor"
+                    )
+                }
+            }
+        }
+
+        @Test("subjects are any text, and differ if their bytes do")
+        func subjects() throws {
+            try withCluster(nodes: 1) { cluster in
+                let subjects = [
+                    "+1 555/01?a=b&c#%", "\u{e9}", "e\u{301}", "\u{301}", "..", "a/unlock", "名前",
+                    String(repeating: "\u{e9}", count: 128),
+                ]
+                for (number, subject) in subjects.enumerated() {
+                    try cluster.begin("va_\(number)", #""subject":""# + subject + #"","#)
+                    try cluster.guess("000000", "va_\(number)")
+                }
+                let at = ["--cluster", cluster.clusterFile]
+                for (number, subject) in subjects.enumerated() {
+                    #expect(try cluster.find("subject=\(escaped(subject))") == ["va_\(number)"])
+                    let state = try cluster.subject(subject)
+                    #expect(state.subject.utf8.elementsEqual(subject.utf8) && state.failures == 1)
+                    let found = try cluster.command(["attempt", "find", "--subject", subject] + at)
+                    #expect(found.output.contains("\nva_\(number) "), "\(found)")
+                    let unlocked = try cluster.command(["subject", "unlock", subject] + at)
+                    #expect(unlocked.output.hasSuffix("failures  0\nlocked    no\n"), "\(unlocked)")
+                }
+                #expect(
+                    try cluster.get("/v1/subjects/+1", at: 1).text
+                        == #"{"subject":"+1","failures":0,"locked":false}"#
+                )
+            }
+        }
+
+        @Test("bad parameters are named, and a client limited to flows is refused")
+        func refused() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.add(clients: ["desk": "scopes: ['read'], flows: ['login']"])
+                try cluster.start(1)
+                try cluster.awaitReady()
+                let long = String(repeating: "a", count: 257)
+                let queries = [
+                    ("", "query"), ("limit=1", "query"), ("subject=a&call=b", "query"),
+                    ("subject=%zz", "query"), ("state=open&%0a=1", "query"),
+                    ("subject=", "subject"), ("subject=%ff", "subject"),
+                    ("subject=\(long)", "subject"), ("subject=a&subject=a", "subject"),
+                    ("call=a%20b", "call"), ("state=verified", "state"),
+                    ("state=open&limit=0", "limit"), ("state=open&limit=1001", "limit"),
+                    ("state=open&limit=x", "limit"), ("state=open&cursor=", "cursor"),
+                    ("state=open&cursor=x", "cursor"), ("state=open&flow=login", "flow"),
+                ]
+                for (query, field) in queries {
+                    let response = try cluster.get("/v1/attempts?\(query)", at: 1)
+                    #expect(response.status == 400 && response.problem?.field == field, "\(query)")
+                }
+                for subject in ["%", "%ff", long] {
+                    #expect(
+                        try cluster.get("/v1/subjects/\(subject)", at: 1).problem?.field
+                            == "subject"
+                    )
+                }
+                let token = LocalCluster.token(of: "desk")
+                for target in ["/v1/attempts?state=open", "/v1/subjects/ada"] {
+                    #expect(try cluster.send("GET", target, at: 1, token: token).status == 403)
+                }
+                let read = cluster.document.tokens.read
+                #expect(
+                    try cluster.send("POST", "/v1/subjects/a/unlock", at: 1, token: read).status
+                        == 403
+                )
+            }
+        }
+
+        @Test("exactly 100 concurrent guesses are judged, and the lock outlasts restarts")
+        func limit() throws {
+            try withCluster(starts: false) { cluster in
+                try cluster.configure(state: "cache_mib: 0, checkpoint_attempts: 100")
+                for node in cluster.numbers { try cluster.start(node) }
+                try cluster.awaitReady()
+                let attempts = (0..<40).map { "va_\($0)" }
+                for attempt in attempts { try cluster.begin(attempt, Self.ada) }
+                try cluster.begin("early", Self.ada + #""call":"CA7","#)
+                var guesses: [Connection] = []
+                for attempt in attempts {
+                    for node in cluster.numbers {
+                        let phone = Phone(cluster, attempt, at: node)
+                        guesses.append(try phone.send("?step=\(node)", ["Digits": "00000\(node)"]))
+                    }
+                }
+                for guess in guesses { #expect(try guess.receive().response?.status == 200) }
+
+                try cluster.restartFromCheckpoints()
+                let entries = try attempts.flatMap { try cluster.timeline($0, at: 1).entries }
+                #expect(entries.count { $0.code == "wrong" && $0.disposition == "accepted" } == 100)
+                try cluster.guess(LocalCluster.digits, "early", at: 2)
+                let last = try #require(try cluster.timeline("early", at: 3).entries.last)
+                #expect(last.code == "locked" && last.state_after == "rejected")
+                for node in cluster.numbers {
+                    let state = try cluster.subject("ada", at: node)
+                    #expect(state.failures == 100 && state.locked && state.locked_until == nil)
+                    let refused = try cluster.open("new", at: node, body: #"{"subject":"ada"}"#)
+                    #expect(refused.status == 429 && refused.problem?.name == "subject-locked")
+                }
+                #expect(
+                    try cluster.find("subject=ada", limit: 7) == ["early"] + attempts.reversed()
+                )
+                #expect(try cluster.find("call=CA7") == ["early"])
+
+                try cluster.restartFromCheckpoints()
+                let unlocked = try cluster.send(
+                    "POST",
+                    "/v1/subjects/ada/unlock",
+                    at: cluster.leader() % 3 + 1,
+                    token: cluster.document.tokens.operate
+                )
+                #expect(unlocked.text == #"{"subject":"ada","failures":0,"locked":false}"#)
+                try cluster.begin("new", Self.ada, at: 3)
+                try cluster.guess("000000", "new")
+                #expect(try cluster.subject("ada").failures == 1)
+                try cluster.guess(LocalCluster.digits, "new")
+                #expect(try cluster.attempt("new").state == "verified")
+                #expect(try cluster.subject("ada").failures == 0)
+            }
+        }
+
+        @Test("a timed lock says when it ends, and ends by itself")
+        func timed() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.start(subjects: "max_failures: 1, lock_seconds: 3600")
+                try cluster.begin("va_1", Self.ada)
+                try cluster.guess("000000", "va_1")
+                let state = try cluster.subject("ada")
+                #expect(state.locked && state.locked_until.flatMap { RFC3339.parse($0) } != nil)
+                let body = #"{"subject":"ada"}"#
+                #expect(try cluster.open("va_2", at: 1, body: body).status == 429)
+
+                let clock = try WrongClock(in: cluster.directory)
+                try clock.advance(hours: 2)
+                try cluster.start(1, variables: clock.variables)
+                try cluster.awaitReady()
+                try eventually("the lock ends") { try !cluster.subject("ada").locked }
+                try eventually("an open is accepted") {
+                    try cluster.open("va_2", at: 1, body: body).status == 201
+                }
+                #expect(try cluster.subject("ada").failures == 0)
+            }
+        }
+
+        @Test("max_failures 0 counts and never locks")
+        func unlimited() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.start(subjects: "max_failures: 0")
+                for number in 0...100 {
+                    try cluster.begin("va_\(number)", Self.ada)
+                    try cluster.guess("000000", "va_\(number)")
+                }
+                let state = try cluster.subject("ada")
+                #expect(state.failures == 101 && !state.locked)
+            }
+        }
+
+        @Test("the commands find attempts and unlock a subject, which no log line names")
+        func commands() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.start(subjects: "max_failures: 1")
+                func run(_ line: String) throws -> (status: Int32, output: String, errors: String) {
+                    let words = line.split(separator: " ").map { String($0) }
+                    return try cluster.command(words + ["--cluster", cluster.clusterFile])
+                }
+                let open = "--subject lovelace --digits 482913 --call"
+                for number in 1...2 {
+                    #expect(try run("attempt open va_\(number) \(open) CA\(number)").status == 0)
+                }
+                #expect(
+                    try run("attempt find --call CA1 --json").output.contains(
+                        #"[{"attempt":"va_1""#
+                    )
+                )
+                let first = try run("attempt find --open --limit 1").output
+                let cursor = try #require(first.firstMatch(of: /--cursor \w+/)).0
+                #expect(first.contains("\nva_2 ") && !first.contains("va_1"))
+                #expect(try run("attempt find --open \(cursor)").output.contains("\nva_1 "))
+                #expect(try run("attempt find --call CA3").output == "no attempts found\n")
+                for options in [
+                    "", "--open --call CA1", "--call a/b", "--subject=", "--open --limit 0",
+                ] {
+                    #expect(try run("attempt find \(options)").status == 2, "\(options)")
+                }
+
+                try cluster.guess("000000", "va_1")
+                #expect(
+                    try run("subject show lovelace").output.contains("yes, until it is unlocked")
+                )
+                #expect(try run("attempt open va_3 \(open) CA3").status == 1)
+                #expect(try run("subject unlock lovelace").status == 0)
+                #expect(try run("attempt open va_3 \(open) CA3").status == 0)
+                try cluster.awaitLog("unlock_subject", at: 1)
+                let log = try cluster.log(1)
+                #expect(!log.contains("lovelace") && !log.contains(escaped("lovelace")))
+            }
+        }
+    }
+}
