@@ -57,8 +57,14 @@ package struct Judgement: Sendable {
     /// - Parameters:
     ///   - history: what clients saw.
     ///   - views: for each attempt, what the nodes said of it in the end.
+    ///   - outcomes: what the feed and the webhook showed; without it they are not checked.
     ///   - facts: the rest.
-    package init(_ history: History, views: [[FinalView]], _ facts: RunFacts) {
+    package init(
+        _ history: History,
+        views: [[FinalView]],
+        outcomes: OutcomeHistory? = nil,
+        _ facts: RunFacts
+    ) {
         let places = history.byAttempt()
         checks = [
             Check.sameAnswer(history, places),
@@ -73,6 +79,13 @@ package struct Judgement: Sendable {
             Check.everyEventDecides(history, places, views),
             Check.recovery(facts),
             Check.nodesStayUp(facts),
+        ]
+        guard let outcomes else { return }
+        let feed = outcomes.feeds.first ?? []
+        checks += [
+            Check.oneFeed(outcomes),
+            Check.feedHasDecisions(history, places, views, feed),
+            Check.webhooksDeliver(feed, outcomes),
         ]
     }
 }

@@ -46,9 +46,12 @@ struct LocalCluster {
     ///
     /// - Returns: the cluster's name.
     @discardableResult
-    func create(nodes count: Int, basePort: Int, servesHTTPS: Bool = false) throws(CommandFailure)
-        -> String
-    {
+    func create(
+        nodes count: Int,
+        basePort: Int,
+        servesHTTPS: Bool = false,
+        secretLines: [String] = []
+    ) throws(CommandFailure) -> String {
         let (secrets, twilio) = (NewSecrets(), randomHex(bytes: 16))
         let name = "local-\(randomHex(bytes: 4))"
         let authority = try ClusterAuthority(creatingFor: name)
@@ -74,6 +77,12 @@ struct LocalCluster {
         // First, and never over another CA: the directory may belong to a real cluster.
         try authority.files(in: directory).create()
         try write(secrets.document(twilio: twilio), to: secretsFile, mode: 0o600)
+        try write(
+            secrets.document(twilio: twilio, lines: secretLines),
+            to: secretsFile,
+            mode: 0o600
+        )
+        try authority.files(in: directory).replace()
         for node in nodes {
             try certify(node.node, by: authority)
             try makeDirectory(data(of: node.node))

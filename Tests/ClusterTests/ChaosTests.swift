@@ -68,6 +68,8 @@ extension ClusterTests {
                 let status = try run.exitStatus(within: .seconds(200))
                 #expect(status == 0, "\(run.output)\n\(run.errors)")
                 #expect(run.output.contains("linearizability"), "\(run.output)")
+                #expect(run.output.contains("ok    webhooks deliver the feed"), "\(run.output)")
+                #expect(!run.output.contains("read 0 outcomes"), "\(run.output)")
                 #expect(run.errors.contains("/12 s  "), "no line of progress: \(run.errors)")
                 #expect(!run.output.contains("\n0 decisions"))
 

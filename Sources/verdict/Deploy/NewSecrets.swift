@@ -8,8 +8,8 @@ struct NewSecrets {
 
     var tokens: ClusterFile.Tokens { .init(["ingest": ingest, "read": read, "operate": operate]) }
 
-    /// The secrets file; without a Twilio secret it shows where that belongs.
-    func document(twilio: String?) -> String {
+    /// The secrets file, ending with `lines`; without a Twilio secret it shows where that belongs.
+    func document(twilio: String?, lines: [String] = []) -> String {
         let provider =
             twilio.map { "twilio: { secrets: [\"\($0)\"] }," }
             ?? "// twilio: { secrets: [\"the account's Auth Token\"] },"
@@ -25,7 +25,7 @@ struct NewSecrets {
               signing_keys: ["\(signingKey)"], // for proofs; the first one signs
               providers: {
                 \(provider)
-              },
+              },\(lines.map { "\n" + $0 }.joined())
             }
 
             """

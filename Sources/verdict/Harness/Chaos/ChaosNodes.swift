@@ -97,7 +97,7 @@ final class ChaosNodes {
         return nil
     }
 
-    func writeConfigurations() throws(CommandFailure) {
+    func writeConfigurations(webhooks: String) throws(CommandFailure) {
         let settings = """
               journal: { segment_mib: 1, reserve_mib: 0 },
               // So often that a node is killed in the middle of one now and then.
@@ -105,6 +105,7 @@ final class ChaosNodes {
               flows: {
                 chaos: { kind: "code", digits: 6, tries: 3, grace: \(AttemptScript.grace) },
               },
+            \(webhooks)
             """
         try cluster.configure(settings: settings) { $0.data = data(of: $0.node) }
     }

@@ -31,6 +31,7 @@ final class ChaosRun: HarnessRun {
     private let settings: Settings
     let loop: HarnessLoop
     private let nodes: ChaosNodes
+    private let receiver: WebhookReceiver
     private let requests: HarnessRequests
     private let addresses: [ResolvedAddress]
     private let schedule: FaultSchedule
@@ -47,6 +48,7 @@ final class ChaosRun: HarnessRun {
         self.settings = settings
         do throws(SystemError) {
             loop = try HarnessLoop()
+            receiver = try WebhookReceiver(loop, seed: settings.seed)
         } catch {
             throw CommandFailure(.no, "\(error)")
         }
@@ -54,7 +56,8 @@ final class ChaosRun: HarnessRun {
             loop,
             directory: settings.directory,
             count: settings.nodes,
-            binary: settings.binary
+            binary: settings.binary,
+            secretLines: [receiver.secrets]
         )
         nodes = try ChaosNodes(loop, cluster)
         requests = try HarnessRequests(cluster.file)
@@ -82,7 +85,8 @@ final class ChaosRun: HarnessRun {
         )
         for node in nodes.nodes { try nodes.start(node) }
         let monitor = ClusterMonitor(loop, requests, addresses: addresses)
-        guard try run(seconds: 30, { monitor.allReady }) else {
+        let outcomes = ChaosOutcomes(loop, requests, receiver, addresses: addresses)
+        guard try run(seconds: 30, { monitor.allReady && outcomes.isReady }) else {
             throw CommandFailure(.no, "the nodes are not ready: \(nodes.cluster.lastLines)")
         }
         let load = ChaosLoad(
@@ -105,9 +109,9 @@ final class ChaosRun: HarnessRun {
         director.plan(schedule, only: Set(faults.map(\.number)), from: loadBegan)
         try chaos(load, director, monitor, until: loadBegan + seconds(settings.seconds))
         let end = try heal(load, director, monitor)
-        let sweep = try settle(load, director, monitor)
+        let (sweep, observed) = try settle(load, director, monitor, outcomes)
         progress.say("checking the history")
-        return judge(load, director, monitor, sweep, end: end)
+        return judge(load, director, monitor, sweep, observed, end: end)
     }
 
     private func seconds(_ number: Int) -> UInt64 { UInt64(number) * 1_000_000_000 }
@@ -133,7 +137,7 @@ final class ChaosRun: HarnessRun {
                 canFill = true
             }
         }
-        try nodes.writeConfigurations()
+        try nodes.writeConfigurations(webhooks: receiver.settings)
         return wanted.filter { fault in
             if fault.kind == .fullDisk { return canFill }
             return isPreloadable || !fault.kind.needsPreload
@@ -163,6 +167,7 @@ final class ChaosRun: HarnessRun {
         isLoaded = false
         progress.say("all faults are over; waiting for recovery")
         director.endAll()
+        receiver.isFlaky = false
         for node in nodes.nodes where node.downs == 0 { try nodes.start(node) }
         monitor.forget()
         let healed = loop.now
@@ -190,8 +195,9 @@ final class ChaosRun: HarnessRun {
     private func settle(
         _ load: ChaosLoad,
         _ director: ChaosFaults,
-        _ monitor: ClusterMonitor
-    ) throws -> ChaosSweep {
+        _ monitor: ClusterMonitor,
+        _ outcomes: ChaosOutcomes
+    ) throws -> (ChaosSweep, OutcomeHistory) {
         let sweep = ChaosSweep(loop, load, requests, addresses: addresses)
         let isOver = { self.check() != nil }
         progress.say("replaying requests")
@@ -211,12 +217,19 @@ final class ChaosRun: HarnessRun {
             try run(seconds: 1) { false }
         }
         facts.unread = sweep.unread
+        if failure is Aborted { throw Aborted() }
+        // The feeds are read after the attempts, so they hold every outcome seen so far. Deadlines may
+        // have added more; those attempts are read again, and a decided attempt stays decided.
+        progress.say("reading the feeds and waiting for the webhook")
+        let observed = try outcomes.finish(in: self, seconds: settings.recovery)
+        try sweep.readDecided(in: observed.feeds[0], until: isOver)
+        facts.unread += sweep.unread
         facts.unexpectedEnds = nodes.unexpectedEnds
         if failure is Aborted { throw Aborted() }
         monitor.end()
         load.abandon()
         sweep.abandon()
-        return sweep
+        return (sweep, observed)
     }
 
     private func judge(
@@ -224,6 +237,7 @@ final class ChaosRun: HarnessRun {
         _ director: ChaosFaults,
         _ monitor: ClusterMonitor,
         _ sweep: ChaosSweep,
+        _ outcomes: OutcomeHistory,
         end: UInt64
     ) -> (report: ChaosReport, history: History) {
         let history = load.history
@@ -233,6 +247,11 @@ final class ChaosRun: HarnessRun {
         if load.givenUp > 0 {
             notes.append("\(load.givenUp) deliveries were given up after their last try")
         }
+        let failed = outcomes.deliveries.count { !$0.isAccepted }
+        notes.append(
+            "the consumer read \(outcomes.consumed.count) outcomes; the webhook receiver got "
+                + "\(outcomes.deliveries.count) requests and failed \(failed) on purpose"
+        )
         let places = history.byAttempt()
         let operations = places.indices.reduce(0) {
             $0 + history.registerOperations(of: $1, places[$1]).count
@@ -249,7 +268,7 @@ final class ChaosRun: HarnessRun {
             series: RunSeries(history, end: end),
             faults: director.injected.sorted { $0.began < $1.began },
             sights: monitor.sights.filter { $0.at <= end },
-            judgement: Judgement(history, views: sweep.views, facts),
+            judgement: Judgement(history, views: sweep.views, outcomes: outcomes, facts),
             facts: facts,
             attempts: history.scripts.count,
             exchanges: history.exchanges.count,

@@ -138,6 +138,16 @@ final class ChaosSweep {
         return some.count
     }
 
+    /// Reads the attempts of a feed that were open or unknown at the last reading.
+    func readDecided(in feed: [ObservedItem], until isOver: () -> Bool) throws(SystemError) {
+        let decided = Set(feed.map(\.attempt))
+        let some = load.history.scripts.filter { script in
+            decided.contains(script.name) && views[script.number].allSatisfy { $0.decidedAt == nil }
+        }.map(\.number)
+        for attempt in some { views[attempt] = [] }
+        try read(some, until: isOver)
+    }
+
     private func read(_ attempts: [Int], until isOver: () -> Bool) throws(SystemError) {
         unread = []
         let nodes = self.nodes

@@ -13,12 +13,17 @@ final class RelayedCluster {
     private var processes: [Int: HarnessProcess] = [:]
 
     /// Writes the cluster's files and opens the relays; starts no node.
-    init(_ loop: HarnessLoop, directory: String, count: Int, binary: String) throws(CommandFailure)
-    {
+    init(
+        _ loop: HarnessLoop,
+        directory: String,
+        count: Int,
+        binary: String,
+        secretLines: [String] = []
+    ) throws(CommandFailure) {
         self.binary = binary
         local = LocalCluster(directory: directory)
         let base = try RelayedCluster.freeBasePort(nodes: count)
-        name = try local.create(nodes: count, basePort: base)
+        name = try local.create(nodes: count, basePort: base, secretLines: secretLines)
         file = try local.load()
         addresses = (1...count).compactMap { ResolvedAddress.numeric(loopback(base + $0)) }
         do throws(SystemError) {
