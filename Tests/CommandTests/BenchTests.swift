@@ -109,6 +109,17 @@ struct BenchTests {
         }
     }
 
+    @Test("each attempt has its own subject and call ID")
+    func subjectsAndCalls() throws {
+        let bodies = try requests([.open, .open, .decide, .decide], node: 0).map {
+            String(decoding: $0.body, as: UTF8.self)
+        }
+        let subjects = bodies.compactMap { $0.firstMatch(of: /"subject":"([^"]+)"/)?.1 }
+        let calls = bodies.compactMap { $0.firstMatch(of: /CallSid=(CA[0-9a-f]{32})&/)?.1 }
+        #expect(Set(subjects).count == 2)
+        #expect(Set(calls).count == 2)
+    }
+
     @Test("a repeat is the very bytes of the callback that it repeats")
     func repeats() {
         var first: [UInt8] = []

@@ -4,7 +4,7 @@ import Digest
 ///
 /// All attempts of a run are alike but for their number, which has always the same width; so nearly
 /// every byte is made once. Each attempt has a target of its own, so that an answer that belongs to
-/// another attempt is found.
+/// another attempt is found. It also has its own subject and call ID, which the nodes index.
 package struct BenchWorkload {
     package enum Name: String, CaseIterable, Sendable {
         /// Attempts opened, then decided by a Twilio gather's digits.
@@ -39,11 +39,11 @@ package struct BenchWorkload {
 
     private let nodes: [Node]
     private let prefix: [UInt8]
-    private let openBodyStart: [UInt8]
-    private let callbackTail: [UInt8]
-    /// The rest of the signed URL, and the form's pairs as the signature has them: sorted, without
-    /// separators.
-    private let signedEnd: [UInt8]
+    /// From the end of the signature to the number in the call ID.
+    private let formStart: [UInt8]
+    /// The rest of the signed URL, and the form's pairs as the signature has them, up to the same place:
+    /// sorted, without separators.
+    private let signedFormStart: [UInt8]
     private let key: HMACKey
     /// What is signed, and what is expected; kept for its memory.
     private var scratch: [UInt8] = []
@@ -55,6 +55,12 @@ package struct BenchWorkload {
     private static let callbackStart = Array("POST \(callbackPath)".utf8)
     private static let callbackPath = "/v1/callbacks/twilio/"
     private static let callbackQuery = "?step=1"
+    private static let formEnd = Array("&CallStatus=in-progress&Digits=\(digits)".utf8)
+    private static let signedFormEnd = Array("CallStatusin-progressDigits\(digits)".utf8)
+    private static let openBodyStart = Array(#"{"flow":"login","subject":""#.utf8)
+    private static let openBodyMiddle = Array(
+        #"","challenge":{"digits":"\#(digits)"},"targets":{"verified":"\#(targetStart)"#.utf8
+    )
     private static let openBodyEnd = Array(#""}}"#.utf8)
     private static let targetStart = "https://bank.example/ivr/"
     private static let decidedStart = Array(
@@ -75,23 +81,16 @@ package struct BenchWorkload {
     ) {
         typealias Me = BenchWorkload
         self.prefix = Array("\(prefix)-".utf8)
-        openBodyStart = Array(
-            """
-            {"flow":"login","challenge":{"digits":"\(Me.digits)"},\
-            "targets":{"verified":"\(Me.targetStart)
-            """.utf8
-        )
         let openLength =
-            openBodyStart.count + self.prefix.count + Me.numberWidth + Me.openBodyEnd.count
+            Me.openBodyStart.count + Me.openBodyMiddle.count + Me.openBodyEnd.count
+            + 2 * (self.prefix.count + Me.numberWidth)
         let account = "AC" + String(repeating: "0", count: 32)
-        let call = "CA" + String(repeating: "1", count: 32)
-        let form = [
-            ("AccountSid", account), ("CallSid", call), ("CallStatus", "in-progress"),
-            ("Digits", Me.digits),
-        ]
-        let body = form.map { "\($0)=\($1)" }.joined(separator: "&")
-        callbackTail = Array("\r\nContent-Length: \(body.utf8.count)\r\n\r\n\(body)".utf8)
-        signedEnd = Array((Me.callbackQuery + form.map { $0 + $1 }.joined()).utf8)
+        // 32 hex digits with the attempt's number, and different in each run.
+        let call = "CA" + Hex.string(SHA256.hash(of: self.prefix)).prefix(32 - Me.numberWidth)
+        let form = "AccountSid=\(account)&CallSid=\(call)"
+        let formLength = form.utf8.count + Me.numberWidth + Me.formEnd.count
+        formStart = Array("\r\nContent-Length: \(formLength)\r\n\r\n\(form)".utf8)
+        signedFormStart = Array("\(Me.callbackQuery)AccountSid\(account)CallSid\(call)".utf8)
         nodes = zip(hosts, origins).map { host, origin in
             Node(
                 openHead: Array(
@@ -134,7 +133,9 @@ package struct BenchWorkload {
             bytes.append(contentsOf: BenchWorkload.openStart)
             appendName(attempt, to: &bytes)
             bytes.append(contentsOf: nodes[node].openHead)
-            bytes.append(contentsOf: openBodyStart)
+            bytes.append(contentsOf: BenchWorkload.openBodyStart)
+            appendName(attempt, to: &bytes)
+            bytes.append(contentsOf: BenchWorkload.openBodyMiddle)
             appendName(attempt, to: &bytes)
             bytes.append(contentsOf: BenchWorkload.openBodyEnd)
         case .decide, .repeated:
@@ -144,14 +145,22 @@ package struct BenchWorkload {
             scratch.removeAll(keepingCapacity: true)
             scratch.append(contentsOf: nodes[node].signedStart)
             appendName(attempt, to: &scratch)
-            scratch.append(contentsOf: signedEnd)
+            scratch.append(contentsOf: signedFormStart)
+            BenchWorkload.appendNumber(attempt, to: &scratch)
+            scratch.append(contentsOf: BenchWorkload.signedFormEnd)
             bytes.append(contentsOf: Base64.encode(key.authenticate(scratch)))
-            bytes.append(contentsOf: callbackTail)
+            bytes.append(contentsOf: formStart)
+            BenchWorkload.appendNumber(attempt, to: &bytes)
+            bytes.append(contentsOf: BenchWorkload.formEnd)
         }
     }
 
     private func appendName(_ number: Int, to bytes: inout [UInt8]) {
         bytes.append(contentsOf: prefix)
+        BenchWorkload.appendNumber(number, to: &bytes)
+    }
+
+    private static func appendNumber(_ number: Int, to bytes: inout [UInt8]) {
         bytes.append(contentsOf: repeatElement(UInt8(ascii: "0"), count: BenchWorkload.numberWidth))
         var rest = number
         var place = bytes.count
