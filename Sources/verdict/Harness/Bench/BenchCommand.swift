@@ -8,6 +8,7 @@ enum BenchCommand {
               fresh  opens attempts and decides each with a signed Twilio callback at the next node
               retry  sends each callback three times, to three nodes
               dup    repeats the callbacks of attempts that are already decided
+            Each attempt has its own subject and call ID.
             Checks the status, disposition and body of every response. An unanswered request is retried at
             the next node; its latency counts from the first try. A sample of outcomes is read back at the end.
             Exits 1 if a response was wrong or an outcome was lost. Ctrl-C stops the load and prints the results.
@@ -21,9 +22,13 @@ enum BenchCommand {
             .init(
                 name: "--attempts",
                 value: "N",
-                help: "decided attempts that dup uses (default 2000)"
+                help: "decided attempts that dup uses, or --feed per node (default 2000)"
             ),
             .report,
+            .init(
+                name: "--feed",
+                help: "only measure the feed: a waiting reader's delay, and items read per second"
+            ),
             .init(
                 name: "--disk",
                 value: "DIR",
@@ -33,7 +38,7 @@ enum BenchCommand {
                 name: "--state",
                 value: "DIR",
                 help:
-                    "only measure the state store: fill DIR with --decided attempts, or with 0 load it"
+                    "only measure the state store: fill DIR with --decided attempts, or with 0 load and search it"
             ),
             .init(name: "--decided", value: "N", help: "attempts for --state (default 0)"),
             .init(
@@ -69,6 +74,14 @@ enum BenchCommand {
             warmup: try arguments.integer("--warmup", 0...3600) ?? 2,
             attempts: try arguments.integer("--attempts", 1...1_000_000) ?? 2000
         )
+        if arguments.has("--feed") {
+            do {
+                try FeedBench(file).measure(attempts: settings.attempts, seconds: settings.seconds)
+            } catch {
+                throw CommandFailure(wrapping: error)
+            }
+            return .done
+        }
         let result = try BenchRun(file, settings).result()
         Terminal.print(
             arguments.has("--json") ? BenchReport.json(result) : BenchReport.text(result)

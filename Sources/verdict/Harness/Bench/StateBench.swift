@@ -8,7 +8,7 @@ import Verification
 
 /// What many decided attempts cost.
 ///
-/// Memory, the time of a start, and the longest step of the loop that
+/// Memory, the time of a start and of a look-up, and the longest step of the loop that
 /// a checkpoint takes. Done with the production state machine and state store on real files, without a
 /// log.
 enum StateBench {
@@ -22,7 +22,7 @@ enum StateBench {
     private static let cacheBytes = settings.cacheBytes
 
     /// The times that a kind of step took.
-    private struct Longest {
+    struct Longest {
         private var times = LatencyHistogram()
         mutating func measure<Result>(_ body: () throws -> Result) rethrows -> Result {
             let start = Clock.monotonic()
@@ -57,7 +57,7 @@ enum StateBench {
         do {
             return try remark + (attempts == 0 ? start(directory) : fill(directory, attempts))
         } catch {
-            throw CommandFailure(.no, "\(directory): \(error)")
+            throw CommandFailure(wrapping: error, prefix: "\(directory): ")
         }
     }
 
@@ -72,16 +72,18 @@ enum StateBench {
             limits: VerificationLimits(),
             hash: AttemptHash(key: manifest.hashKey)
         )
-        machine.reservePlaces(Int(manifest.attempts))
+        machine.reservePlaces(manifest.runs.reduce(0) { $0 + $1.records })
         try store.forEachRecord(on: &disk, machine.hash) { place, _ in machine.place(place) }
         let took = Clock.monotonic() - begun
         let after = residentBytes()
         let count = max(1, machine.settledCount)
+        // A directory that an earlier release filled has no index.
+        let searches = machine.level > .one ? try search(&machine, store, &disk) : ""
         return """
             \(count) attempts in \(store.runCount) data files of \(store.runBytes) bytes: loaded in \
             \(took / 1_000_000) ms, \(after - before) bytes of memory, \
             \((after - before) / count) per attempt
-
+            \(searches)
             """
     }
 
@@ -100,7 +102,15 @@ enum StateBench {
                 time: LogTime(milliseconds: 1_700_000_000_000 + index / 10)
             )
         }
-        apply(.defineFlow(flow))
+        index += 1
+        machine.activate(
+            .two,
+            at: EntryIndex(index),
+            time: LogTime(milliseconds: 1_700_000_000_000)
+        )
+        var definition = flow
+        definition.call = CallSettings(speech: flow.speech)
+        apply(.defineFlow(definition))
         for number in 0..<attempts {
             guard let id = AttemptID("va_\(number)-5f3a9c21") else { continue }
             let origin = Origin(
@@ -109,43 +119,37 @@ enum StateBench {
                 receivedAt: WallTime(milliseconds: 1_700_000_000_000),
                 request: RequestID(node: 1, incarnation: 99, sequence: index)
             )
-            apply(
-                .open(
-                    OpenAttempt(
-                        attempt: id,
-                        flow: flow.digest,
-                        subject: "user-\(number)",
-                        expiresInSeconds: 600,
-                        challenge: [UInt8](repeating: 3, count: 32),
-                        maxTries: 3,
-                        targets: [Target(state: .verified, url: "https://bank.example/ivr/ok")],
-                        origin: origin
-                    )
-                )
+            var open = OpenAttempt(
+                attempt: id,
+                flow: flow.digest,
+                subject: subject(number),
+                expiresInSeconds: 600,
+                challenge: [UInt8](repeating: 3, count: 32),
+                maxTries: 3,
+                targets: [Target(state: .verified, url: "https://bank.example/ivr/ok")],
+                origin: origin
             )
-            apply(
-                .callback(
-                    Callback(
-                        attempt: id,
-                        key: CallbackKey(
-                            provider: "twilio",
-                            call: "CA\(number)",
-                            event: .digits,
-                            sequence: 1
-                        ),
-                        provider: "twilio",
-                        call: "CA\(number)",
-                        event: .digits,
-                        sequence: 1,
-                        digits: [UInt8](repeating: 3, count: 32),
-                        status: nil,
-                        outcome: nil,
-                        channel: "voice",
-                        occurredAt: WallTime(milliseconds: 1_700_000_000_000),
-                        origin: origin
-                    )
-                )
+            open.level = .two
+            open.salt = Salt(high: index, low: index)
+            open.guessLimit = GuessLimit(failures: 100, lockSeconds: 0)
+            apply(.open(open))
+            let call = StateBench.call(number)
+            var callback = Callback(
+                attempt: id,
+                key: CallbackKey(provider: "twilio", call: call, event: .digits, sequence: 1),
+                provider: "twilio",
+                call: call,
+                event: .digits,
+                sequence: 1,
+                digits: [UInt8](repeating: 3, count: 32),
+                status: nil,
+                outcome: nil,
+                channel: "voice",
+                occurredAt: WallTime(milliseconds: 1_700_000_000_000),
+                origin: origin
             )
+            callback.level = .two
+            apply(.callback(callback))
             guard machine.dirtyCount >= attemptsPerCheckpoint || number == attempts - 1 else {
                 continue
             }
@@ -170,7 +174,7 @@ enum StateBench {
     ) throws {
         var written: [WrittenRecord] = []
         longest.begin.measure {
-            written.reserveCapacity(machine.dirtyCount)
+            written.reserveCapacity(machine.dirtyRecordCount)
             store.beginCheckpoint(
                 of: &machine,
                 at: EntryID(term: Term(1), index: LogIndex(index)),
