@@ -12,8 +12,6 @@ package enum Commands {
             RestoreCommand.command, CompletionCommand.command, FeedCommand.command,
         ]
         + [InitCommand.command] + CertificateCommands.all + WebhookCommands.all
-        + AttemptCommands.all + MemberCommands.all + UpgradeCommands.all + LocalCommands.all
-        + [InitCommand.command] + CertificateCommands.all
         + AttemptCommands.all + SearchCommands.all + MemberCommands.all + UpgradeCommands.all
         + LocalCommands.all
 

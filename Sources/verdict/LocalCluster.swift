@@ -76,13 +76,11 @@ struct LocalCluster {
         try makeDirectory(directory)
         // First, and never over another CA: the directory may belong to a real cluster.
         try authority.files(in: directory).create()
-        try write(secrets.document(twilio: twilio), to: secretsFile, mode: 0o600)
         try write(
             secrets.document(twilio: twilio, lines: secretLines),
             to: secretsFile,
             mode: 0o600
         )
-        try authority.files(in: directory).replace()
         for node in nodes {
             try certify(node.node, by: authority)
             try makeDirectory(data(of: node.node))
