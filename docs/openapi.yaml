@@ -24,6 +24,7 @@ paths:
       security: [{ bearer: [read] }]
       parameters:
         - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/wait"
       responses:
         "200":
           description: The attempt's current state.
@@ -73,6 +74,7 @@ paths:
         "410": { $ref: "#/components/responses/Gone" }
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedType" }
+        "429": { $ref: "#/components/responses/SubjectLocked" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "507": { $ref: "#/components/responses/NoRoom" }
   /v1/attempts/{attempt}/callbacks:
@@ -134,6 +136,137 @@ paths:
         "404": { $ref: "#/components/responses/UnknownAttempt" }
         "405": { $ref: "#/components/responses/WrongMethod" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/attempts:
+    get:
+      operationId: findAttempts
+      summary: Find attempts, newest first
+      description: Needs exactly one of subject, call and state, and a client that is not limited to flows.
+      security: [{ bearer: [read] }]
+      parameters:
+        - { name: subject, in: query, description: At most 256 bytes., schema: { type: string, minLength: 1 } }
+        - { name: call, in: query, schema: { type: string, pattern: "^[A-Za-z0-9._:-]{1,128}$" } }
+        - { name: state, in: query, schema: { type: string, enum: [open] } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
+        - { name: cursor, in: query, description: The next of the previous page., schema: { type: string } }
+      responses:
+        "200":
+          description: One page.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/AttemptPage" }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/NeedsLevel2" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/subjects/{subject}:
+    parameters:
+      - $ref: "#/components/parameters/subject"
+    get:
+      operationId: showSubject
+      summary: Read a subject's wrong codes in a row, and its lock
+      security: [{ bearer: [read] }]
+      responses:
+        "200":
+          description: The state. An unknown subject has no failures.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Subject" }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/NeedsLevel2" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/subjects/{subject}/unlock:
+    parameters:
+      - $ref: "#/components/parameters/subject"
+    post:
+      operationId: unlockSubject
+      summary: End a subject's lock and reset its count
+      security: [{ bearer: [operate] }]
+      responses:
+        "200":
+          description: The state after the unlock.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Subject" }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/NeedsLevel2" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/callbacks/{provider}:
+    parameters:
+      - $ref: "#/components/parameters/provider"
+    get:
+      operationId: inboundCallbackGet
+      summary: Receive a voice platform's callback at a fixed URL
+      description: >-
+        Like the route with an attempt, for the first attempt that named the request's call. TwiML's
+        relative URLs lead from here to /v1/twilio/{attempt}, an alias of that route.
+      security: []
+      responses:
+        "200":
+          description: >-
+            The next step in the platform's format (TwiML for Twilio). A status callback gets
+            an empty Response element, or no body and no content type for a level-1 attempt.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+            Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
+            Verdict-Pending: { $ref: "#/components/headers/Verdict-Pending" }
+          content:
+            text/xml:
+              schema: { type: string }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "403": { $ref: "#/components/responses/BadSignature" }
+        "404": { $ref: "#/components/responses/UnknownProviderOrAttempt" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/NeedsLevel2" }
+        "410": { $ref: "#/components/responses/Gone" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedType" }
+        "429": { $ref: "#/components/responses/Bound" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "507": { $ref: "#/components/responses/NoRoom" }
+    post:
+      operationId: inboundCallbackPost
+      summary: Receive a voice platform's callback at a fixed URL
+      description: >-
+        Like the route with an attempt, for the first attempt that named the request's call. TwiML's
+        relative URLs lead from here to /v1/twilio/{attempt}, an alias of that route.
+      security: []
+      responses:
+        "200":
+          description: >-
+            The next step in the platform's format (TwiML for Twilio). A status callback gets
+            an empty Response element, or no body and no content type for a level-1 attempt.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+            Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
+            Verdict-Pending: { $ref: "#/components/headers/Verdict-Pending" }
+          content:
+            text/xml:
+              schema: { type: string }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "403": { $ref: "#/components/responses/BadSignature" }
+        "404": { $ref: "#/components/responses/UnknownProviderOrAttempt" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/NeedsLevel2" }
+        "410": { $ref: "#/components/responses/Gone" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedType" }
+        "429": { $ref: "#/components/responses/Bound" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "507": { $ref: "#/components/responses/NoRoom" }
   /v1/callbacks/{provider}/{attempt}:
     parameters:
       - $ref: "#/components/parameters/provider"
@@ -196,6 +329,53 @@ paths:
         "429": { $ref: "#/components/responses/Bound" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "507": { $ref: "#/components/responses/NoRoom" }
+  /v1/feed:
+    get:
+      operationId: feed
+      summary: Read or follow the feed of outcomes
+      description: >-
+        after excludes since, and before needs order=desc, which excludes after, since, wait and streams.
+        Other parameters get 400.
+      security: [{ bearer: [read] }]
+      parameters:
+        - { name: after, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
+        - { name: before, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
+        - { name: since, in: query, description: Inclusive., schema: { $ref: "#/components/schemas/Time" } }
+        - { name: order, in: query, schema: { type: string, enum: [asc, desc], default: asc } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
+        - $ref: "#/components/parameters/wait"
+        - { name: Last-Event-ID, in: header, description: Resumes a stream., schema: { type: integer, minimum: 0 } }
+      responses:
+        "200":
+          description: A page, or one server-sent event per item if Accept asks for that.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+            Verdict-Feed-Origin: { description: The feed's origin., schema: { type: string } }
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [origin, items]
+                properties:
+                  origin: { type: string, description: Changes with a restore. }
+                  items: { type: array, items: { $ref: "#/components/schemas/FeedItem" } }
+            text/event-stream:
+              schema: { type: string }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409":
+          description: The problem upgrade-not-finished.
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/Problem" }
+        "410":
+          description: The problem cursor-forgotten, with the member oldest.
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/Problem" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /v1/cluster:
     get:
       operationId: cluster
@@ -263,6 +443,94 @@ paths:
         "409": { $ref: "#/components/responses/WrongNode" }
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedType" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/webhooks:
+    get:
+      operationId: listWebhooks
+      summary: The committed progress of this node's webhooks; possibly stale without a quorum
+      security: [{ bearer: [read] }]
+      responses:
+        "200":
+          description: The webhooks, by name.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [webhooks]
+                properties:
+                  webhooks: { type: array, items: { $ref: "#/components/schemas/Webhook" } }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/WebhooksNeedUpgrade" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/webhooks/{name}/replay:
+    post:
+      operationId: replayWebhook
+      summary: Requeue the dead letters, or rewind
+      security: [{ bearer: [operate] }]
+      parameters: [{ $ref: "#/components/parameters/webhook" }]
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                from: { type: [integer, "null"], minimum: 0, description: Send everything again from this sequence. }
+      responses:
+        "200": { $ref: "#/components/responses/WebhookChanged" }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "404": { $ref: "#/components/responses/UnknownWebhook" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/WebhooksNeedUpgrade" }
+        "410": { $ref: "#/components/responses/ReplayForgotten" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedType" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/webhooks/{name}/pause:
+    post:
+      operationId: pauseWebhook
+      summary: Stop sending
+      security: [{ bearer: [operate] }]
+      parameters: [{ $ref: "#/components/parameters/webhook" }]
+      responses:
+        "200": { $ref: "#/components/responses/WebhookChanged" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "404": { $ref: "#/components/responses/UnknownWebhook" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/WebhooksNeedUpgrade" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/webhooks/{name}/resume:
+    post:
+      operationId: resumeWebhook
+      summary: Continue sending, and make all retries due
+      security: [{ bearer: [operate] }]
+      parameters: [{ $ref: "#/components/parameters/webhook" }]
+      responses:
+        "200": { $ref: "#/components/responses/WebhookChanged" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "404": { $ref: "#/components/responses/UnknownWebhook" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/WebhooksNeedUpgrade" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/webhooks/{name}/discard:
+    post:
+      operationId: discardDeadLetters
+      summary: Drop the dead letters
+      security: [{ bearer: [operate] }]
+      parameters: [{ $ref: "#/components/parameters/webhook" }]
+      responses:
+        "200": { $ref: "#/components/responses/WebhookChanged" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "404": { $ref: "#/components/responses/UnknownWebhook" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/WebhooksNeedUpgrade" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /v1/cluster/rebuild:
     post:
@@ -504,6 +772,12 @@ components:
       required: true
       description: Not "." or "..".
       schema: { type: string, pattern: "^[A-Za-z0-9._:-]{1,128}$" }
+    subject:
+      name: subject
+      in: path
+      required: true
+      description: 1 to 256 bytes of UTF-8, percent-encoded.
+      schema: { type: string, minLength: 1 }
     provider:
       name: provider
       in: path
@@ -525,6 +799,16 @@ components:
       name: consistency
       in: query
       schema: { type: string, enum: [linearizable, local], default: linearizable }
+    wait:
+      name: wait
+      in: query
+      description: Seconds to hold the request while there is no outcome to report.
+      schema: { type: integer, minimum: 0, maximum: 60, default: 0 }
+    webhook:
+      name: name
+      in: path
+      required: true
+      schema: { type: string, pattern: "^[A-Za-z0-9._:-]{1,64}$" }
     idempotencyKey:
       name: Idempotency-Key
       in: header
@@ -644,6 +928,26 @@ components:
       content:
         application/problem+json:
           schema: { $ref: "#/components/schemas/Problem" }
+    UnknownWebhook:
+      description: The problem unknown-webhook.
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
+    WebhooksNeedUpgrade:
+      description: The problem upgrade-not-finished; webhooks need feature level 2.
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
+    ReplayForgotten:
+      description: The problem cursor-forgotten; oldest is the first sequence that remains.
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
+    WebhookChanged:
+      description: The action is committed.
+      content:
+        application/json:
+          schema: { $ref: "#/components/schemas/Webhook" }
     WrongNode:
       description: >-
         The problem not-waiting (this node does not refuse the target), other-node (send the request
@@ -682,6 +986,20 @@ components:
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
+    SubjectLocked:
+      description: The problem subject-locked.
+      headers:
+        Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
+    NeedsLevel2:
+      description: The problem upgrade-not-finished.
+      headers:
+        Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
         application/problem+json:
           schema: { $ref: "#/components/schemas/Problem" }
@@ -800,6 +1118,20 @@ components:
             late: { type: integer }
             contradicted: { type: integer }
             stale: { type: integer }
+    AttemptPage:
+      type: object
+      required: [attempts, next]
+      properties:
+        attempts: { type: array, items: { $ref: "#/components/schemas/Attempt" } }
+        next: { type: [string, "null"], description: The cursor of the following page. }
+    Subject:
+      type: object
+      required: [subject, failures, locked]
+      properties:
+        subject: { type: string }
+        failures: { type: integer, description: Wrong codes in a row. }
+        locked: { type: boolean }
+        locked_until: { $ref: "#/components/schemas/Time" }
     Callback:
       type: object
       additionalProperties: false
@@ -920,7 +1252,7 @@ components:
               status: { type: string }
               outcome: { type: string }
               client: { type: string, description: "The first sender: a client's name, or PROVIDER:KEY for a platform." }
-              code: { type: string, enum: [right, wrong, incomplete, duplicate] }
+              code: { type: string, enum: [right, wrong, incomplete, duplicate, locked] }
               answered_by: { type: string, enum: [human, machine, fax] }
               turned_away: { const: true, description: The attempt was verified but not for this call. }
               received_in_time: { const: true, description: Digits received before the expiry and committed after it. }
@@ -1015,6 +1347,17 @@ components:
       required: [level]
       properties:
         level: { type: integer }
+    FeedItem:
+      type: object
+      required: [sequence, attempt, flow, state, index, decided_at, leaf]
+      properties:
+        sequence: { type: integer }
+        attempt: { type: string }
+        flow: { type: string }
+        state: { $ref: "#/components/schemas/State" }
+        index: { type: integer, description: The log entry that decided the attempt. }
+        decided_at: { $ref: "#/components/schemas/Time" }
+        leaf: { type: string, contentEncoding: base64, description: The item as a Merkle leaf. }
     KeySet:
       type: object
       required: [keys]
@@ -1031,6 +1374,24 @@ components:
               alg: { const: EdDSA }
               kid: { type: string, description: The key's thumbprint (RFC 7638). }
               x: { type: string }
+    Webhook:
+      type: object
+      required: [name, destination, registered, paused, cursor, lag, oldest_undelivered, retries, dead_letters,
+        dead_letter_sequences, skipped, last_error, last_error_at]
+      properties:
+        name: { type: string }
+        destination: { type: string, description: The URL without its path and query. }
+        registered: { type: boolean, description: False until a leader has the endpoint in its configuration. }
+        paused: { type: boolean }
+        cursor: { type: integer, description: Every item below this sequence has been tried or left out. }
+        lag: { type: integer, description: Feed items from the cursor on. }
+        oldest_undelivered: { type: [integer, "null"], description: The lowest sequence that awaits a try. }
+        retries: { type: integer }
+        dead_letters: { type: integer }
+        dead_letter_sequences: { type: array, items: { type: integer } }
+        skipped: { type: integer, description: Items that were forgotten before their delivery. }
+        last_error: { type: [string, "null"] }
+        last_error_at: { type: [string, "null"], format: date-time }
     HandOver:
       type: object
       additionalProperties: false
@@ -1106,13 +1467,16 @@ components:
             - urn:verdict:problem:unknown-provider
             - urn:verdict:problem:unknown-attempt
             - urn:verdict:problem:unknown-backup
+            - urn:verdict:problem:unknown-webhook
             - urn:verdict:problem:no-backup-now
             - urn:verdict:problem:wrong-method
             - urn:verdict:problem:request-timed-out
             - urn:verdict:problem:opened-differently
             - urn:verdict:problem:not-leader
+            - urn:verdict:problem:cursor-forgotten
             - urn:verdict:problem:details-removed
             - urn:verdict:problem:too-old
+            - urn:verdict:problem:subject-locked
             - urn:verdict:problem:not-waiting
             - urn:verdict:problem:other-node
             - urn:verdict:problem:state-needed
@@ -1146,4 +1510,5 @@ components:
         differs: { type: array, items: { type: string } }
         limit: { type: integer }
         leader: { type: integer }
+        oldest: { type: integer }
         retry_after: { type: integer }
