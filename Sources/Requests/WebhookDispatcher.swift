@@ -25,8 +25,9 @@ package struct WebhookDispatcher {
         5, 300, 1800, 7200, 18_000, 36_000, 50_400, 72_000, 86_400,
     ]
     package static let maxInFlight = 32
-    /// With so many retries pending, no new item is sent.
+    /// With so many retries pending, only one new item a minute is sent, to notice a recovery.
     package static let maxRetries = 1000
+    private static let probeMilliseconds: UInt64 = 60_000
     /// Items that may be sent beyond the committed cursor.
     private static let window: UInt64 = 4096
     private static let maxRetryAfterSeconds: UInt64 = 86_400
@@ -54,6 +55,8 @@ package struct WebhookDispatcher {
         var quietUntil = WallTime(milliseconds: 0)
         var proposed: (at: Instant, cursor: UInt64)
         var loadAskedAt: Instant?
+        /// In log time.
+        var lastTryAt: UInt64 = 0
         /// The log's time and this node's at the last turn, in milliseconds.
         var clocks: (log: UInt64, own: UInt64) = (0, 0)
     }
@@ -112,8 +115,17 @@ package struct WebhookDispatcher {
         guard let place = current.inFlight.firstIndex(where: { $0.id == id }) else { return }
         let sequence = current.inFlight.remove(at: place).sequence
         let retry = current.state.retries.firstIndex { $0.sequence == sequence }
+        let wasFull = current.state.retries.count >= Self.maxRetries
         let tries = Int(retry.map { current.state.retries.remove(at: $0).tries } ?? 0)
-        guard case .failed(let reason, let retryAfter) = outcome else { return }
+        guard case .failed(let reason, let retryAfter) = outcome else {
+            // The receiver is back, and new outcomes would wait behind retries that are hours away.
+            guard wasFull else { return }
+            current.nextRetryAt = WallTime(milliseconds: 0)
+            for at in current.state.retries.indices {
+                current.state.retries[at].dueAt = current.nextRetryAt
+            }
+            return
+        }
         let elapsed = wall.milliseconds - min(wall.milliseconds, current.clocks.own)
         let time = WallTime(
             milliseconds: current.clocks.log + min(elapsed, Self.maxTurnMilliseconds)
@@ -169,14 +181,16 @@ package struct WebhookDispatcher {
         into deliveries: inout [Delivery]
     ) {
         let end = min(limit, replica.machine.feed.count)
-        while session.next < end, session.inFlight.count < Self.maxInFlight,
-            session.state.retries.count < Self.maxRetries
-        {
+        var capacity = Self.maxInFlight
+        if session.state.retries.count >= Self.maxRetries {
+            capacity = session.clocks.log >= session.lastTryAt + Self.probeMilliseconds ? 1 : 0
+        }
+        while session.next < end, session.inFlight.count < capacity {
             let page = replica.machine.feed.sequences(
                 ofPage: replica.machine.feed.page(of: session.next)
             )
             let range = page.clamped(to: session.next..<end).prefix(
-                Self.maxInFlight - session.inFlight.count
+                capacity - session.inFlight.count
             )
             guard let items = read(range, &session, &replica, now) else { return }
             session.state.skipped += UInt64(range.count - items.count)
@@ -195,6 +209,7 @@ package struct WebhookDispatcher {
         -> Delivery
     {
         lastID += 1
+        session.lastTryAt = session.clocks.log
         session.inFlight.append((lastID, item.sequence, isRetry))
         return Delivery(id: lastID, item: item)
     }
