@@ -56,6 +56,7 @@ extension DomainModel {
         let open = attempt.open
         guard open.level > .one else { return true }
         var subject = current(open.subject) ?? Subject(limit: open.guessLimit)
+        subject.failures = subject.status(at: attempt.openedAt).failures
         subject.limit = open.guessLimit
         let status = subject.status(at: attempt.openedAt)
         subject.failures = status.failures

@@ -108,6 +108,8 @@ extension StateMachine {
         guard attempt.level > .one, !attempt.subject.isEmpty else { return true }
         let known = subjectRecord(attempt.subject)
         var record = known ?? SubjectRecord(newestAttempt: attempt.id, limit: limit)
+        // A lock that has ended stays ended, whatever the new limit says.
+        record.failures = record.view(at: time).failures
         record.limit = limit
         let view = record.view(at: time)
         if !view.isLocked {
