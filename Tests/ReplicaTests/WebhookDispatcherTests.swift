@@ -13,10 +13,10 @@ struct WebhookDispatcherTests {
         /// Nil: the receiver hangs.
         var respond: (_ sequence: UInt64) -> WebhookDispatcher.Outcome? = { _ in .delivered }
 
-        init() throws {
+        init(schedule: [UInt32] = [2, 10]) throws {
             cluster = try Cluster.withFeed(isPaged: false)
             dispatchers = (0..<3).map { _ in
-                WebhookDispatcher(name: "crm", states: [.verified], schedule: [2, 10], context: 0)
+                WebhookDispatcher(name: "crm", states: [.verified], schedule: schedule, context: 0)
             }
         }
 
@@ -74,6 +74,17 @@ struct WebhookDispatcherTests {
         try rig.operate(.replayDeadLetters)
         #expect(rig.run(seconds: 3) == [0])
         #expect(rig.committed?.deadLetters == [] && rig.committed?.retries == [])
+    }
+
+    @Test("a receiver that is back gets its backlog within a minute, though no retry is due")
+    func recovery() throws {
+        let rig = try Rig(schedule: [7200])
+        try rig.cluster.decide(0..<1100)
+        rig.respond = { _ in .failed(reason: "connection refused", retryAfterSeconds: nil) }
+        #expect(rig.run(seconds: 30).count < 1100)
+        rig.respond = { _ in .delivered }
+        #expect(Set(rig.run(seconds: 60)).count == 1100)
+        #expect(rig.committed?.cursor == 1100 && rig.committed?.retries == [])
     }
 
     @Test("Retry-After holds back the retry and new items")
