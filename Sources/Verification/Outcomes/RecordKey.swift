@@ -6,7 +6,7 @@ package enum RecordKey: Sendable {
     case feedPage(UInt64)
 }
 
-/// The key of an index record. It is bytes, because strings that differ in their bytes can be equal.
+/// The key of an index record, as bytes, because strings that differ in their bytes can be equal.
 struct IndexKey: Sendable {
     enum Kind: UInt8, Sendable {
         case subject = 1
