@@ -2,7 +2,6 @@ internal import Verification
 
 extension Metrics {
     static func writeWebhooks(_ webhooks: [WebhookStatus], _ text: inout PrometheusText) {
-        guard !webhooks.isEmpty else { return }
         func gauge(_ name: String, _ help: String, _ value: (WebhookStatus) -> UInt64) {
             text.begin(name, .gauge, help: help)
             for webhook in webhooks {
