@@ -1,4 +1,3 @@
-import Digest
 import HTTP
 import Providers
 import Raft
@@ -94,7 +93,7 @@ extension NodeLoop {
             )
             if opening.open.level > .one {
                 opening.open.origin.client = exchange.client?.name
-                opening.open.salt = .random()
+                opening.open.salt = salts.next()
                 opening.open.guessLimit = configuration.guessLimit
             }
             return .open(opening.open, opening.flow)
@@ -264,12 +263,4 @@ extension Problem {
         .unknownAttempt,
         "no attempt has named this call; open one with the call's ID in the member call"
     )
-}
-
-extension Salt {
-    fileprivate static func random() -> Salt {
-        let bytes = SecureRandom.bytes(16)
-        func word(_ half: ArraySlice<UInt8>) -> UInt64 { half.reduce(0) { $0 << 8 | UInt64($1) } }
-        return Salt(high: word(bytes[..<8]), low: word(bytes[8...]))
-    }
 }

@@ -22,6 +22,7 @@ final class NodeLoop {
     var authorizer: Authorizer
     var audit: AuditLog
     var bodies: BodyReader
+    var salts = SaltSource()
     var signer: ProofSigner
     var heldPolls = HeldPolls()
     var readers = WaitingReaders()
