@@ -48,7 +48,10 @@ enum HTTPClient {
             case .response(let reply, _): return reply
             case .failed(let error): throw Failure(description: error.reason)
             case .needsMore where chunk.isEmpty:
-                throw Failure(description: "the connection closed without an answer")
+                throw Failure(
+                    description:
+                        "the connection closed without an answer; an HTTPS port does that to http://"
+                )
             case .needsMore: continue
             }
         }
