@@ -1,7 +1,7 @@
 /// The index records: those in memory, and where the others are on disk.
 ///
 /// They share data files with the attempts, but are simpler to page. A record is an immutable value, so a checkpoint just
-/// keeps the ones that it began with, and none has to stay in memory.
+/// keeps those that are replaced meanwhile, and none has to stay in memory.
 struct IndexTable: Sendable {
     private struct Slot: Sendable {
         /// Nil if the slot is free.
@@ -28,7 +28,9 @@ struct IndexTable: Sendable {
     /// All records, from their creation on.
     private var places = SettledIndex()
     private var dirty: [Int] = []
-    private var checkpoint: [(position: Int, record: IndexRecord)] = []
+    private var checkpoint: [Int] = []
+    /// Records of the checkpoint that have been replaced since it began.
+    private var replaced: [Int: IndexRecord] = [:]
     private var encodedCount = 0
     private var hand = 0
 
@@ -86,6 +88,7 @@ struct IndexTable: Sendable {
             created += 1
             places.insertResident(hash, at: position)
         }
+        if slots[position].isInCheckpoint, !slots[position].isDirty { replaced[position] = old }
         markDirty(position)
         slots[position].record = record
         slots[position].hash = hash
@@ -173,13 +176,11 @@ struct IndexTable: Sendable {
 
     /// - Returns: the number of records that the checkpoint takes.
     mutating func beginCheckpoint() -> Int {
-        checkpoint.reserveCapacity(dirty.count)
-        for position in dirty {
+        (checkpoint, dirty) = (dirty, [])
+        for position in checkpoint {
             slots[position].isDirty = false
             slots[position].isInCheckpoint = true
-            if let record = slots[position].record { checkpoint.append((position, record)) }
         }
-        dirty = []
         return checkpoint.count
     }
 
@@ -189,7 +190,10 @@ struct IndexTable: Sendable {
     mutating func encodeCheckpoint(into encoded: inout EncodedRecords, limit: Int) -> Bool {
         while encodedCount < checkpoint.count {
             guard encoded.bytes.count < limit else { return false }
-            let (position, record) = checkpoint[encodedCount]
+            let position = checkpoint[encodedCount]
+            guard let record = replaced[position] ?? slots[position].record else {
+                fatalError("invariant broken: an index record of a checkpoint is gone")
+            }
             encodedCount += 1
             encoded.bytes.append(contentsOf: record.bytes)
             encoded.items.append(
@@ -216,12 +220,12 @@ struct IndexTable: Sendable {
     /// The records of a checkpoint that was not written belong to the next one.
     mutating func endCheckpoint(isAbandoned: Bool) {
         if isAbandoned {
-            for (position, _) in checkpoint {
+            for position in checkpoint {
                 markDirty(position)
                 slots[position].isInCheckpoint = false
             }
         }
-        (checkpoint, encodedCount) = ([], 0)
+        (checkpoint, replaced, encodedCount) = ([], [:], 0)
     }
 
     // MARK: Compaction and repair
