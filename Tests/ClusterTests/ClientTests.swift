@@ -244,14 +244,16 @@ extension ClusterTests {
                     ("DELETE", "backups/0", "end_backup", false),
                     ("POST", "cluster/rebuild", "rebuild", false),
                 ] {
-                    let body = #"{"node":1}"#
+                    // A lone node may rebuild until it has a checkpoint, so that request names no member.
+                    let node = route == "rebuild" ? 2 : 1
+                    let body = #"{"node":\#(node)}"#
                     #expect(try cluster.send(as: "ivr", method, "/v1/" + path, body).status == 403)
                     _ = try cluster.logLines("reason=missing_scope client=ivr route=\(route)")
                     let status = try cluster.send(as: "oncall", method, "/v1/" + path, body).status
                     #expect((status < 300) == succeeds, "\(route)")
                     _ = try cluster.logLines(
                         "requested",
-                        "client=oncall route=\(route) target_node=1"
+                        "client=oncall route=\(route) target_node=\(node)"
                     )
                     if !succeeds {
                         _ = try cluster.logLines("client=oncall route=\(route) status=\(status)")
