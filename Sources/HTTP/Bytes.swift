@@ -19,7 +19,11 @@ extension UInt8 {
     /// A byte with something to see: no space, no control byte, ASCII.
     @inline(__always) var isVisible: Bool { self > 0x20 && self < 0x7f }
 
-    @inline(__always) var isDigit: Bool { self &- 0x30 < 10 }
+    @inline(__always) package var isDigit: Bool { self &- 0x30 < 10 }
+
+    @inline(__always) package var isLetter: Bool { (self | 0x20) &- 0x61 < 26 }
+
+    package var isHexDigit: Bool { hexValue != nil }
 
     @inline(__always) var isBlank: Bool { self == .space || self == .tab }
 
@@ -41,4 +45,14 @@ func spells(_ bytes: [UInt8], _ range: Range<Int>, _ word: [UInt8]) -> Bool {
         index += 1
     }
     return true
+}
+
+extension Unicode.Scalar {
+    /// Whether it steers a terminal, breaks a line or reorders the text around it.
+    package var isControl: Bool {
+        switch value {
+        case 0..<0x20, 0x7f...0x9f, 0x2028...0x202e, 0x2066...0x2069: true
+        default: false
+        }
+    }
 }

@@ -1,3 +1,5 @@
+internal import HTTP
+
 /// The body of `POST /v1/cluster/leader`.
 struct LeaderBody {
     var node: UInt32

@@ -1,3 +1,4 @@
+package import HTTP
 import Raft
 
 /// What is wrong with a configuration: every finding, never none.

@@ -1,3 +1,5 @@
+import HTTP
+
 /// One configuration file while it is read: its text, and all that was found wrong so far.
 final class ConfigurationDocument {
     let file: ConfigurationFile

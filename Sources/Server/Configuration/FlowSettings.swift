@@ -1,3 +1,4 @@
+import HTTP
 package import Verification
 
 /// A flow as the configuration has it.

@@ -1,3 +1,4 @@
+import HTTP
 import Providers
 import Raft
 import Verification

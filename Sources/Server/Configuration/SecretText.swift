@@ -1,3 +1,4 @@
+import HTTP
 import Digest
 
 /// The rules for the text of a secret; a problem names the broken rule and never quotes the text.

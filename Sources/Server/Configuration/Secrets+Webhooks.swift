@@ -1,3 +1,4 @@
+import HTTP
 internal import Providers
 
 extension Secrets {

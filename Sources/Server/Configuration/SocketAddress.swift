@@ -1,3 +1,4 @@
+import HTTP
 import Glibc
 
 /// A TCP endpoint as a configuration names it: `127.0.0.1:8101`, `[::1]:8101` or `node.example:8101`.
@@ -63,13 +64,5 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
         var address = in6_addr()
         guard !host.utf8.contains(0) else { return false }
         return unsafe inet_pton(AF_INET6, String(host), &address) == 1
-    }
-}
-
-extension UInt8 {
-    var isDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
-    var isLetter: Bool { (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(self | 0x20) }
-    var isHexDigit: Bool {
-        isDigit || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains(self | 0x20)
     }
 }

@@ -1,3 +1,5 @@
+package import HTTP
+
 /// On which line each value of a document begins.
 package struct SourceMap: Sendable {
     private var lines: [FieldPath: Int] = [:]

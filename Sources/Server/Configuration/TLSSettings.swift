@@ -1,3 +1,4 @@
+import HTTP
 package import Raft
 
 /// Where a node's certificates are; relative paths were resolved against the configuration file's directory.

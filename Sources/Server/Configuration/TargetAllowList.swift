@@ -1,3 +1,5 @@
+import HTTP
+
 /// The URLs that calls may be redirected to.
 ///
 /// A target is allowed if its origin equals a prefix's and its path continues the prefix's at a

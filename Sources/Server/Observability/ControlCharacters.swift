@@ -1,12 +1,4 @@
-extension Unicode.Scalar {
-    /// Whether it steers a terminal, breaks a line or reorders the text around it.
-    var isControl: Bool {
-        switch value {
-        case 0..<0x20, 0x7f...0x9f, 0x2028...0x202e, 0x2066...0x2069: true
-        default: false
-        }
-    }
-}
+import HTTP
 
 extension String {
     /// The text with each control character written as a JSON escape, such as `\n` or `\u001b`.

@@ -1,3 +1,5 @@
+import HTTP
+
 /// A reader of the Prometheus text format, strict enough to refuse what a scraper would.
 struct Exposition {
     struct Failure: Error, CustomStringConvertible {

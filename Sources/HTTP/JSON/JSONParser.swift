@@ -5,7 +5,7 @@ package struct JSONSyntaxError: Error, Sendable {
     /// For a fault inside a string value, the way to that value; `nil` for any other.
     var steps: [FieldPath.Step]?
 
-    var field: FieldPath? {
+    package var field: FieldPath? {
         steps?.reduce(FieldPath.root) { path, step in
             switch step {
             case .field(let name): path.appending(name)
