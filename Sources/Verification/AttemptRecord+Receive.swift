@@ -28,18 +28,15 @@ extension AttemptRecord {
             return .decided(decision, isCounted: isCounted)
         }
         var check = check(callback)
-        var claim = EventTable.claim(
-            of: callback.event,
-            outcome: callback.outcome,
-            digitsAreRight: isRight(callback.digits)
-        )
-        if isSubjectLocked, check != nil, check != .duplicate {
+        var claim = claim(of: callback)
+        let isFree = check == nil || check == .duplicate || check == .keyPress
+        if isSubjectLocked, !isFree, check != .fraud {
             (check, claim) = (.locked, .rejected)
         }
         let call = callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil
         // No bound blocks a decision. Tries and incomplete entries have bounds of their own.
         let isBounded =
-            level == .one || state != .open || claim == nil && (check == nil || check == .duplicate)
+            level == .one || state != .open || claim == nil && isFree
         // Which calls are live decides who gets through. The bound on calls limits these lines.
         let changesLiveCalls =
             level > .one && state == .open && callback.event.isOfCall
@@ -151,8 +148,9 @@ extension AttemptRecord {
             triesUsed: triesUsed
         )
         line.check = check
-        // A level-1 record can store neither.
+        // A level-1 record can store none of these.
         if level > .one { line.answeredBy = callback.answeredBy } else { line.origin.client = nil }
+        if level > .one { line.publicOrigin = callback.publicOrigin }
         callbacks.append(line)
         bytes += callback.variableBytes
         counts.callbacks += 1
@@ -257,9 +255,14 @@ extension AttemptRecord {
         if calls[call].progress < .answered { advance(call, to: .answered) }
         if let claim {
             decide(claim, at: moment, by: callbacks.count)
+            isFraud = check == .fraud
             return .final
         }
-        guard flow.definition.kind == .code else { return .wait }
+        if check == .keyPress {
+            graceEnds = nil
+            return .speak
+        }
+        guard flow.definition.kind != .confirm else { return .wait }
         guard challenge != nil else {
             holdsUnjudgedDigits = true
             return .wait
@@ -276,7 +279,7 @@ extension AttemptRecord {
         calls[call].status = callback.status
         note(callback.sequence, of: call)
         lastEnded = call
-        guard !calls.contains(where: { $0.progress.isLive }) else { return }
+        guard !calls.contains(where: { $0.progress.isLive }), !hasSpokenCode else { return }
         graceEnds = moment.time.advanced(bySeconds: flow.definition.graceSeconds)
     }
 
@@ -291,7 +294,7 @@ extension AttemptRecord {
     func currentStep(of call: String?) -> Reply {
         if hangsUp(on: call) { return .hangup }
         return switch flow.definition.kind {
-        case .code: holdsUnjudgedDigits ? .wait : .gather
+        case .code, .speak, .approve: holdsUnjudgedDigits ? .wait : .gather
         case .confirm: .wait
         }
     }
@@ -307,11 +310,7 @@ extension AttemptRecord {
         guard state.isTerminal, position(of: callback.key) == nil,
             refusal(ofLine: callback, limits: limits) == nil
         else { return nil }
-        let claim = EventTable.claim(
-            of: callback.event,
-            outcome: callback.outcome,
-            digitsAreRight: isRight(callback.digits)
-        )
+        let claim = claim(of: callback)
         return Decision(
             disposition: EventTable.disposition(ofClaim: claim, decided: state),
             answer: currentAnswer(

@@ -4,11 +4,11 @@ extension AttemptRecord {
         let line = callbacks[position]
         let prompt: Prompt =
             switch line.check {
-            case nil, .right, .locked: .first
+            case nil, .right, .locked, .keyPress, .fraud: .first
             case .wrong, .duplicate: .retry
             case .incomplete: .incomplete
             }
-        return answer(
+        var answer = answer(
             line.reply,
             to: line.call,
             prompt: prompt,
@@ -16,6 +16,8 @@ extension AttemptRecord {
             triesUsed: line.triesUsed,
             lines: position + 1
         )
+        if answer.state == .open { answer.publicOrigin = line.publicOrigin }
+        return answer
     }
 
     /// The answer to a request that is not recorded, such as a poll: the outcome, or the step that the call is at.
@@ -54,18 +56,20 @@ extension AttemptRecord {
             next: .none,
             flow: rules.digest
         )
+        answer.variables = variables
         switch reply {
         case .final, .turnedAway, .failed: return terminalAnswer(reply, to: call)
         case .nothing: break
         case .hangup: answer.next = .hangup
-        case .gather:
+        case .gather, .speak:
             answer.next = .gather(
                 digits: codeShape?.length ?? rules.digits,
                 triesLeft: maxTries > triesUsed ? maxTries - triesUsed : 0,
-                step: UInt32(triesUsed) + UInt32(incompleteEntries(before: lines)) + 1
+                step: UInt32(triesUsed) + UInt32(freeEntries(before: lines)) + 1
             )
             answer.gathersSymbols = codeShape?.hasSymbols ?? false
             if level > .one { answer.prompt = prompt }
+            if reply == .speak { (answer.prompt, answer.spokenCode) = (.code, generatedCode) }
         case .wait:
             answer.next = .wait(seconds: rules.waitSeconds)
             // In a `code` flow the caller has done all that was asked.
@@ -84,6 +88,7 @@ extension AttemptRecord {
             next: .hangup,
             flow: flow.definition.digest
         )
+        answer.variables = variables
         if call != nil && level > .one || reply == .turnedAway {
             answer.isCallVerified = state == .verified && reply != .turnedAway
         }
@@ -91,7 +96,11 @@ extension AttemptRecord {
             answer.prompt = reply == .turnedAway ? .otherCall : .error
             return answer
         }
-        guard let target = targets.first(where: { $0.state == state }) else { return answer }
+        guard let target = targets.first(where: { $0.state == state }) else {
+            if isFraud { answer.prompt = .fraud }
+            if flow.definition.kind == .approve, state == .verified { answer.prompt = .approved }
+            return answer
+        }
         answer.next = .redirect(url: target.url)
         if let proofKey, let seconds = flow.definition.call?.proofSeconds {
             answer.proof = Proof(
@@ -106,7 +115,7 @@ extension AttemptRecord {
 
     /// The attempt as it was when it was opened: the answer to its open, the same for ever.
     var openedView: AttemptView {
-        AttemptView(
+        var view = AttemptView(
             attempt: id,
             flow: flow.definition.name,
             subject: subject,
@@ -117,6 +126,11 @@ extension AttemptRecord {
             outcome: nil,
             counts: AttemptView.Counts()
         )
+        view.level = level
+        if stated.contains(.generate) { view.generatedCode = generatedCode }
+        if language != nil { view.language = flow.definition.language }
+        view.variables = variables
+        return view
     }
 
     var view: AttemptView {
@@ -141,6 +155,7 @@ extension AttemptRecord {
             region: line?.origin.region
         )
         outcome.verifiedCall = verifiedCall
+        outcome.isFraud = isFraud
         return outcome
     }
 

@@ -78,6 +78,11 @@ struct AttemptRecord: Sendable {
     var salt = Salt.zero
     /// Links a subject's attempts, newest first.
     var previousOfSubject: AttemptID?
+    var fraudKey: [UInt8]?
+    /// The key that reports fraud has rejected it; outlasts the retention time.
+    var isFraud = false
+    var language: String?
+    var variables: [Variable] = []
 
     init(_ open: OpenAttempt, ordinal: UInt64, flow: FlowReference, at moment: Moment) {
         id = open.attempt
@@ -99,6 +104,9 @@ struct AttemptRecord: Sendable {
         codeShape = open.codeShape
         proofKey = open.proofKey
         salt = open.salt
+        fraudKey = open.fraudKey
+        language = open.language
+        variables = open.variables
     }
 
     var triesLeft: UInt8 { maxTries > triesUsed ? maxTries - triesUsed : 0 }
@@ -150,6 +158,9 @@ struct AttemptRecord: Sendable {
         codeShape = nil
         salt = .zero
         previousOfSubject = nil
+        fraudKey = nil
+        language = nil
+        variables = []
         targets = targets.filter { $0.state == state }
         origin = .none
         openRepeats = RepeatCount()
@@ -180,7 +191,7 @@ struct AttemptRecord: Sendable {
     func differences(from other: OpenAttempt, flow otherFlow: FlowReference) -> [String] {
         var names: [String] = []
         if namedCall != other.call { names.append("call") }
-        if challenge != other.challenge { names.append("challenge") }
+        if hasOtherChallenge(than: other) { names.append("challenge") }
         let changed = stated.symmetricDifference(other.stated)
         if changed.contains(.expiresIn)
             || stated.contains(.expiresIn) && expiresInSeconds != other.expiresInSeconds
@@ -190,6 +201,7 @@ struct AttemptRecord: Sendable {
         if flow !== otherFlow, flow.definition.name != otherFlow.definition.name {
             names.append("flow")
         }
+        if language != other.language { names.append("language") }
         if changed.contains(.maxTries) || stated.contains(.maxTries) && maxTries != other.maxTries {
             names.append("max_tries")
         }
@@ -197,6 +209,9 @@ struct AttemptRecord: Sendable {
         if subject != other.subject { names.append("subject") }
         if stated.targets(of: targets) != other.stated.targets(of: other.targets) {
             names.append("targets")
+        }
+        if !variables.elementsEqual(other.variables, by: { $0.hasSameBytes(as: $1) }) {
+            names.append("variables")
         }
         return names
     }
@@ -217,5 +232,6 @@ extension OpenAttempt {
         attempt.text.utf8.count + subject.utf8.count + (challenge?.count ?? 0)
             + origin.region.utf8.count + targets.reduce(0) { $0 + $1.url.utf8.count }
             + (call?.utf8.count ?? 0)
+            + variables.reduce(0) { $0 + $1.name.utf8.count + $1.value.utf8.count }
     }
 }

@@ -135,6 +135,11 @@ struct ByteReader {
         return text.isEmpty ? nil : text
     }
 
+    mutating func bytesOrEmpty() throws(CommandDecodeError) -> [UInt8]? {
+        let bytes = try counted()
+        return bytes.isEmpty ? nil : Array(bytes)
+    }
+
     mutating func wallTime() throws(CommandDecodeError) -> WallTime {
         WallTime(milliseconds: try fixed())
     }

@@ -12,6 +12,12 @@ package enum Prompt: UInt8, Hashable, Sendable, CaseIterable {
     case otherCall = 4
     /// The call cannot go on.
     case error = 5
+    /// Reads out the generated code.
+    case code = 6
+    /// The caller has approved, and there is no target to go to.
+    case approved = 7
+    /// The caller has reported fraud, and there is no target to go to.
+    case fraud = 8
 }
 
 /// A text and how it is spoken.
@@ -32,7 +38,7 @@ package struct Speech: Hashable, Sendable {
 /// What level 2 adds to a flow definition.
 package struct CallSettings: Hashable, Sendable {
     /// One for each `Prompt`, in the order of its raw values.
-    private let speeches: [Speech]
+    private var speeches: [Speech]
     /// How long a gather waits for the next key.
     package var timeoutSeconds: UInt8 = 10
     package var hangsUpOnMachine = false
@@ -40,10 +46,18 @@ package struct CallSettings: Hashable, Sendable {
     package var connectionOverrides = ""
     /// How long a proof is valid after the decision.
     package var proofSeconds: UInt32 = 300
+    /// The digits that approve and that report fraud.
+    package var approveKey = "1"
+    package var fraudKey = "9"
+    /// Voices by the name of their platform, sorted; they replace that of a `Speech` in the flow's language.
+    package var voices: [Variable] = []
 
     package init(speech: (Prompt) -> Speech) { speeches = Prompt.allCases.map(speech) }
 
-    package subscript(prompt: Prompt) -> Speech { speeches[Int(prompt.rawValue)] }
+    package subscript(prompt: Prompt) -> Speech {
+        get { speeches[Int(prompt.rawValue)] }
+        set { speeches[Int(prompt.rawValue)] = newValue }
+    }
 
     func encode(into bytes: inout [UInt8]) {
         for speech in speeches {
@@ -55,6 +69,9 @@ package struct CallSettings: Hashable, Sendable {
         bytes.append(hangsUpOnMachine ? 1 : 0)
         bytes.append(text: connectionOverrides)
         bytes.append(varint: UInt64(proofSeconds))
+        bytes.append(text: approveKey)
+        bytes.append(text: fraudKey)
+        bytes.append(voices)
     }
 
     init(from reader: inout ByteReader) throws(CommandDecodeError) {
@@ -73,6 +90,9 @@ package struct CallSettings: Hashable, Sendable {
         hangsUpOnMachine = try reader.flag("on machine")
         connectionOverrides = try reader.text("connection overrides")
         proofSeconds = try reader.number("proof seconds")
+        approveKey = try reader.text("approve key")
+        fraudKey = try reader.text("fraud key")
+        voices = try reader.variables()
     }
 }
 
@@ -90,6 +110,9 @@ extension FlowDefinition {
         case .hold: Speech("Please wait a moment.")
         case .otherCall: Speech("This call could not be verified. Goodbye.")
         case .error: Speech("Sorry, we cannot continue this call. Please try again later.")
+        case .code: Speech("Your code is {code}. Press 1 to hear it again.")
+        case .approved: Speech("Thank you. The request is approved.")
+        case .fraud: Speech("Thank you. The request is stopped and reported as fraud.")
         }
     }
 }

@@ -81,6 +81,8 @@ enum Reply: UInt8, Sendable {
     case failed = 5
     /// A machine has answered, and the flow does not talk to machines.
     case hangup = 6
+    /// Read the code out, then gather a key as `gather` does.
+    case speak = 7
 }
 
 /// One line of an attempt's history: the first receipt of a callback, or of a mismatch.
@@ -107,6 +109,7 @@ struct CallbackRecord: Sendable {
     // Only in attempts of level 2.
     var check: DigitsCheck?
     var answeredBy: AnsweredBy?
+    var publicOrigin: String?
 
     init(
         _ callback: Callback,
@@ -156,7 +159,7 @@ extension Callback {
     /// What the callback adds to the bytes of its attempt: all that is of variable length.
     package var variableBytes: Int {
         key.text.utf8.count + provider.utf8.count + (call?.utf8.count ?? 0) + channel.utf8.count
-            + (digits?.count ?? 0) + origin.region.utf8.count
+            + (digits?.count ?? 0) + origin.region.utf8.count + (publicOrigin?.utf8.count ?? 0)
     }
 }
 

@@ -90,6 +90,10 @@ package enum FlowKind: UInt8, Hashable, Sendable {
     case code = 1
     /// The caller waits on the line while the person confirms in another channel.
     case confirm = 2
+    /// The call reads out a generated code after a key press, and another channel reports it as digits.
+    case speak = 3
+    /// The call describes a request; one key approves it and another reports fraud.
+    case approve = 4
 }
 
 /// What a decision or its wording needs from configuration, put in the log (design rule 9).
@@ -170,6 +174,12 @@ package struct OpenAttempt: Hashable, Sendable {
     /// Drawn by the receiving node; repeated opens do not compare it, nor the limit.
     package var salt = Salt.zero
     package var guessLimit = GuessLimit.unlimited
+    /// The keyed digest of the key that reports fraud; `challenge` is then that of the key that approves.
+    package var fraudKey: [UInt8]?
+    /// As the caller asked for it; `flow` is the translation that was chosen.
+    package var language: String?
+    /// Sorted by name.
+    package var variables: [Variable] = []
 
     package init(
         attempt: AttemptID,
@@ -201,6 +211,8 @@ package struct OpenAttempt: Hashable, Sendable {
         package static let maxTries = Stated(rawValue: 1 << 1)
         /// The caller asked for a proof.
         package static let proof = Stated(rawValue: 1 << 2)
+        /// The caller asked for a generated code, and is told it.
+        package static let generate = Stated(rawValue: 1 << 3)
         /// The target of one state.
         package static func target(_ state: AttemptState) -> Stated {
             Stated(rawValue: 1 << (8 + UInt16(state.rawValue)))
@@ -325,7 +337,7 @@ package enum ClaimedOutcome: UInt8, Hashable, Sendable, CaseIterable {
 /// The idempotency key: what makes two deliveries the same callback (design rule 2).
 ///
 /// Spelt `provider/key/TEXT` for a key the caller chose and `provider/call/CALL/EVENT/SEQUENCE`
-/// for a derived one. Provider, call, event and sequence cannot contain a slash and free text
+/// for a derived one. Provider, escaped call, event and sequence contain no slash and free text
 /// comes last, so no two identities share a spelling.
 public struct CallbackKey: Hashable, Sendable, CustomStringConvertible {
     package let text: String
@@ -342,8 +354,9 @@ public struct CallbackKey: Hashable, Sendable, CustomStringConvertible {
     }
     /// A key derived from what the callback says.
     ///
-    /// - Precondition: `call` is a valid `Token`.
+    /// - Precondition: `call` is a valid `CallID`.
     package init(provider: String, call: String, event: EventKind, sequence: UInt64?) {
+        let call = CallID.escaped(call)
         text = "\(provider)/call/\(call)/\(event.name)/\(sequence.map(String.init) ?? "-")"
     }
     /// A key of digits that came without a step to number the try.
@@ -357,12 +370,13 @@ public struct CallbackKey: Hashable, Sendable, CustomStringConvertible {
             name.append(digits[Int(byte >> 4)])
             name.append(digits[Int(byte & 15)])
         }
+        let call = CallID.escaped(call)
         text =
             "\(provider)/call/\(call)/\(EventKind.digits.name)/~\(String(decoding: name, as: UTF8.self))"
     }
     /// A key of an event that has no sequence number, and that a label tells from others of its kind.
     package init(provider: String, call: String, event: EventKind, label: String) {
-        text = "\(provider)/call/\(call)/\(event.name)/~\(label)"
+        text = "\(provider)/call/\(CallID.escaped(call))/\(event.name)/~\(label)"
     }
     /// A key as the log has it.
     package init(logged text: String) { self.text = text }
@@ -402,6 +416,8 @@ package struct Callback: Hashable, Sendable {
     ///
     /// The receiving node may be so far behind that the ID now names an attempt of another flow.
     package var requiredFlow: String?
+    /// The origin of the URLs in the response, for a platform that needs absolute ones; a retry gets the same.
+    package var publicOrigin: String?
 
     /// The provider of callbacks in Verdict's own form.
     package static let ownProvider = "verdict"

@@ -216,6 +216,9 @@ extension OpenAttempt {
         bytes.append(text: origin.client ?? "")
         salt.encode(into: &bytes)
         guessLimit.encode(into: &bytes)
+        bytes.append(counted: fraudKey ?? [])
+        bytes.append(optionalText: language)
+        bytes.append(variables)
     }
 
     /// Skips through `encode`'s fields.
@@ -265,6 +268,9 @@ extension OpenAttempt {
         origin.client = try reader.textOrEmpty("client")
         salt = try Salt(from: &reader)
         guessLimit = try GuessLimit(from: &reader)
+        fraudKey = try reader.bytesOrEmpty()
+        language = try reader.optionalText("language")
+        variables = try reader.variables()
     }
 }
 
@@ -317,6 +323,7 @@ extension Callback {
         bytes.append(isFallback ? 1 : 0)
         bytes.append(text: origin.client ?? "")
         bytes.append(optionalText: requiredFlow)
+        bytes.append(optionalText: publicOrigin)
     }
 
     /// Skips through `encode`'s fields.
@@ -371,6 +378,7 @@ extension Callback {
         isFallback = try reader.flag("fallback")
         origin.client = try reader.textOrEmpty("client")
         requiredFlow = try reader.optionalText("required flow")
+        publicOrigin = try reader.optionalText("public origin")
     }
 }
 

@@ -56,6 +56,12 @@ package struct Answer: Hashable, Sendable {
     package var isCallVerified: Bool?
     /// To be signed and added to the redirect.
     package var proof: Proof?
+    /// For the prompts.
+    package var variables: [Variable] = []
+    /// The call reads this code out.
+    package var spokenCode: GeneratedCode?
+    /// That of the callback's first delivery, if its platform needs absolute URLs.
+    package var publicOrigin: String?
 
     package init(
         attempt: AttemptID,
@@ -151,6 +157,8 @@ package struct Outcome: Hashable, Sendable {
     package var region: String?
     /// The one call that may go to the verified target; `nil` if there is none, and at level 1.
     package var verifiedCall: String?
+    /// The caller reported fraud.
+    package var isFraud = false
     package init(
         state: AttemptState,
         index: EntryIndex,
@@ -190,6 +198,13 @@ package struct AttemptView: Hashable, Sendable {
     package var counts: Counts
     /// The retention time is over: only state, outcome and flow are still known.
     package var isCompact = false
+    /// That of its open.
+    package var level = FeatureLevel.one
+    /// Set if the open asked for one.
+    package var generatedCode: GeneratedCode?
+    /// The language that its calls hear, if the open asked for one.
+    package var language: String?
+    package var variables: [Variable] = []
 
     package init(
         attempt: AttemptID,

@@ -35,6 +35,10 @@ package enum DigitsCheck: UInt8, Hashable, Sendable, CaseIterable {
     case duplicate = 4
     /// The subject was locked, so they were not compared.
     case locked = 5
+    /// A key that asked for the code to be read out; it is no guess.
+    case keyPress = 6
+    /// The key that reports fraud.
+    case fraud = 7
 
     /// The name used in timelines.
     package var name: String {
@@ -44,6 +48,8 @@ package enum DigitsCheck: UInt8, Hashable, Sendable, CaseIterable {
         case .incomplete: "incomplete"
         case .duplicate: "duplicate"
         case .locked: "locked"
+        case .keyPress: "key_press"
+        case .fraud: "fraud"
         }
     }
 }
@@ -55,19 +61,21 @@ extension AttemptRecord {
     /// Other digits per key that may be told apart from a right code sent under that key.
     static let maxRevealingMismatches = 3
 
-    /// Whether digits match the challenge of a `code` flow.
+    /// Whether digits match the challenge; a `confirm` flow has none.
     ///
     /// Both sides are keyed digests, so the time a comparison takes tells nothing of the digits.
     func isRight(_ digits: [UInt8]?) -> Bool {
-        guard flow.definition.kind == .code, let digits, let challenge else { return false }
+        guard flow.definition.kind != .confirm, let digits, let challenge else { return false }
         return digits == challenge
     }
 
     /// Compares the digits of a new callback; `nil` at level 1, or if there is nothing to compare.
     func check(_ callback: Callback) -> DigitsCheck? {
-        guard level > .one, callback.event == .digits, flow.definition.kind == .code,
+        guard level > .one, callback.event == .digits, flow.definition.kind != .confirm,
             challenge != nil
         else { return nil }
+        if isKeyPress(callback) { return .keyPress }
+        if isFraudKey(callback) { return .fraud }
         if isRight(callback.digits) { return .right }
         guard state == .open, position(of: callback.key) == nil else { return .wrong }
         if callbacks.contains(where: { $0.isSameEntry(as: callback) }) { return .duplicate }
@@ -82,6 +90,11 @@ extension AttemptRecord {
 
     func incompleteEntries(before position: Int) -> Int {
         callbacks[..<position].count { $0.check == .incomplete }
+    }
+
+    /// Entries that led to a new gather without using a try.
+    func freeEntries(before position: Int) -> Int {
+        callbacks[..<position].count { $0.check == .incomplete || $0.check == .keyPress }
     }
 
     /// The callback as it is recorded, which differs only for digits under a key that has other digits.
@@ -126,7 +139,8 @@ extension AttemptRecord {
 extension CallbackRecord {
     /// Whether a callback with another key reports the entry that this line has judged.
     fileprivate func isSameEntry(as other: Callback) -> Bool {
-        guard disposition == .accepted, call != nil, call == other.call, digits != nil,
+        guard disposition == .accepted, check != .keyPress, call != nil, call == other.call,
+            digits != nil,
             digits == other.digits
         else { return false }
         guard sequence == nil || other.sequence == nil else { return sequence == other.sequence }

@@ -26,6 +26,9 @@ extension FlowDefinition {
     {
         let name = try reader.text("flow name")
         let kind: FlowKind = try reader.raw("flow kind")
+        guard level > .one || kind == .code || kind == .confirm else {
+            throw .invalid(field: "flow kind")
+        }
         let prompt = try reader.text("prompt")
         let retryPrompt = try reader.text("retry prompt")
         let language = try reader.text("language")

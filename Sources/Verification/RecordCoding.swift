@@ -26,16 +26,21 @@ extension AttemptRecord {
         bytes.append(optionalText: proofKey)
         bytes.append(optionalText: namedCall)
         bytes.append(orZero: codeShape)
+        bytes.append(isFraud ? 1 : 0)
         if !isCompact {
             salt.encode(into: &bytes)
             bytes.append(previousOfSubject == nil ? 0 : 1)
             if let previousOfSubject { bytes.append(text: previousOfSubject.text) }
+            bytes.append(counted: fraudKey ?? [])
+            bytes.append(optionalText: language)
+            bytes.append(variables)
         }
         var client = origin.client
         bytes.append(text: client ?? "")
         for at in callbacks.indices {
             bytes.append(orZero: callbacks[at].check)
             bytes.append(orZero: callbacks[at].answeredBy)
+            bytes.append(optionalText: callbacks[at].publicOrigin)
             // Most callbacks come from the same client as the entry before.
             let isOther = callbacks[at].origin.client != client
             bytes.append(isOther ? 1 : 0)
@@ -129,15 +134,20 @@ extension AttemptRecord {
             proofKey = try reader.optionalText("proof key")
             namedCall = try reader.optionalText("call")
             codeShape = try reader.rawOrZero("code shape")
+            isFraud = try reader.flag("fraud")
             if !isCompact {
                 salt = try Salt(from: &reader)
                 previousOfSubject = try reader.flag("previous attempt") ? try reader.attempt() : nil
+                fraudKey = try reader.bytesOrEmpty()
+                language = try reader.optionalText("language")
+                variables = try reader.variables()
             }
             var client = try reader.textOrEmpty("client")
             origin.client = client
             for at in callbacks.indices {
                 callbacks[at].check = try reader.rawOrZero("check")
                 callbacks[at].answeredBy = try reader.rawOrZero("answered by")
+                callbacks[at].publicOrigin = try reader.optionalText("public origin")
                 if try reader.flag("client") { client = try reader.textOrEmpty("client") }
                 callbacks[at].origin.client = client
             }

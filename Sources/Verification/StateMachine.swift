@@ -322,7 +322,8 @@ package struct StateMachine: ~Copyable {
             if let newCall, attempts[position].names(call: newCall) {
                 indexCall(newCall, of: position)
             }
-            let isWrong = attempts[position].triesUsed > tries
+            // A wrong key in an `approve` flow is no guess at a secret.
+            let isWrong = attempts[position].triesUsed > tries && attempts[position].fraudKey == nil
             if isWrong || state == .open && attempts[position].state == .verified {
                 countGuess(of: position, isWrong: isWrong)
             }
@@ -411,6 +412,10 @@ package struct StateMachine: ~Copyable {
     /// The flow definition that an attempt was opened with, whose level is the attempt's.
     package func flow(of attempt: AttemptID) -> FlowDefinition? {
         look(attempt) { $0.flow.definition }
+    }
+
+    package func variables(of attempt: AttemptID) -> [Variable] {
+        look(attempt) { $0.variables } ?? []
     }
 
     package func attempt(_ id: AttemptID) -> AttemptView? {

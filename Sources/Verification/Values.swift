@@ -56,7 +56,7 @@ public struct AttemptID: Hashable, Comparable, Sendable, CustomStringConvertible
     public var description: String { text }
 }
 
-/// The form shared by attempt IDs and call IDs: 1–128 characters of `A-Z a-z 0-9 . _ : -`.
+/// The form of attempt IDs and other names: 1–128 characters of `A-Z a-z 0-9 . _ : -`.
 package enum Token {
     package static let maxLength = 128
     @inlinable package static func isValid(_ bytes: some Collection<UInt8>) -> Bool {
@@ -75,6 +75,22 @@ package enum Token {
             true
         default: false
         }
+    }
+}
+
+/// The form of call IDs, wide enough for a SIP Call-ID.
+package enum CallID {
+    package static let form = "1 to 256 visible ASCII characters"
+
+    package static func isValid(_ bytes: some Collection<UInt8>) -> Bool {
+        (1...256).contains(bytes.count) && bytes.allSatisfy { (0x21...0x7e).contains($0) }
+    }
+
+    /// As a part of a callback key, in which a slash separates the parts.
+    static func escaped(_ call: String) -> String {
+        guard call.utf8.contains(where: { $0 == UInt8(ascii: "/") || $0 == UInt8(ascii: "%") })
+        else { return call }
+        return call.map { $0 == "/" ? "%2F" : $0 == "%" ? "%25" : String($0) }.joined()
     }
 }
 

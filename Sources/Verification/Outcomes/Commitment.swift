@@ -12,7 +12,7 @@ package struct Salt: Hashable, Sendable {
         self.low = low
     }
 
-    func encode(into bytes: inout [UInt8]) {
+    package func encode(into bytes: inout [UInt8]) {
         bytes.append(fixed: high)
         bytes.append(fixed: low)
     }
@@ -23,7 +23,7 @@ package struct Salt: Hashable, Sendable {
 }
 
 extension AttemptRecord {
-    /// Binds a feed item to the subject and to the timeline so far; call it at the decision.
+    /// Binds a feed item to the subject, the variables and the timeline so far; call it at the decision.
     ///
     /// Published leaves depend on this encoding, so it must never change. It leaves out repeat counts, which change
     /// later, and everything derived from digits.
@@ -34,6 +34,7 @@ extension AttemptRecord {
         bytes.reserveCapacity(128 + 192 * callbacks.count)
         salt.encode(into: &bytes)
         bytes.append(text: subject)
+        bytes.append(variables)
         bytes.append(optionalText: verifiedCall)
         bytes.append(committed: opened, origin)
         bytes.append(varint: UInt64(callbacks.count))

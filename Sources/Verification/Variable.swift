@@ -1,0 +1,35 @@
+/// Text that an open supplies for a `{name}` in the prompts, such as an amount or a payee.
+package struct Variable: Hashable, Sendable {
+    package var name: String
+    package var value: String
+
+    package init(name: String, value: String) {
+        self.name = name
+        self.value = value
+    }
+
+    /// `==` follows Unicode's tables, which replicas with other toolchains need not share.
+    func hasSameBytes(as other: Variable) -> Bool {
+        name.utf8.elementsEqual(other.name.utf8) && value.utf8.elementsEqual(other.value.utf8)
+    }
+}
+
+extension [UInt8] {
+    mutating func append(_ variables: [Variable]) {
+        append(varint: UInt64(variables.count))
+        for variable in variables {
+            append(text: variable.name)
+            append(text: variable.value)
+        }
+    }
+}
+
+extension ByteReader {
+    mutating func variables() throws(CommandDecodeError) -> [Variable] {
+        var variables: [Variable] = []
+        for _ in 0..<(try count(ofAtLeast: 2)) {
+            variables.append(Variable(name: try text("variable"), value: try text("variable")))
+        }
+        return variables
+    }
+}
