@@ -31,6 +31,16 @@ package enum Base64 {
         return String(decoding: text, as: UTF8.self)
     }
 
+    /// Strict decoding of the URL-safe alphabet without padding.
+    package static func decodeURL(_ text: ArraySlice<UInt8>) -> [UInt8]? {
+        guard !text.contains(where: "+/=".utf8.contains) else { return nil }
+        let standard = text.map {
+            $0 == UInt8(ascii: "-")
+                ? UInt8(ascii: "+") : $0 == UInt8(ascii: "_") ? UInt8(ascii: "/") : $0
+        }
+        return decode((standard + repeatElement(padding, count: (4 - text.count % 4) % 4))[...])
+    }
+
     /// Strict decoding, so that one value has one spelling.
     ///
     /// - Returns: `nil` for a foreign byte (white space too), wrong padding, or unused bits that are

@@ -49,6 +49,18 @@ package enum PercentDecoding {
     }
 }
 
+package enum PercentEncoding {
+    /// Escapes all but RFC 3986's unreserved characters.
+    package static func encode(_ text: some Sequence<UInt8>) -> String {
+        let hex = Array("0123456789ABCDEF".utf8)
+        let bytes = text.flatMap { byte in
+            byte.isDigit || byte.isLetter || "-._~".utf8.contains(byte)
+                ? [byte] : [UInt8(ascii: "%"), hex[Int(byte >> 4)], hex[Int(byte & 15)]]
+        }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+}
+
 /// The (name, value) pairs of a query or an `application/x-www-form-urlencoded` body, decoded, in
 /// the order they came.
 ///

@@ -5,7 +5,7 @@ package import Verification
 /// `Verification.Callback` is made of it once the digits are digested; until then they are wrapped
 /// so that they cannot be printed.
 package struct NormalizedCallback: Sendable {
-    /// The platform's name of the call; a valid `Token`.
+    /// The platform's name of the call; a valid `CallID`.
     package var call: String
     package var event: EventKind
     /// The platform's number of the event, or the step that our own URL carried; always signed.
@@ -41,6 +41,10 @@ package struct NormalizedCallback: Sendable {
     package var hold: HoldHistory?
     /// Names the key that signed the request, without revealing it.
     package var signer: String?
+    /// The origin that the platform has called, if the response needs absolute URLs.
+    package var publicOrigin: PublicOrigin?
+    /// False at the fixed URL while the attempt that its only credential is bound to is unknown.
+    package var isAuthentic = true
 
     package init(
         call: String,
@@ -100,6 +104,7 @@ package struct NormalizedCallback: Sendable {
         callback.shape = shape
         callback.answeredBy = answeredBy
         callback.isFallback = isFallback
+        callback.publicOrigin = publicOrigin?.text
         return callback
     }
 }
@@ -159,6 +164,10 @@ package enum AuthenticationFailure: String, Hashable, Sendable, CaseIterable {
     case unsupportedAlgorithm = "unsupported_algorithm"
     case unknownKey = "unknown_key"
     case accountNotAllowed = "account_not_allowed"
+    case issuerMismatch = "issuer_mismatch"
+    case timestampOutOfTolerance = "timestamp_out_of_tolerance"
+    case missingURLToken = "missing_url_token"
+    case urlTokenMismatch = "url_token_mismatch"
 }
 
 /// What is wrong with a provider's configuration.

@@ -1,60 +1,89 @@
 package import HTTP
 package import Verification
 
-/// A voice platform: authenticates its callbacks, parses them and renders the responses.
+/// A voice platform: it authenticates its requests, says what they report, and renders scripts in its language.
+///
+/// Keys, steps, holds, prompts and Verdict's own URLs are the same for all platforms: see `receive` and `Dialogue`.
 package protocol Provider: Sendable {
     /// The name in URLs, secrets, callback keys and metrics.
     static var name: String { get }
 
-    /// How long a callback may wait in all: the platform's read timeout, less the time on the network.
-    var maxHold: Duration { get }
+    var traits: ProviderTraits { get }
 
-    /// Authenticates and parses a request to `/v1/callbacks/{provider}`, with or without an attempt.
-    ///
-    /// `level` is the attempt's, so that a request has the same key before and after an upgrade. `attempt` is nil
-    /// while the attempt of a call at the fixed URL is not known.
-    func receive(
-        _ request: Request,
-        at origins: [PublicOrigin],
-        level: FeatureLevel,
-        attempt: AttemptID?
-    ) throws(CallbackError) -> NormalizedCallback
+    /// Authenticates a request by the platform's own scheme, and says what its fields report.
+    func read(_ request: Request, in context: CallbackContext) throws(CallbackError) -> CallReport
 
-    /// Renders a decision; the same arguments give the same bytes, whose URLs work from both forms of the URL.
-    ///
-    /// `wasHeld` says that a poll has waited at this node, so the call need not pause before the next one.
-    func response(
-        to callback: NormalizedCallback,
-        answer: Answer,
-        flow: FlowDefinition,
-        wasHeld: Bool
-    ) -> Response
-
-    /// The response to a callback that needs no next step, whatever becomes of it; nil for one that does.
-    func acknowledgement(of callback: NormalizedCallback) -> Response?
-
-    /// Tells a call to wait and send the callback again, with the same key and meaning.
-    ///
-    /// - Parameters:
-    ///   - received: the request.
-    ///   - callback: the same, with its digits' digest and its time of receipt; nil if this node cannot tell
-    ///     the call's attempt.
-    ///   - now: the time of receipt, for want of a callback.
-    ///   - flow: the attempt's, or the default flow if this node does not know the attempt.
-    ///   - destination: the node that the call asks next; `nil` for this one.
-    /// - Returns: nil if the platform cannot hold a call, or wants no document.
-    func hold(
-        _ received: NormalizedCallback,
-        as callback: Callback?,
-        at now: WallTime,
-        flow: FlowDefinition,
-        movingTo destination: PublicOrigin?
-    ) -> Response?
-
-    /// Tells the caller that the call cannot go on, and ends it.
-    func apology(flow: FlowDefinition) -> Response
+    /// The same script gives the same bytes; one without verbs acknowledges a notification.
+    func render(_ script: CallScript) -> Response
 }
 
 extension Provider {
     package var name: String { Self.name }
+}
+
+/// The names of all platforms.
+package let providerNames = [
+    TwilioProvider.name, SignalWireProvider.name, TelnyxProvider.name, VonageProvider.name,
+    PlivoProvider.name, JambonzProvider.name, BandwidthProvider.name, VoiceXMLProvider.name,
+]
+
+/// How a platform differs in what the shared code has to do for it.
+package struct ProviderTraits: Sendable {
+    package enum Authentication: Sendable {
+        /// The platform's signature covers the URL.
+        case signedURL
+        /// The platform's credentials leave the URL out, so the URL needs a token.
+        case credentialsAndToken
+        /// The URL's token is the only credential, and Verdict's URLs carry the call's ID.
+        case tokenOnly
+    }
+
+    /// How long a callback may wait in all: the platform's read timeout, less the time on the network.
+    package var maxHoldSeconds: UInt8
+    package var authentication: Authentication
+    package var needsAbsoluteURLs = false
+    /// After an error status the platform asks a fallback URL; otherwise the call would end.
+    package var hasFallbackURL = false
+    /// It reads retry settings from a URL's fragment.
+    package var takesConnectionOverrides = false
+    /// A gather requests its action even if no key was pressed.
+    package var postsSilence = false
+    /// Its status callbacks are told from its other requests by their sequence numbers alone.
+    package var alwaysNumbersEvents = false
+    /// The longest entry that a gather can collect.
+    package var maxDigits: UInt8 = 32
+    /// The `WWW-Authenticate` value of a 401 after which the platform sends its credentials.
+    package var challenge: String?
+
+    package var maxHold: Duration { .seconds(maxHoldSeconds) }
+}
+
+/// What a node knows about a request besides its bytes.
+package struct CallbackContext: Sendable {
+    /// At least one.
+    package var origins: [PublicOrigin]
+    package var keys: AttemptKeys
+    package var now: WallTime
+    /// The attempt's, so that a request has the same key before and after an upgrade.
+    package var level: FeatureLevel
+    /// `nil` while the attempt of a call at the fixed URL is not known.
+    package var attempt: AttemptID?
+    /// The path names no attempt.
+    package var isAtFixedURL: Bool
+
+    package init(
+        origins: [PublicOrigin],
+        keys: AttemptKeys,
+        now: WallTime,
+        level: FeatureLevel = .newest,
+        attempt: AttemptID?,
+        isAtFixedURL: Bool = false
+    ) {
+        self.origins = origins
+        self.keys = keys
+        self.now = now
+        self.level = level
+        self.attempt = attempt
+        self.isAtFixedURL = isAtFixedURL
+    }
 }

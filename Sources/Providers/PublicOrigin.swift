@@ -52,6 +52,11 @@ package struct PublicOrigin: Hashable, Sendable, CustomStringConvertible {
 
     package var description: String { text }
 
+    /// Whether a `Host` header names it.
+    func has(host: ArraySlice<UInt8>) -> Bool {
+        spellings.contains { $0.split(separator: UInt8(ascii: "/"))[1] == host }
+    }
+
     private static func isPrefixByte(_ byte: UInt8) -> Bool {
         byte > 0x20 && byte < 0x7f && byte != UInt8(ascii: "?") && byte != UInt8(ascii: "#")
     }

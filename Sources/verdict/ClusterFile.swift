@@ -64,15 +64,9 @@ package struct ClusterFile: Codable, Sendable {
             return token
         }
     }
-    struct Providers: Codable, Sendable {
-        struct Twilio: Codable, Sendable {
-            var secret: String
-        }
-        var twilio: Twilio?
-    }
     package var nodes: [Node]
     var tokens: Tokens
-    var providers: Providers?
+    var providers: PlatformCredentials?
     /// The authority of the nodes' HTTPS certificates, relative to the file's own directory; else the system's are used.
     var ca: String?
     /// Made from `ca` by `load`.

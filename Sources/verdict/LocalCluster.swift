@@ -52,7 +52,7 @@ struct LocalCluster {
         servesHTTPS: Bool = false,
         secretLines: [String] = []
     ) throws(CommandFailure) -> String {
-        let (secrets, twilio) = (NewSecrets(), randomHex(bytes: 16))
+        let (secrets, trial) = (NewSecrets(), PlatformCredentials.trial())
         let name = "local-\(randomHex(bytes: 4))"
         let authority = try ClusterAuthority(creatingFor: name)
         let scheme = servesHTTPS ? "https" : "http"
@@ -71,13 +71,28 @@ struct LocalCluster {
               flows: {
                 login: { kind: "code", digits: 6, tries: 3 },
                 app: { kind: "confirm" },
+                otp: { kind: "speak" },
+                payment: {
+                  kind: "approve",
+                  prompt: "Press {approve_key} to pay {amount} to {payee}. Press {fraud_key} if you did not ask for this.",
+                  languages: {
+                    "de-DE": {
+                      prompt: "Drücken Sie {approve_key}, um {amount} an {payee} zu zahlen, oder {fraud_key}, um Betrug zu melden.",
+                      approved_prompt: "Danke. Die Zahlung ist freigegeben.",
+                      fraud_prompt: "Danke. Die Zahlung ist gestoppt.",
+                      hold_prompt: "Bitte warten Sie einen Moment.",
+                      other_call_prompt: "Dieser Anruf konnte nicht bestätigt werden.",
+                      error_prompt: "Bitte versuchen Sie es später noch einmal.",
+                    },
+                  },
+                },
               },
             """
         try makeDirectory(directory)
         // First, and never over another CA: the directory may belong to a real cluster.
         try authority.files(in: directory).create()
         try write(
-            secrets.document(twilio: twilio, lines: secretLines),
+            secrets.document(providers: trial.settings, lines: secretLines),
             to: secretsFile,
             mode: 0o600
         )
@@ -90,7 +105,7 @@ struct LocalCluster {
             ClusterFile(
                 nodes: nodes,
                 tokens: secrets.tokens,
-                providers: .init(twilio: .init(secret: twilio)),
+                providers: trial.credentials,
                 ca: servesHTTPS ? "ca.pem" : nil
             )
         )

@@ -44,6 +44,8 @@ enum CheckConfigCommand {
         }
         let twilio = secrets.providers["twilio"] == nil ? "not set" : "set"
         Terminal.print("\(configuration.summary)\ntwilio   \(twilio)")
+        let others = secrets.providers.keys.filter { $0 != "twilio" }.sorted()
+        if !others.isEmpty { Terminal.print("also     \(others.joined(separator: ", "))") }
         for webhook in configuration.webhooks {
             Terminal.print("webhook  \(webhook.name) (\(webhook.origin))")
         }

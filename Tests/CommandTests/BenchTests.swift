@@ -98,13 +98,21 @@ struct BenchTests {
         let twilio = try TwilioProvider(secrets: [Secret(secret)])
         let origin = try #require(PublicOrigin(origins[node]))
         let other = try #require(PublicOrigin(origins[1 - node]))
+        func context(_ origin: PublicOrigin) -> CallbackContext {
+            CallbackContext(
+                origins: [origin],
+                keys: AttemptKeys(Secret("key")),
+                now: WallTime(milliseconds: 0),
+                attempt: nil
+            )
+        }
         for request in try requests([.decide, .repeated], node: node) {
-            let callback = try twilio.receive(request, at: [origin])
+            let callback = try twilio.receive(request, in: context(origin))
             #expect(callback.event == .digits)
             #expect(callback.sequence == 1)
             #expect(callback.wantsDocument)
             #expect(throws: CallbackError.unauthenticated(.signatureMismatch)) {
-                try twilio.receive(request, at: [other])
+                try twilio.receive(request, in: context(other))
             }
         }
     }

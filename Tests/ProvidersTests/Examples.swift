@@ -75,3 +75,55 @@ enum ExampleError: Error {
     case notAnAttempt(String)
     case notAURL(String)
 }
+
+extension Example {
+    static let keys = AttemptKeys(Secret("0123456789abcdef0123456789abcdef"))
+}
+
+/// Short forms for the tests of one platform.
+extension TwilioProvider {
+    func receive(
+        _ request: Request,
+        at origins: [PublicOrigin],
+        level: FeatureLevel = .newest,
+        attempt: AttemptID? = nil
+    )
+        throws(CallbackError) -> NormalizedCallback
+    {
+        let now = WallTime(milliseconds: 0)
+        return try receive(
+            request,
+            in: CallbackContext(
+                origins: origins,
+                keys: Example.keys,
+                now: now,
+                level: level,
+                attempt: attempt
+            )
+        )
+    }
+
+    func response(
+        to callback: NormalizedCallback,
+        answer: Answer,
+        flow: FlowDefinition,
+        wasHeld: Bool = false
+    ) -> Response {
+        Dialogue(self, callback, flow: flow, variables: [], keys: Example.keys).response(
+            to: answer,
+            wasHeld: wasHeld
+        )
+    }
+
+    func hold(
+        _ received: NormalizedCallback,
+        as callback: Callback?,
+        at now: WallTime,
+        flow: FlowDefinition
+    ) -> Response? {
+        Dialogue(self, received, flow: flow, variables: [], keys: Example.keys).hold(
+            as: callback,
+            at: now
+        )
+    }
+}

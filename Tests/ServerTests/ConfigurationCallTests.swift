@@ -28,7 +28,16 @@ struct ConfigurationCallTests {
         let request = Request(method: .post, target: "/x", headers: headers, body: Array(body.utf8))
         let provider = try #require(secrets.providers["twilio"])
         let origin = try #require(PublicOrigin("https://a.example"))
-        return (try? provider.receive(request, at: [origin], level: .newest, attempt: nil)) != nil
+        return
+            (try? provider.receive(
+                request,
+                in: CallbackContext(
+                    origins: [origin],
+                    keys: Fixture.keys,
+                    now: WallTime(milliseconds: 0),
+                    attempt: nil
+                )
+            )) != nil
     }
 
     @Test("a token signs for the listed accounts only")

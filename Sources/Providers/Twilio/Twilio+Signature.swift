@@ -1,6 +1,5 @@
 package import Digest
 package import HTTP
-internal import Verification
 
 /// A key that Twilio signs with in place of the Auth Token, named in a header.
 package struct TwilioSharedKey: Sendable {
@@ -18,24 +17,6 @@ package struct TwilioSharedKey: Sendable {
     }
 }
 
-/// A secret made ready to check with.
-struct TwilioKey: Sendable {
-    /// `nil` for an Auth Token.
-    var id: String?
-    var key: HMACKey
-    /// For timelines: the ID, else the start of the secret's SHA-256, which stays the same across rotations.
-    var name: String
-
-    init(id: String?, algorithm: HMACKey.Algorithm, secret: Secret) {
-        self.id = id
-        let label =
-            id.flatMap { Token.isValid($0.utf8) ? $0 : nil }
-            ?? Hex.string(Array(SHA256.hash(of: secret.bytes).prefix(4)))
-        name = "\(TwilioProvider.name):\(label)"
-        key = HMACKey(algorithm: algorithm, key: secret.bytes)
-    }
-}
-
 extension TwilioProvider {
     /// Checks a request's signature over the configured origins and the request's own target.
     ///
@@ -45,51 +26,26 @@ extension TwilioProvider {
         -> (form: Form?, signer: String)
     {
         let headers = request.headers
-        guard let signatureText = headers.firstBytes("x-twilio-signature") else {
-            throw .unauthenticated(.missingHeader)
+        guard let signature = Base64.decode(try headers.credential("x-twilio-signature")) else {
+            throw .unauthenticated(.malformedHeader)
         }
-        guard headers.count("x-twilio-signature") == 1,
-            let signature = Base64.decode(signatureText)
-        else { throw .unauthenticated(.malformedHeader) }
         let sharedKeys = try namedSharedKeys(headers)
-
-        let isQuery = request.method == .get
-        guard !isQuery || request.body.isEmpty else { throw .unauthenticated(.bodyNotCovered) }
-        let isForm =
-            isQuery || request.body.isEmpty
-            || headers.hasMediaType("application/x-www-form-urlencoded")
-        let form: Form?
-        do throws(FormError) {
-            form =
-                isQuery
-                ? try Form(query: request.query) : isForm ? try Form(request.body) : nil
-        } catch {
-            throw .malformed(field: isQuery ? "query" : "body", detail: error.description)
-        }
-
-        var tail = Array(request.target.utf8)
-        if !isQuery, let form { TwilioSignature.appendSorted(form, to: &tail) }
+        let signed = try TwilioSignature.signedForm(of: request)
+        let (form, tail) = (signed?.form, signed?.tail ?? Array(request.target.utf8))
         var keys = sharedKeys ?? authTokens
         if sharedKeys == nil, !accountTokens.isEmpty, let account = form?.first("AccountSid") {
             keys += accountTokens[String(asciiOnly: account)] ?? []
         }
         guard !keys.isEmpty else { throw .unauthenticated(.unknownKey) }
-        guard
-            let key = TwilioSignature.signer(
-                of: signature,
-                keys: keys,
-                origins: origins,
-                tail: tail
-            )
-        else {
+        guard let signer = keys.signer(of: signature, at: origins, tail: tail) else {
             throw .unauthenticated(.signatureMismatch)
         }
         if form == nil { try checkBodyHash(request) }
-        return (form, key.name)
+        return (form, signer)
     }
 
     /// The shared key that the settings header names; `nil` if an Auth Token has signed.
-    private func namedSharedKeys(_ headers: Headers) throws(CallbackError) -> [TwilioKey]? {
+    private func namedSharedKeys(_ headers: Headers) throws(CallbackError) -> [SigningKey]? {
         guard let settings = headers.firstBytes("x-twilio-webhooks-signature-settings") else {
             return nil
         }
@@ -124,10 +80,7 @@ extension TwilioProvider {
 
     /// A body that is no form is covered by its hash in the signed URL.
     private func checkBodyHash(_ request: Request) throws(CallbackError) {
-        let query: Form
-        do throws(FormError) { query = try Form(query: request.query) } catch {
-            throw .malformed(field: "query", detail: error.description)
-        }
+        let query = try StepQuery.parse(request.query)
         guard query.count("bodySHA256") == 1, let claimed = query.first("bodySHA256") else {
             throw .unauthenticated(.bodyNotCovered)
         }
@@ -163,18 +116,39 @@ package enum TwilioSignature {
         }
     }
 
-    /// Tries each key over each spelling of each origin, in constant time each.
-    static func signer(
-        of signature: [UInt8],
-        keys: [TwilioKey],
-        origins: [PublicOrigin],
-        tail: [UInt8]
-    ) -> TwilioKey? {
-        for spelling in origins.lazy.flatMap(\.spellings) {
-            let text = spelling + tail
-            for key in keys where key.key.isValid(signature, for: text) { return key }
+    /// A request's form, and what is signed after the origin; `nil` if the body is no form.
+    static func signedForm(of request: Request) throws(CallbackError) -> (
+        form: Form, tail: [UInt8]
+    )? {
+        var tail = Array(request.target.utf8)
+        guard request.method != .get else {
+            guard request.body.isEmpty else { throw .unauthenticated(.bodyNotCovered) }
+            return (try StepQuery.parse(request.query), tail)
         }
-        return nil
+        guard
+            request.body.isEmpty
+                || request.headers.hasMediaType("application/x-www-form-urlencoded")
+        else { return nil }
+        let form = try Form(posted: request)
+        appendSorted(form, to: &tail)
+        return (form, tail)
+    }
+
+    /// Refuses a form whose first signed field is none of Twilio's own.
+    ///
+    /// Nothing separates the URL from the fields in what is signed, so a request for the attempt
+    /// `va_12` could be replayed as one for `va_1` with a field named `2` in front. The fields are
+    /// signed in order of their names, and all callbacks have one of these as the first.
+    static func checkBoundary(_ form: Form) throws(CallbackError) {
+        guard let first = form.sortedDistinctIndices().first else { return }
+        switch String(asciiOnly: form.name(first)) {
+        case "AccountSid": return
+        case "AddOns", "AnsweredBy", "ApiVersion", "CallDuration", "CallSid":
+            guard form.count("AccountSid") == 0 else { break }
+            return
+        default: break
+        }
+        throw .malformed(field: "body", detail: "an unknown field before the first of the callback")
     }
 
     static func trimmed(_ text: Substring) -> Substring {

@@ -1,20 +1,26 @@
 private import Digest
 package import HTTP
-package import Verification
+internal import Verification
 
 /// Twilio Programmable Voice: voice URL, `<Gather>` action, `<Redirect>` target and status callbacks.
 package struct TwilioProvider: Provider {
     package static let name = "twilio"
     /// Auth Tokens that are bound to no account, at most: a forged request costs an HMAC for each.
-    package static let maxSecrets = 16
+    package static let maxSecrets = SigningKey.limit
 
     /// Twilio allows 15 s for the whole exchange.
-    package var maxHold: Duration { .seconds(10) }
+    package let traits = ProviderTraits(
+        maxHoldSeconds: 10,
+        authentication: .signedURL,
+        hasFallbackURL: true,
+        takesConnectionOverrides: true,
+        alwaysNumbersEvents: true
+    )
 
-    let authTokens: [TwilioKey]
+    let authTokens: [SigningKey]
     /// Auth Tokens that sign for one account only, by its SID.
-    let accountTokens: [String: [TwilioKey]]
-    let sharedKeys: [TwilioKey]
+    let accountTokens: [String: [SigningKey]]
+    let sharedKeys: [SigningKey]
     /// Accounts whose callbacks are taken; empty: any that knows a secret.
     private let accounts: [String]
 
@@ -29,19 +35,19 @@ package struct TwilioProvider: Provider {
         guard secrets.count <= TwilioProvider.maxSecrets else {
             throw .tooManySecrets(limit: TwilioProvider.maxSecrets)
         }
-        var keys: [TwilioKey] = []
+        var keys: [SigningKey] = []
         for shared in sharedKeys {
             guard !shared.secret.isEmpty else { throw .emptySecret }
             guard !keys.contains(where: { $0.id == shared.id }) else {
                 throw .duplicateKey(id: shared.id)
             }
             for algorithm in shared.algorithms {
-                keys.append(TwilioKey(id: shared.id, algorithm: algorithm, secret: shared.secret))
+                keys.append(SigningKey(of: Self.name, id: shared.id, algorithm, shared.secret))
             }
         }
         guard !tokens.contains(where: \.isEmpty) else { throw .emptySecret }
-        func prepare(_ token: Secret) -> TwilioKey {
-            TwilioKey(id: nil, algorithm: .sha1, secret: token)
+        func prepare(_ token: Secret) -> SigningKey {
+            SigningKey(of: Self.name, .sha1, token)
         }
         authTokens = secrets.map(prepare)
         self.accountTokens = accountTokens.mapValues { $0.map(prepare) }
@@ -49,50 +55,23 @@ package struct TwilioProvider: Provider {
         self.accounts = accounts.isEmpty ? [] : accounts + accountTokens.keys
     }
 
-    /// Authenticates a request and says what it reports, by the rules of a level.
-    package func receive(
-        _ request: Request,
-        at origins: [PublicOrigin],
-        level: FeatureLevel = .newest,
-        attempt: AttemptID? = nil
-    ) throws(CallbackError) -> NormalizedCallback {
-        let signed = try authenticate(request, at: origins)
+    package func read(_ request: Request, in context: CallbackContext) throws(CallbackError)
+        -> CallReport
+    {
+        let signed = try authenticate(request, at: context.origins)
         guard let form = signed.form else {
             throw .unsupportedType(expected: "application/x-www-form-urlencoded")
         }
-        if request.method != .get { try TwilioProvider.checkBoundary(form) }
+        if request.method != .get { try TwilioSignature.checkBoundary(form) }
         if !accounts.isEmpty {
-            guard let account = try TwilioProvider.single(form, "AccountSid"),
+            guard let account = try form.single("AccountSid"),
                 accounts.contains(where: { $0.utf8.elementsEqual(account) })
             else { throw .unauthenticated(.accountNotAllowed) }
         }
-        var callback = try TwilioRequest(request, form: form, level: level, attempt: attempt).read()
-        callback.signer = signed.signer
-        return callback
+        return try TwilioRequest(request: request, form: form, level: context.level).read(
+            signer: signed.signer
+        )
     }
 
-    /// Refuses a form whose first signed field is none of Twilio's own.
-    ///
-    /// Nothing separates the URL from the fields in what is signed, so a request for the attempt
-    /// `va_12` could be replayed as one for `va_1` with a field named `2` in front. The fields are
-    /// signed in order of their names, and all callbacks have one of these as the first.
-    private static func checkBoundary(_ form: Form) throws(CallbackError) {
-        guard let first = form.sortedDistinctIndices().first else { return }
-        switch String(asciiOnly: form.name(first)) {
-        case "AccountSid": return
-        case "AddOns", "AnsweredBy", "ApiVersion", "CallDuration", "CallSid":
-            guard form.count("AccountSid") == 0 else { break }
-            return
-        default: break
-        }
-        throw .malformed(field: "body", detail: "an unknown field before the first of the callback")
-    }
-
-    /// The value of a name that may come once; two would let two readers see two callbacks.
-    static func single(_ form: Form, _ name: String) throws(CallbackError) -> ArraySlice<UInt8>? {
-        guard form.count(name) <= 1 else {
-            throw .malformed(field: name, detail: "given more than once")
-        }
-        return form.first(name)
-    }
+    package func render(_ script: CallScript) -> Response { TwiML.response(script) }
 }

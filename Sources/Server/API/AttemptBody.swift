@@ -1,4 +1,5 @@
 internal import HTTP
+package import Providers
 package import Verification
 
 /// The bodies that show an attempt.
@@ -37,6 +38,13 @@ package enum AttemptBody {
         json.member("opened_at", milliseconds: view.openedAt.milliseconds)
         json.member("expires_at", milliseconds: view.expiresAt.milliseconds)
         json.member("tries_left", view.triesLeft)
+        if let language = view.language { json.member("language", language) }
+        if !view.variables.isEmpty {
+            json.key("variables")
+            json.beginObject()
+            for variable in view.variables { json.member(variable.name, variable.value) }
+            json.endObject()
+        }
         if let outcome = view.outcome {
             json.key("outcome")
             write(outcome, to: &json)
@@ -72,6 +80,7 @@ package enum AttemptBody {
         json.member("state", outcome.state.name)
         json.member("index", outcome.index.number)
         json.member("decided_at", milliseconds: outcome.decidedAt.milliseconds)
+        if outcome.isFraud { json.member("reason", DigitsCheck.fraud.name) }
         if let channel = outcome.channel { json.member("channel", channel) }
         if let call = outcome.call { json.member("call", call) }
         if let region = outcome.region { json.member("region", region) }
@@ -83,7 +92,7 @@ package enum AttemptBody {
     ///
     /// It holds only what never changes afterwards, so the first open and every later same one get
     /// the same bytes, also when the attempt has been decided in between.
-    package static func opened(_ view: AttemptView) -> [UInt8] {
+    package static func opened(_ view: AttemptView, keys: AttemptKeys) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
         json.member("attempt", view.attempt.text)
@@ -94,6 +103,14 @@ package enum AttemptBody {
         json.member("opened_at", milliseconds: view.openedAt.milliseconds)
         json.member("expires_at", milliseconds: view.expiresAt.milliseconds)
         json.member("tries_left", view.triesLeft)
+        if let language = view.language { json.member("language", language) }
+        if let code = view.generatedCode {
+            json.key("challenge")
+            json.beginObject()
+            json.member("digits", keys.digits(of: code, view.attempt))
+            json.endObject()
+        }
+        if view.level > .one { json.member("url_token", keys.urlToken(of: view.attempt)) }
         json.endObject()
         return json.bytes
     }

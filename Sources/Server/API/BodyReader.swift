@@ -1,27 +1,27 @@
 package import HTTP
+package import Providers
 package import Verification
 
 /// Turns the bodies of the API into commands, or into the problem that names what is wrong.
 ///
-/// Digits pass through `digest` at once and are in nothing that comes out.
+/// Digits become keyed digests at once and are in nothing that comes out.
 package struct BodyReader {
     private let flow: (String?) -> ConfiguredFlow?
     private let allowsTarget: (String) -> Bool
-    /// What stands for digits in everything that leaves here.
-    package let digest: (AttemptID, [UInt8]) -> [UInt8]
+    package let keys: AttemptKeys
 
     /// - Parameters:
     ///   - flow: looks a flow up by name, or the one for attempts that name none.
     ///   - allowsTarget: whether a call may be redirected to a URL.
-    ///   - digest: the keyed digest of an attempt and digits (HMAC-SHA-256, 32 bytes).
+    ///   - keys: derives digests and generated codes.
     package init(
         flow: @escaping (_ name: String?) -> ConfiguredFlow?,
         allowsTarget: @escaping (_ url: String) -> Bool,
-        digest: @escaping (_ attempt: AttemptID, _ digits: [UInt8]) -> [UInt8]
+        keys: AttemptKeys
     ) {
         self.flow = flow
         self.allowsTarget = allowsTarget
-        self.digest = digest
+        self.keys = keys
     }
 
     /// An attempt to open, and the definition of its flow, which the log must have before it.
@@ -32,13 +32,14 @@ package struct BodyReader {
 
     /// Reads the body that opens an attempt; an empty one leaves everything to the flow.
     ///
-    /// `level` is the cluster's, and `signingKey` the ID of the key for new proofs.
+    /// `level` is the cluster's, `signingKey` the ID of the key for new proofs, and `salt` a new random value.
     package func open(
         _ attempt: AttemptID,
         _ request: Request,
         origin: Origin,
         level: FeatureLevel = .newest,
-        signingKey: String? = nil
+        signingKey: String? = nil,
+        salt: Salt = .zero
     ) throws(Problem) -> Opening {
         var body = OpenBody.none
         if !request.body.isEmpty {
@@ -61,26 +62,38 @@ package struct BodyReader {
         if let tries = body.challenge?.maxTries, !BodyLimits.maxTries.contains(tries) {
             throw .invalid(field: "challenge.max_tries", "must be from 1 to 10")
         }
-        var challenge: [UInt8]?
-        if let digits = body.challenge?.digits {
-            guard BodyLimits.isDigits(digits) else {
-                throw .invalid(field: "challenge.digits", "must be 1 to 32 characters of 0-9 * #")
-            }
-            challenge = digest(attempt, Array(digits.utf8))
-        }
-        if let call = body.call, !Token.isValid(call.utf8) {
-            throw .invalid(field: "call", "must be 1 to 128 characters of A-Z a-z 0-9 . _ : -")
+        let definition = configured.definition(in: body.language, at: level)
+        let code = try code(body.challenge, of: attempt, in: definition, salt: salt)
+        if let call = body.call, !CallID.isValid(call.utf8) {
+            throw .invalid(field: "call", "must be \(CallID.form)")
         }
         let hasProof = body.proof ?? configured.hasProof
-        let definition = configured.definition(at: level)
-        if definition.level == .one, hasProof || body.call != nil {
-            throw .upgradeNotFinished(field: hasProof ? "proof" : "call")
+        let isNewKind = definition.kind == .speak || definition.kind == .approve
+        let generates = body.challenge?.generates == true
+        if definition.level == .one {
+            let needs: KeyValuePairs = [
+                "proof": hasProof, "call": body.call != nil, "flow": isNewKind,
+                "challenge.generate": generates,
+                "language": body.language != nil, "variables": !body.variables.isEmpty,
+            ]
+            if let field = needs.first(where: \.value)?.key {
+                throw .upgradeNotFinished(field: field)
+            }
+        }
+        // Prompts that were written before there were variables may have braces for other reasons.
+        if isNewKind || !body.variables.isEmpty,
+            let missing = PromptTemplate.variables(of: definition).first(where: { name in
+                !body.variables.contains { $0.name == name }
+            })
+        {
+            throw .invalid(field: "variables.\(missing)", "is required by the flow's prompts")
         }
         if hasProof, signingKey == nil {
             throw .invalid(field: "proof", "needs signing_keys in this node's secrets file")
         }
         var stated: OpenAttempt.Stated = []
         if body.proof == true { stated.insert(.proof) }
+        if generates { stated.insert(.generate) }
         if body.expiresIn != nil { stated.insert(.expiresIn) }
         if body.challenge?.maxTries != nil { stated.insert(.maxTries) }
         for target in body.targets?.list ?? [] { stated.insert(.target(target.state)) }
@@ -89,7 +102,7 @@ package struct BodyReader {
             flow: definition.digest,
             subject: subject,
             expiresInSeconds: body.expiresIn ?? definition.expirySeconds,
-            challenge: challenge,
+            challenge: code.map { keys.digest(Array($0.utf8), of: attempt) },
             maxTries: body.challenge?.maxTries ?? definition.maxTries,
             targets: try targets(body.targets?.list ?? [], else: configured.targets),
             stated: stated,
@@ -98,10 +111,48 @@ package struct BodyReader {
         open.level = definition.level
         if open.level > .one {
             open.call = body.call
-            open.codeShape = body.challenge?.digits.flatMap { DigitsShape(of: $0.utf8) }
+            open.codeShape = code.flatMap { DigitsShape(of: $0.utf8) }
             open.proofKey = hasProof ? signingKey : nil
+            open.salt = salt
+            open.language = body.language
+            open.variables = body.variables
+            if definition.kind == .approve {
+                open.fraudKey = definition.call.map {
+                    keys.digest(Array($0.fraudKey.utf8), of: attempt)
+                }
+            }
         }
         return Opening(open: open, flow: definition)
+    }
+
+    /// The digits that verify the attempt: the sender's, generated ones, or the key that approves.
+    private func code(
+        _ challenge: OpenBody.Challenge?,
+        of attempt: AttemptID,
+        in flow: FlowDefinition,
+        salt: Salt
+    )
+        throws(Problem) -> String?
+    {
+        let generates = challenge?.generates == true
+        if generates, flow.kind == .confirm || flow.kind == .approve {
+            throw .invalid(field: "challenge.generate", "needs a flow of kind code or speak")
+        }
+        guard let digits = challenge?.digits else {
+            if flow.kind == .approve { return flow.call?.approveKey }
+            guard generates || flow.kind == .speak else { return nil }
+            return keys.digits(of: GeneratedCode(salt: salt, length: flow.digits), attempt)
+        }
+        guard BodyLimits.isDigits(digits) else {
+            throw .invalid(field: "challenge.digits", "must be 1 to 32 characters of 0-9 * #")
+        }
+        guard !generates, flow.kind == .code || flow.kind == .confirm else {
+            throw .invalid(
+                field: "challenge.digits",
+                "is not allowed with challenge.generate, or in a flow of kind speak or approve"
+            )
+        }
+        return digits
     }
 
     /// The body's targets, and the flow's for the states it does not name; sorted by state.
@@ -148,7 +199,7 @@ package struct BodyReader {
             call: body.call,
             event: body.event,
             sequence: body.sequence,
-            digits: body.digits.map { digest(attempt, Array($0.utf8)) },
+            digits: body.digits.map { keys.digest(Array($0.utf8), of: attempt) },
             status: body.event == .ended ? body.status ?? .completed : nil,
             outcome: body.outcome,
             channel: body.channel,

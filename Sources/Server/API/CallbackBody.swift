@@ -55,8 +55,8 @@ struct CallbackBody {
 
     /// Checks each member by itself and against the event.
     func check(hasKey: Bool) throws(Problem) {
-        if let call, !Token.isValid(call.utf8) {
-            throw .invalid(field: "call", "must be 1 to 128 characters of A-Z a-z 0-9 . _ : -")
+        if let call, !CallID.isValid(call.utf8) {
+            throw .invalid(field: "call", "must be \(CallID.form)")
         }
         guard Token.isValid(channel.utf8), channel.utf8.count <= BodyLimits.channelLength else {
             throw .invalid(field: "channel", "must be 1 to 32 characters of A-Z a-z 0-9 . _ : -")

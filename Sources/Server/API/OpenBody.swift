@@ -1,6 +1,6 @@
 internal import HTTP
-internal import Digest
-package import Verification
+internal import Providers
+internal import Verification
 
 /// The body of `PUT /v1/attempts/{attempt}`; every member may be left out.
 struct OpenBody {
@@ -11,6 +11,8 @@ struct OpenBody {
     var targets: Targets?
     var call: String?
     var proof: Bool?
+    var language: String?
+    var variables: [Variable] = []
 
     static let none = OpenBody()
     private init() {}
@@ -18,7 +20,10 @@ struct OpenBody {
     init(_ body: JSONNode) throws(Problem) {
         let object = try StrictObject(
             body,
-            members: ["flow", "subject", "expires_in", "challenge", "targets", "call", "proof"]
+            members: [
+                "flow", "subject", "expires_in", "challenge", "targets", "call", "proof",
+                "language", "variables",
+            ]
         )
         flow = try object.string("flow")
         // Before any lookup hashes it.
@@ -27,19 +32,36 @@ struct OpenBody {
         }
         subject = try object.string("subject")
         expiresIn = try object.integer("expires_in", expected: "whole seconds, from 10 to 86400")
-        challenge = try object.object("challenge", members: ["digits", "max_tries"])
+        challenge = try object.object("challenge", members: ["digits", "generate", "max_tries"])
             .map(Challenge.init)
         targets = try object.object("targets", members: Targets.states.map(\.name))
             .map(Targets.init)
         call = try object.string("call")
         proof = try object.flag("proof")
+        language = try object.string("language")
+        if let language, !LanguageTag.isValid(language) {
+            throw .invalid(field: "language", "must be \(LanguageTag.form)")
+        }
+        variables = try object.strings(
+            "variables",
+            atMost: BodyLimits.variableCount,
+            names: "1 to 32 characters of A-Z a-z 0-9 _"
+        ) { PromptTemplate.isName($0.utf8) }.map { Variable(name: $0.name, value: $0.value) }
+        if let long = variables.first(where: { $0.value.utf8.count > BodyLimits.variableLength }) {
+            throw .invalid(
+                field: "variables.\(long.name)",
+                "must have at most \(BodyLimits.variableLength) bytes"
+            )
+        }
     }
 
     struct Challenge {
         var digits: String?
+        var generates: Bool
         var maxTries: UInt8?
         init(_ object: StrictObject) throws(Problem) {
             digits = try object.string("digits")
+            generates = try object.flag("generate") ?? false
             maxTries = try object.integer("max_tries", expected: "a number from 1 to 10")
         }
     }
@@ -58,37 +80,6 @@ struct OpenBody {
     }
 }
 
-/// A flow as the configuration has it: its definition, and where calls go that do not say.
-package struct ConfiguredFlow: Sendable {
-    /// With its digest set.
-    package var definition: FlowDefinition
-    /// At most one a state.
-    package var targets: [Target]
-    package var hasProof: Bool
-    package init(definition: FlowDefinition, targets: [Target], hasProof: Bool = false) {
-        self.definition = definition
-        self.targets = targets
-        self.hasProof = hasProof
-    }
-
-    /// The definition without the settings that a level lacks.
-    func definition(at level: FeatureLevel) -> FlowDefinition {
-        guard definition.level > level else { return definition }
-        var older = definition
-        older.call = nil
-        return older.withDigest
-    }
-}
-
-extension FlowDefinition {
-    /// With the digest by which the log names it.
-    var withDigest: FlowDefinition {
-        var named = self
-        named.digest = FlowDigest(bytes: SHA256.hash(of: canonicalBytes))
-        return named
-    }
-}
-
 /// The limits of what a body may say.
 package enum BodyLimits {
     package static let subjectLength = 256
@@ -97,6 +88,8 @@ package enum BodyLimits {
     package static let maxTries: ClosedRange<UInt8> = 1...10
     package static let expirySeconds: ClosedRange<UInt32> = 10...86_400
     package static let channelLength = 32
+    package static let variableCount = 16
+    package static let variableLength = 256
 
     /// Digits are those of a telephone's keys.
     static func isDigits(_ text: String) -> Bool {

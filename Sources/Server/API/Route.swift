@@ -1,4 +1,5 @@
 package import HTTP
+internal import Providers
 package import Verification
 
 /// What a request asks for: one row of the API's table, with what its path carries.
@@ -259,10 +260,6 @@ extension Route {
         switch area {
         case "attempts": return matchAttempt(method, path, &rest)
         case "callbacks": return matchPlatformCallback(method, path, &rest)
-        // Where TwiML's relative URLs lead from the fixed URL, which is one segment shorter than an attempt's.
-        case "twilio" where !rest.isEmpty:
-            var whole = path[area.startIndex...]
-            return matchPlatformCallback(method, path, &whole)
         case "cluster":
             if rest.isEmpty {
                 return path.hasSuffixSlash ? .unknown : fixed(.cluster, method, .get)
@@ -284,6 +281,10 @@ extension Route {
                 ? fixed(.unlockSubject(subject), method, .post) : .unknown
         case "webhooks" where !path.hasSuffixSlash: return matchWebhook(method, &rest)
         case "backups": return matchBackup(method, path, &rest)
+        // Where a document's relative URLs lead from the fixed URL, which is one segment shorter than an attempt's.
+        case _ where !rest.isEmpty && providerNames.contains { $0.utf8.elementsEqual(area.utf8) }:
+            var whole = path[area.startIndex...]
+            return matchPlatformCallback(method, path, &whole)
         default: return .unknown
         }
     }

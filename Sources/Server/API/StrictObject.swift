@@ -61,6 +61,29 @@ struct StrictObject {
         return try StrictObject(node, at: path.appending(name), members: members())
     }
 
+    /// An object of strings under names of the sender's choice, sorted by name; whole numbers count as strings.
+    func strings(_ name: String, atMost limit: Int, names form: String, isName: (String) -> Bool)
+        throws(Problem) -> [(name: String, value: String)]
+    {
+        guard let node = node(name) else { return [] }
+        guard case .object(let entries) = node, entries.count <= limit else {
+            throw wrong(name, "an object of at most \(limit) strings")
+        }
+        guard entries.allSatisfy({ isName($0.name) }) else {
+            throw .invalid(path.appending(name), "must have names of \(form)")
+        }
+        let object = try StrictObject(node, at: path.appending(name), members: entries.map(\.name))
+        var pairs: [(name: String, value: String)] = []
+        for entry in entries.sorted(by: { $0.name < $1.name }) {
+            if case .integer(let number) = entry.value {
+                pairs.append((entry.name, String(number)))
+            } else if let value = try object.string(entry.name) {
+                pairs.append((entry.name, value))
+            }
+        }
+        return pairs
+    }
+
     private func node(_ name: String) -> JSONNode? {
         let node = entries.first { $0.name.hasSameBytes(as: name) }?.value
         return if case .null? = node { nil } else { node }

@@ -41,6 +41,7 @@ package enum TimelineBody {
         if let status = entry.status { json.member("status", status.name) }
         if let claimed = entry.claimed { json.member("outcome", claimed.name) }
         if let check = entry.check { json.member("code", check.name) }
+        if entry.check == .fraud { json.member("reason", DigitsCheck.fraud.name) }
         if let answeredBy = entry.answeredBy { json.member("answered_by", answeredBy.name) }
         if entry.isTurnedAway { json.member("turned_away", true) }
         if entry.wasReceivedInTime { json.member("received_in_time", true) }

@@ -33,6 +33,7 @@ extension NodeConfiguration {
             values["flows.\(flow.name)"] =
                 [Hex.string(flow.definition.canonicalBytes), "\(flow.hasProof)"]
                 + flow.targets.map { "\($0.state.rawValue) \($0.url)" }
+                + flow.translations.map { Hex.string($0.canonicalBytes) }
         }
         for webhook in webhooks {
             values["webhooks.\(webhook.name)"] = [

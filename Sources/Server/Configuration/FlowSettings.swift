@@ -28,6 +28,8 @@ package struct FlowSettings: Hashable, Sendable {
     package var hasProof = false
     /// What takes effect at level 2; `nil` stands for the defaults.
     package var call: CallSettings?
+    /// The definitions for other languages; their digests are still to be set.
+    package var translations: [FlowDefinition] = []
 
     package init(name: String, kind: FlowKind) {
         self.name = name
@@ -39,6 +41,12 @@ package struct FlowSettings: Hashable, Sendable {
         case .confirm:
             prompt = "Please confirm the request on your device."
             retryPrompt = "We are still waiting for your confirmation."
+        case .speak:
+            prompt = "This is a verification call. Press 1 to hear your code."
+            retryPrompt = prompt
+        case .approve:
+            prompt = "Press {approve_key} to approve your request, or {fraud_key} to report fraud."
+            retryPrompt = prompt
         }
     }
 
@@ -49,7 +57,7 @@ package struct FlowSettings: Hashable, Sendable {
         return definition
     }
 
-    private var levelOneDefinition: FlowDefinition {
+    var levelOneDefinition: FlowDefinition {
         FlowDefinition(
             name: name,
             kind: kind,
@@ -87,13 +95,10 @@ extension FlowSettings {
     ) -> FlowSettings {
         var flow = FlowSettings(
             name: name,
-            kind: fields.choice("kind", ["code": FlowKind.code, "confirm": .confirm])
-        )
-        flow.prompt = fields.string("prompt", default: flow.prompt, problem: promptProblem)
-        flow.retryPrompt = fields.string(
-            "retry_prompt",
-            default: flow.retryPrompt,
-            problem: promptProblem
+            kind: fields.choice(
+                "kind",
+                ["code": FlowKind.code, "confirm": .confirm, "speak": .speak, "approve": .approve]
+            )
         )
         flow.language = fields.string("language", default: flow.language, problem: languageProblem)
         flow.digits = fields.integer("digits", 1...16, default: flow.digits)
@@ -102,7 +107,9 @@ extension FlowSettings {
         flow.expiresIn = fields.integer("expires_in", 10...86_400, default: flow.expiresIn)
         flow.wait = fields.integer("wait", 1...60, default: flow.wait)
         flow.hasProof = fields.flag("proof", default: false)
-        flow.call = readCallSettings(fields, of: flow)
+        flow.call = readCallSettings(fields, kind: flow.kind)
+        flow.readPrompts(fields)
+        flow.translations = readTranslations(fields.object("languages"), of: flow)
 
         let targets = fields.object("targets")
         for stateName in targets.names {
@@ -122,32 +129,36 @@ extension FlowSettings {
         return flow
     }
 
-    private static func readCallSettings(_ fields: FieldReader, of flow: FlowSettings)
-        -> CallSettings
+    private static func readTranslations(_ languages: FieldReader, of flow: FlowSettings)
+        -> [FlowDefinition]
     {
-        let voice = fields.string("voice", default: "", problem: voiceProblem)
-        let isEnglish = flow.language.lowercased().split(separator: "-").first == "en"
-        var call = CallSettings { prompt in
-            let standard = flow.levelOneDefinition.speech(prompt).text
-            let text = fields.string(prompt.setting, default: "") { text in
-                // These two were checked before.
-                prompt == .first || prompt == .retry ? nil : promptProblem(text)
+        var known = [flow.language.lowercased()]
+        return languages.names.map { language in
+            if let problem = languageProblem(language) { languages.report(language, problem) }
+            if known.contains(language.lowercased()) {
+                languages.report(language, "is a language that the flow already has")
             }
-            guard text.isEmpty, !isEnglish else {
-                return Speech(text.isEmpty ? standard : text, language: flow.language, voice: voice)
-            }
-            // Asking again in the caller's language is better than explaining in English.
-            let asksAgain = fields.has("prompt") && (prompt == .retry || prompt == .incomplete)
-            if prompt != .incomplete || flow.kind == .code {
-                fields.document.warn(
-                    fields.path.appending(prompt.setting),
-                    "has no translation for \(flow.language); callers hear "
-                        + (asksAgain ? "prompt instead" : "the English default")
-                )
-            }
-            return asksAgain
-                ? Speech(flow.prompt, language: flow.language, voice: voice) : Speech(standard)
+            known.append(language.lowercased())
+            var translated = flow
+            translated.language = language
+            let prompts = languages.object(language)
+            if !prompts.has("prompt") { prompts.report("prompt", "is required") }
+            translated.readPrompts(prompts)
+            prompts.close()
+            return translated.definition
         }
+    }
+
+    private static func languageProblem(_ text: String) -> String? {
+        LanguageTag.isValid(text) ? nil : "must be \(LanguageTag.form)"
+    }
+
+    private static func keyProblem(_ text: String) -> String? {
+        text.utf8.count == 1 && text.utf8.allSatisfy(\.isDigit) ? nil : "must be one digit"
+    }
+
+    private static func readCallSettings(_ fields: FieldReader, kind: FlowKind) -> CallSettings {
+        var call = CallSettings { _ in Speech("") }
         call.timeoutSeconds = UInt8(
             fields.integer("timeout", 1...120, default: Int(call.timeoutSeconds))
         )
@@ -164,11 +175,17 @@ extension FlowSettings {
         call.proofSeconds = UInt32(
             fields.integer("proof_expires_in", 10...86_400, default: Int(call.proofSeconds))
         )
+        guard kind == .approve else { return call }
+        call.approveKey = fields.string(
+            "approve_key",
+            default: call.approveKey,
+            problem: keyProblem
+        )
+        call.fraudKey = fields.string("fraud_key", default: call.fraudKey, problem: keyProblem)
+        if call.approveKey == call.fraudKey {
+            fields.report("fraud_key", "must differ from approve_key")
+        }
         return call
-    }
-
-    private static func voiceProblem(_ text: String) -> String? {
-        Token.isValid(text.utf8) ? nil : "must be the name of a voice, such as Polly.Joanna"
     }
 
     private static func overridesProblem(_ text: String) -> String? {
@@ -180,37 +197,4 @@ extension FlowSettings {
         return isValid && text.utf8.count <= 200 ? nil : "must be like rc=2&rp=ct,rt, without the #"
     }
 
-    private static func promptProblem(_ text: String) -> String? {
-        guard !text.utf8.contains(where: { $0 == 0x0a || $0 == 0x0d }) else {
-            return
-                "must not contain a line break; to continue on the next line, end the line with \\"
-        }
-        // It is spoken through XML or JSON, neither of which carries control characters.
-        guard (1...1000).contains(text.utf8.count),
-            text.unicodeScalars.allSatisfy({ $0.value >= 0x20 && $0.value != 0x7f })
-        else { return "must be 1…1000 bytes of text without control characters" }
-        return nil
-    }
-
-    private static func languageProblem(_ text: String) -> String? {
-        let tags = text.split(separator: "-", omittingEmptySubsequences: false)
-        let isTag = tags.allSatisfy {
-            (1...8).contains($0.utf8.count)
-                && $0.utf8.allSatisfy { $0.isDigit || $0.isLetter }
-        }
-        return isTag && text.utf8.count <= 35 ? nil : "must be a language tag such as en-US"
-    }
-}
-
-extension Prompt {
-    fileprivate var setting: String {
-        switch self {
-        case .first: "prompt"
-        case .retry: "retry_prompt"
-        case .incomplete: "incomplete_prompt"
-        case .hold: "hold_prompt"
-        case .otherCall: "other_call_prompt"
-        case .error: "error_prompt"
-        }
-    }
 }

@@ -1,5 +1,4 @@
 import HTTP
-import Digest
 import Providers
 
 extension Secrets {
@@ -31,11 +30,7 @@ extension Secrets {
         for seed in seeds { seen.note(seed.text, at: seed.path) }
         signingKeys = seeds.compactMap { SecretText.keyBytes($0.text) }.map { Secret(bytes: $0) }
 
-        let platforms = fields.object("providers")
-        providers[TwilioProvider.name] = platforms.optionalObject(TwilioProvider.name).flatMap {
-            TwilioProvider(reading: $0, &seen)
-        }
-        platforms.close()
+        providers = Secrets.readProviders(fields.object("providers"), &seen)
         webhooks = Secrets.readWebhooks(fields.object("webhooks"), &seen)
         fields.close()
         try document.finish()
@@ -44,67 +39,6 @@ extension Secrets {
             digestKey: digestKey,
             signingKeys: signingKeys
         )
-    }
-}
-
-extension TwilioProvider {
-    /// - Returns: `nil` after a report.
-    fileprivate init?(reading fields: FieldReader, _ seen: inout SecretUses) {
-        let keys = fields.object("shared_keys")
-        let bound = fields.list("account_tokens")
-        let secrets = seen.secrets(
-            fields,
-            "secrets",
-            (keys.names.isEmpty && bound.isEmpty ? 1 : 0)...TwilioProvider.maxSecrets
-        )
-        var accountTokens: [String: [Secret]] = [:]
-        for item in bound {
-            let entry = FieldReader(fields.document, item.node, at: item.path)
-            let account = entry.string("account", problem: accountProblem)
-            // Only a label: a request does not say which region has signed it.
-            _ = entry.string("region", default: "")
-            accountTokens[account, default: []] += seen.secrets(entry, "secrets", 1...2)
-            entry.close()
-        }
-        let sharedKeys = keys.names.compactMap { TwilioSharedKey(reading: $0, in: keys, &seen) }
-        let accounts = fields.strings("accounts", problem: accountProblem).map(\.text)
-        fields.close()
-        do throws(ProviderConfigurationError) {
-            try self.init(
-                secrets: secrets,
-                accountTokens: accountTokens,
-                sharedKeys: sharedKeys,
-                accounts: accounts
-            )
-        } catch {
-            // Whatever it is, it follows from something above, unless the rules have parted.
-            if !fields.document.hasFindings { fields.document.report(fields.path, "has \(error)") }
-            return nil
-        }
-    }
-}
-
-extension TwilioSharedKey {
-    /// Reads a secret, or an object with the secret and its algorithm.
-    ///
-    /// - Returns: `nil` after a report.
-    fileprivate init?(reading id: String, in keys: FieldReader, _ seen: inout SecretUses) {
-        var (fields, name, algorithm) = (keys, id, HMACKey.Algorithm.sha256)
-        if keys.isObject(id) {
-            (fields, name) = (keys.object(id), "secret")
-            algorithm = fields.choice(
-                "algorithm",
-                ["HMAC_SHA1": .sha1, "HMAC_SHA256": .sha256],
-                default: algorithm
-            )
-        }
-        let text = fields.string(name, problem: SecretText.problem)
-        if fields !== keys { fields.close() }
-        // No request could name such a key.
-        if SecretText.isPlaceholder(id) { keys.report(id, SecretText.unexpanded) }
-        guard !text.isEmpty else { return nil }
-        seen.note(text, at: fields.path.appending(name))
-        self.init(id: id, secret: Secret(text), algorithms: [algorithm])
     }
 }
 
@@ -148,9 +82,4 @@ struct SecretUses {
         for item in items { note(item.text, at: item.path) }
         return items.map { Secret($0.text) }
     }
-}
-
-private func accountProblem(_ text: String) -> String? {
-    (1...64).contains(text.utf8.count) && text.utf8.allSatisfy { $0.isDigit || $0.isLetter }
-        ? nil : SecretText.characterProblem(text) ?? "must be an account SID"
 }

@@ -1,3 +1,4 @@
+import HTTP
 internal import Requests
 package import Verification
 

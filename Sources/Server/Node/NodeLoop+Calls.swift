@@ -23,7 +23,7 @@ extension NodeLoop {
             return answer(exchange, response(step, exchange))
         }
         let deadline = exchange.startedAt.advanced(
-            by: min(provider.maxHold, configuration.timers.requestHold)
+            by: min(provider.traits.maxHold, configuration.timers.requestHold)
         )
         heldPolls.hold(exchange.context, for: step.attempt, until: deadline)
         if replica.newlyDecided == nil { replica.newlyDecided = [] }
@@ -70,7 +70,7 @@ extension NodeLoop {
         var destination: PublicOrigin?
         switch failover.destination {
         case .node(let origin): destination = origin
-        case .fallbackURL where isDueForFallback(received):
+        case .fallbackURL where isDueForFallback(received, from: provider):
             metrics.movedCalls += 1
             return answer(exchange, problem(reason).response)
         case .here, .fallbackURL: break
@@ -80,11 +80,9 @@ extension NodeLoop {
             exchange.handler?.callback
             ?? attempt.map { self.callback(received, from: provider, of: $0) }
         guard
-            var document = provider.hold(
-                received,
+            var document = dialogue(provider, received, of: attempt).hold(
                 as: callback,
                 at: wall,
-                flow: spokenFlow(of: attempt),
                 movingTo: destination
             )
         else { return answer(exchange, problem(reason).response) }
@@ -96,36 +94,49 @@ extension NodeLoop {
 
     /// Whether a live call should leave at once, instead of waiting here for a quorum.
     func shouldMove(_ exchange: Exchange) -> Bool {
-        guard replica.isWithoutQuorum(at: now), let received = exchange.platform?.received,
+        guard replica.isWithoutQuorum(at: now), let (provider, received) = exchange.platform,
             received.wantsDocument
         else { return false }
         return switch failover.destination {
         case .here: false
         case .node: true
-        case .fallbackURL: isDueForFallback(received)
+        case .fallbackURL: isDueForFallback(received, from: provider)
         }
     }
 
     /// Only a request that was held before may fail: its URL has the digits' digest, and the platform passes that URL on.
-    private func isDueForFallback(_ received: NormalizedCallback) -> Bool {
-        guard let hold = received.hold, !hold.hasUsedFallback, !received.isLastResort else {
+    private func isDueForFallback(_ received: NormalizedCallback, from provider: any Provider)
+        -> Bool
+    {
+        guard provider.traits.hasFallbackURL, let hold = received.hold, !hold.hasUsedFallback,
+            !received.isLastResort
+        else {
             return false
         }
         let waited = wall.milliseconds - min(wall.milliseconds, hold.since.milliseconds)
         return waited >= NodeLoop.fallbackAfterMilliseconds
     }
 
-    /// The flow whose prompts a call hears: its attempt's, if this node can tell, else the default flow.
-    func spokenFlow(of attempt: AttemptID?) -> FlowDefinition {
+    /// Speaks with the prompts of the call's attempt, if this node can tell, else with the default flow's.
+    func dialogue(_ provider: any Provider, _ received: NormalizedCallback, of attempt: AttemptID?)
+        -> Dialogue
+    {
         if let attempt, replica.isServing, replica.isAtHand(attempt),
             let flow = replica.machine.flow(of: attempt)
         {
-            return flow
+            let variables = replica.machine.variables(of: attempt)
+            return Dialogue(provider, received, flow: flow, variables: variables, keys: bodies.keys)
         }
         guard let standard = flows[FlowSettings.unnamed] else {
             fatalError("invariant broken: there is no default flow")
         }
-        return standard.definition
+        return Dialogue(
+            provider,
+            received,
+            flow: standard.definition,
+            variables: [],
+            keys: bodies.keys
+        )
     }
 
     /// Part of the periodic tasks.

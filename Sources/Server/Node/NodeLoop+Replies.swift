@@ -13,7 +13,7 @@ extension NodeLoop {
     func render(_ reply: RequestReply, _ exchange: Exchange) {
         switch reply {
         case .opened(let view, let isNew):
-            var response = json(AttemptBody.opened(view))
+            var response = json(AttemptBody.opened(view, keys: bodies.keys))
             if isNew {
                 metrics.opened += 1
                 response.status = 201
@@ -96,6 +96,12 @@ extension NodeLoop {
         guard let flow = replica.machine.flow(answer.flow) else {
             fatalError("invariant broken: an attempt's flow \(answer.flow) is not known")
         }
-        return provider.response(to: received, answer: answer, flow: flow, wasHeld: wasHeld)
+        return Dialogue(
+            provider,
+            received,
+            flow: flow,
+            variables: answer.variables,
+            keys: bodies.keys
+        ).response(to: answer, wasHeld: wasHeld)
     }
 }

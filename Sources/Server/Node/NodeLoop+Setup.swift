@@ -1,4 +1,3 @@
-import Digest
 import HTTP
 import Providers
 import Reactor
@@ -12,7 +11,8 @@ extension NodeLoop {
             flows[flow.name] = ConfiguredFlow(
                 definition: flow.definition.withDigest,
                 targets: flow.targets,
-                hasProof: flow.hasProof
+                hasProof: flow.hasProof,
+                translations: flow.translations.map(\.withDigest)
             )
         }
         return flows
@@ -23,22 +23,12 @@ extension NodeLoop {
         _ flows: [String: ConfiguredFlow],
         _ secrets: Secrets
     ) -> BodyReader {
-        let key = HMACKey(algorithm: .sha256, key: secrets.digestKey.bytes)
         let allowed = configuration.allowedTargets
         return BodyReader(
             flow: { flows[$0 ?? FlowSettings.unnamed] },
             allowsTarget: { allowed.refusal(of: $0) == nil },
-            digest: { digest($1, of: $0, key) }
+            keys: AttemptKeys(secrets.digestKey)
         )
-    }
-
-    /// What stands for digits everywhere but where they arrive: the attempt is in it, so that equal
-    /// digits of two attempts look different.
-    static func digest(_ digits: [UInt8], of attempt: AttemptID, _ key: HMACKey) -> [UInt8] {
-        var text = Array(attempt.text.utf8)
-        text.append(0)
-        text.append(contentsOf: digits)
-        return key.authenticate(text)
     }
 
     func takeSignals() {

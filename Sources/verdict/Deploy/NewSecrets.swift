@@ -8,10 +8,10 @@ struct NewSecrets {
 
     var tokens: ClusterFile.Tokens { .init(["ingest": ingest, "read": read, "operate": operate]) }
 
-    /// The secrets file, ending with `lines`; without a Twilio secret it shows where that belongs.
-    func document(twilio: String?, lines: [String] = []) -> String {
+    /// The secrets file, ending with `lines`; without `providers` it shows where they belong.
+    func document(providers: [String]?, lines: [String] = []) -> String {
         let provider =
-            twilio.map { "twilio: { secrets: [\"\($0)\"] }," }
+            providers?.joined(separator: "\n    ")
             ?? "// twilio: { secrets: [\"the account's Auth Token\"] },"
         return """
             // The secrets of this cluster, drawn at random; the same for all its nodes.

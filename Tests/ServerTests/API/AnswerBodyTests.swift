@@ -120,9 +120,12 @@ struct AnswerBodyTests {
         // The state machine gives the attempt as it was opened, with all its tries.
         var later = decided()
         later.triesLeft = view().triesLeft
-        #expect(AttemptBody.opened(view()) == AttemptBody.opened(later))
         #expect(
-            Fixture.text(AttemptBody.opened(view()))
+            AttemptBody.opened(view(), keys: Fixture.keys)
+                == AttemptBody.opened(later, keys: Fixture.keys)
+        )
+        #expect(
+            Fixture.text(AttemptBody.opened(view(), keys: Fixture.keys))
                 == #"{"attempt":"va_1","flow":"login","subject":"user-8472","state":"open","terminal":false,"opened_at":"2026-11-23T17:52:06.562Z","expires_at":"2026-11-23T18:02:06.562Z","tries_left":2}"#
         )
     }

@@ -12,7 +12,7 @@ struct BodyTextTests {
         let reader = BodyReader(
             flow: { flows[$0 ?? "login"] },
             allowsTarget: { _ in true },
-            digest: Fixture.digest
+            keys: Fixture.keys
         )
         let request = Request(method: .post, target: "/", body: bytes)
         let problem = try #require(throws: Problem.self) {

@@ -1,4 +1,5 @@
 import HTTP
+import Providers
 import Server
 import Testing
 import Verification
@@ -26,9 +27,10 @@ enum Fixture {
         request: RequestID(node: 1, incarnation: 9, sequence: 4)
     )
 
-    /// Not HMAC, but shows like it that digits went through it and did not come out as they were.
+    static let keys = AttemptKeys(Secret("0123456789abcdef0123456789abcdef"))
+
     static func digest(_ attempt: AttemptID, _ digits: [UInt8]) -> [UInt8] {
-        (Array(attempt.text.utf8) + [0] + digits).map { $0 ^ 0xff }
+        keys.digest(digits, of: attempt)
     }
 
     static func reader(targets: [Target] = [], hasDefault: Bool = true) -> BodyReader {
@@ -38,7 +40,7 @@ enum Fixture {
                 return ConfiguredFlow(definition: flow, targets: targets)
             },
             allowsTarget: { $0.hasPrefix("https://bank.example/") },
-            digest: digest
+            keys: keys
         )
     }
 

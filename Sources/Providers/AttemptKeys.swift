@@ -1,0 +1,45 @@
+internal import Digest
+package import Verification
+
+/// Everything that is derived from an attempt's ID and the nodes' shared key, and so is the same on every node.
+///
+/// An attempt ID has no space, so the messages of the different uses never coincide.
+package struct AttemptKeys: Sendable {
+    private let key: HMACKey
+
+    package init(_ digestKey: Secret) { key = HMACKey(algorithm: .sha256, key: digestKey.bytes) }
+
+    /// What stands for digits everywhere but where they arrive; equal digits of two attempts look different.
+    package func digest(_ digits: [UInt8], of attempt: AttemptID) -> [UInt8] {
+        var text = Array(attempt.text.utf8)
+        text.append(0)
+        text.append(contentsOf: digits)
+        return key.authenticate(text)
+    }
+
+    /// The digits of a generated code; the log has only the salt.
+    package func digits(of code: GeneratedCode, _ attempt: AttemptID) -> String {
+        var text = Array("code of \(attempt.text) ".utf8)
+        code.salt.encode(into: &text)
+        // 128 bits for at most 16 digits leave no measurable bias.
+        var number = key.authenticate(text).prefix(16).reduce(UInt128(0)) { $0 << 8 | UInt128($1) }
+        var digits = ""
+        for _ in 0..<code.length {
+            digits += String(UInt8(number % 10))
+            number /= 10
+        }
+        return digits
+    }
+
+    /// The MAC of an attempt's URL; without a step it is the `url_token` of the open.
+    package func urlToken(of attempt: AttemptID?, step: String = "") -> String {
+        token("url of \(attempt?.text ?? "") \(step)")
+    }
+
+    /// A password that is valid only with the URLs of the attempt's steps.
+    func password(of attempt: AttemptID?) -> String { token("password of \(attempt?.text ?? "")") }
+
+    private func token(_ text: String) -> String {
+        Hex.string(Array(key.authenticate(Array(text.utf8)).prefix(16)))
+    }
+}

@@ -1,0 +1,143 @@
+internal import Digest
+package import HTTP
+internal import Verification
+
+/// Bandwidth's BXML: JSON requests with HTTP Basic credentials and no signature.
+package struct BandwidthProvider: Provider {
+    package static let name = "bandwidth"
+    /// A verb carries the credentials for its own URL; they are derived, so that no document has a configured password.
+    package static let stepUser = "verdict-step"
+
+    /// Bandwidth waits 15 s by default.
+    package let traits = ProviderTraits(
+        maxHoldSeconds: 10,
+        authentication: .credentialsAndToken,
+        postsSilence: true,
+        challenge: #"Basic realm="verdict""#
+    )
+    /// Hashes of `user:password`, so that comparing does not reveal a length.
+    private let credentials: [(hash: [UInt8], name: String)]
+
+    /// `passwords` are by user name.
+    package init(passwords: [String: [Secret]]) {
+        credentials = passwords.flatMap { user, passwords in
+            passwords.map {
+                (
+                    SHA256.hash(of: Array("\(user):".utf8) + $0.bytes),
+                    SigningKey.name(of: Self.name, id: user, key: Array(user.utf8))
+                )
+            }
+        }
+    }
+
+    package func read(_ request: Request, in context: CallbackContext) throws(CallbackError)
+        -> CallReport
+    {
+        let signer = try authenticate(request, in: context)
+        var report = try report(JSONFields(posted: request))
+        report.signer = signer
+        return report
+    }
+
+    private func authenticate(_ request: Request, in context: CallbackContext) throws(CallbackError)
+        -> String
+    {
+        let words = try request.headers.credential("authorization").split(
+            separator: UInt8(ascii: " ")
+        )
+        guard words.count == 2, String(asciiOnly: words[0]).lowercased() == "basic",
+            let given = Base64.decode(words[1])
+        else { throw .unauthenticated(.malformedHeader) }
+        var known = credentials
+        if StepQuery.isHandedOut(request) {
+            let password = context.keys.password(of: context.isAtFixedURL ? nil : context.attempt)
+            known.append(
+                (
+                    SHA256.hash(of: Array("\(Self.stepUser):\(password)".utf8)),
+                    "\(Self.name):\(Self.stepUser)"
+                )
+            )
+        }
+        let hash = SHA256.hash(of: given)
+        guard let match = known.first(where: { constantTimeEqual($0.hash, hash) }) else {
+            throw .unauthenticated(.signatureMismatch)
+        }
+        return match.name
+    }
+
+    private func report(_ fields: JSONFields) throws(CallbackError) -> CallReport {
+        guard let type = try fields.text("eventType") else {
+            throw .malformed(field: "eventType", detail: "missing")
+        }
+        let kind: CallReport.Kind =
+            switch type {
+            case "initiate", "answer", "redirect", "gather", "recordComplete", "transferComplete":
+                .request
+            case "disconnect": .progress(.ended(Self.end(try fields.text("cause"))))
+            case "machineDetectionComplete": .detection
+            default: .other
+            }
+        guard kind != .other else { return CallReport(.other, call: "") }
+        var report = CallReport(
+            kind,
+            call: try CallReport.call(fields.bytes("callId"), field: "callId")
+        )
+        report.occurredAt = WallTime(platform: try fields.text("eventTime"))
+        if type == "gather" { report.digits = try fields.bytes("digits").map { Secret(bytes: $0) } }
+        let detected = try fields.object("machineDetectionResult")?.text("value")
+        report.answeredBy =
+            detected == "answering-machine" ? .machine : detected == "human" ? .human : nil
+        return report
+    }
+
+    /// The list of causes may grow, but each of them ends the call.
+    private static func end(_ cause: String?) -> EndStatus {
+        switch cause {
+        case "hangup": .completed
+        case "busy": .busy
+        case "timeout": .noAnswer
+        case "cancel": .canceled
+        default: .failed
+        }
+    }
+
+    package func render(_ script: CallScript) -> Response {
+        func speak(_ speech: Speech, _ xml: inout XMLText) {
+            let locale = String(speech.language.map { $0 == "-" ? "_" : $0 })
+            xml.element(
+                "SpeakSentence",
+                ["locale": locale, "voice": speech.voiceName],
+                text: speech.text
+            )
+        }
+        return XMLText.response(script, type: "application/xml") { verb, xml in
+            switch verb {
+            case .say(let speech): speak(speech, &xml)
+            case .pause(let seconds): xml.empty("Pause", ["duration": "\(seconds)"])
+            case .next(let url):
+                xml.empty(
+                    "Redirect",
+                    [
+                        "redirectUrl": url, "redirectMethod": "POST", "username": Self.stepUser,
+                        "password": script.password,
+                    ]
+                )
+            case .leave(let url):
+                xml.empty("Redirect", ["redirectUrl": url, "redirectMethod": "POST"])
+            case .hangup: xml.empty("Hangup")
+            case .gather(let gather):
+                let timeout = gather.timeout.map { "\(min($0, 60))" }
+                xml.element(
+                    "Gather",
+                    [
+                        "gatherUrl": gather.action, "gatherMethod": "POST",
+                        "username": Self.stepUser,
+                        "password": script.password, "maxDigits": "\(gather.digits)",
+                        "terminatingDigits": gather.takesSymbols ? nil : "#",
+                        "firstDigitTimeout": timeout, "interDigitTimeout": timeout,
+                    ]
+                ) { speak(gather.prompt, &$0) }
+            }
+        }
+    }
+}

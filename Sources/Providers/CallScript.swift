@@ -1,0 +1,37 @@
+package import Verification
+
+/// What a call does next, in terms that every platform's language can express.
+package struct CallScript: Sendable {
+    package struct Gather: Sendable {
+        var digits: UInt8
+        /// Seconds to wait for each key; `nil` for the platform's default.
+        var timeout: UInt8?
+        /// The code has `*` or `#`, so no key may end the entry.
+        var takesSymbols: Bool
+        var prompt: Speech
+        /// Where the digits go.
+        var action: String
+    }
+
+    package enum Verb: Sendable {
+        case say(Speech)
+        case pause(seconds: UInt8)
+        /// The verbs after it run if no key is pressed.
+        case gather(Gather)
+        /// Requests one of Verdict's URLs.
+        case next(String)
+        /// Sends the call to the target of its outcome.
+        case leave(String)
+        case hangup
+    }
+
+    var verbs: [Verb] = []
+    var call = ""
+    var attempt: AttemptID?
+    /// What became of this call, for a platform that returns it: the attempt's state, `turned_away` or `error`.
+    var result = ""
+    /// Where a platform without status callbacks reports a hang-up.
+    var statusURL = ""
+    /// For a platform that takes its credentials for Verdict's URLs from the document.
+    var password = ""
+}

@@ -1,0 +1,219 @@
+private import Digest
+package import HTTP
+package import Verification
+
+/// Turns decisions into a platform's responses to one request.
+///
+/// A response is a pure function of the decision, the flow's definition and the place in a row of polls, so every
+/// node gives the same bytes for ever. Where the platform allows it, Verdict's URLs are relative to the callback's
+/// (`…/callbacks/NAME/ATTEMPT`): no origin stands in a document, and a proxy's prefix is kept. From the
+/// fixed URL they lead to `/v1/NAME/ATTEMPT`, which the router serves too, so both forms get the same bytes.
+package struct Dialogue {
+    /// Silent polls in a row after which a call that is asked for digits is hung up.
+    package static let maxSilentPolls: UInt32 = 3
+    /// Seconds of silence before a call that is held asks again.
+    package static let holdSeconds: UInt8 = 2
+    /// A waiting caller hears a reminder at least this often.
+    private static let reminderSeconds: UInt8 = 30
+
+    private let provider: any Provider
+    private let traits: ProviderTraits
+    private let received: NormalizedCallback
+    private let flow: FlowDefinition
+    private let variables: [Variable]
+    private let keys: AttemptKeys
+
+    /// `flow` and `variables` are the attempt's, or the default flow's if this node does not know the attempt.
+    package init(
+        _ provider: any Provider,
+        _ received: NormalizedCallback,
+        flow: FlowDefinition,
+        variables: [Variable],
+        keys: AttemptKeys
+    ) {
+        self.provider = provider
+        traits = provider.traits
+        self.received = received
+        self.flow = flow
+        self.variables = variables
+        self.keys = keys
+    }
+
+    /// Renders a decision; `wasHeld` says that a poll has waited at this node, so the call need not pause.
+    package func response(to answer: Answer, wasHeld: Bool = false) -> Response {
+        guard received.wantsDocument else { return provider.acknowledgement(at: flow.level) }
+        // The first delivery's node has failed if the platform has turned to its fallback URL.
+        let recorded = received.isLastResort ? nil : answer.publicOrigin
+        let links = Links(attempt: answer.attempt, origin: recorded ?? received.publicOrigin?.text)
+        let poll = received.pollNumber
+        let nextPoll = "\(poll == .max ? poll : poll + 1)"
+        var again: CallScript.Verb { .next(url(links, [("poll", nextPoll)])) }
+        var verbs: [CallScript.Verb] = []
+        switch answer.next {
+        case .none: break
+        case .hangup: verbs = (answer.prompt.map { say($0) } ?? []) + [.hangup]
+        case .redirect(let url): verbs = [.leave(url)]
+        case .wait(let seconds) where flow.level == .one:
+            // Said once, not before each pause.
+            verbs = (poll == 0 ? say(.first) : []) + [.pause(seconds: seconds), again]
+        case .wait(let seconds):
+            // The call waits in a held poll, since it could not be told of the outcome during a pause.
+            let interval =
+                wasHeld ? traits.maxHoldSeconds : min(max(seconds, 1), Self.reminderSeconds)
+            if poll % UInt32(Self.reminderSeconds / interval) == 0 {
+                verbs = say(answer.prompt ?? .first)
+            }
+            if received.event == .poll, !wasHeld { verbs.append(.pause(seconds: interval)) }
+            verbs.append(again)
+        case .gather where traits.postsSilence && poll > Self.maxSilentPolls: verbs = [.hangup]
+        case .gather(let length, _, let step):
+            let digits = flow.kind == .speak ? 1 : length
+            guard digits <= traits.maxDigits else { return apology() }
+            let silence = traits.postsSilence ? [("silent", nextPoll)] : []
+            let gather = CallScript.Gather(
+                digits: digits,
+                timeout: flow.call?.timeoutSeconds,
+                takesSymbols: answer.gathersSymbols,
+                prompt: speech(
+                    answer.prompt ?? (step > 1 ? .retry : .first),
+                    code: answer.spokenCode.map { keys.digits(of: $0, answer.attempt) }
+                ),
+                action: url(links, [("step", "\(step)")] + silence)
+            )
+            verbs = [.gather(gather), poll < Self.maxSilentPolls ? again : .hangup]
+        }
+        let result =
+            answer.prompt == .otherCall
+            ? "turned_away" : answer.prompt == .error ? "error" : answer.state.name
+        return render(verbs, links, result: result)
+    }
+
+    /// Tells a call to wait and send the request again, with the same key and meaning.
+    ///
+    /// What the URL said of the request it says again: a digits callback the step and the keyed digest of the digits,
+    /// since a platform sends what was keyed in only once; a poll its place in the row, since a hold is no silence of
+    /// the caller. Digits have no digest without their attempt, so a call whose attempt is unknown will be asked again.
+    ///
+    /// - Parameters:
+    ///   - callback: the request with its digits' digest and its time of receipt; nil if this node cannot tell
+    ///     the call's attempt.
+    ///   - now: the time of receipt, for want of a callback.
+    ///   - destination: the node that the call asks next; `nil` for this one.
+    /// - Returns: nil for a request that wants no document, or is not known to be authentic.
+    package func hold(
+        as callback: Callback?,
+        at now: WallTime,
+        movingTo destination: PublicOrigin? = nil
+    ) -> Response? {
+        guard received.wantsDocument, received.isAuthentic else { return nil }
+        var query: [(String, String)] = []
+        if received.event == .poll || callback == nil && received.sequence != nil {
+            query.append(("poll", "\(received.pollNumber)"))
+        }
+        if let digits = callback?.digits {
+            if let step = received.sequence { query.append(("step", "\(step)")) }
+            query.append(("digest", Hex.string(digits)))
+            if let shape = received.shape { query.append(("shape", "\(shape.rawValue)")) }
+        }
+        let before = received.hold?.count ?? 0
+        let history = HoldHistory(
+            count: before + 1,
+            since: callback?.origin.receivedAt ?? received.hold?.since ?? now,
+            hasUsedFallback: received.isLastResort || received.hold?.hasUsedFallback == true
+        )
+        query.append(("held", history.text))
+        let links = Links(
+            attempt: callback?.attempt,
+            origin: (destination ?? received.publicOrigin)?.text
+        )
+        var verbs = before % 2 == 0 ? say(.hold) : []
+        if destination == nil { verbs.append(.pause(seconds: Self.holdSeconds)) }
+        return render(verbs + [.next(url(links, query))], links, result: AttemptState.open.name)
+    }
+
+    /// Tells the caller that the call cannot go on, and ends it.
+    package func apology() -> Response { render(say(.error) + [.hangup], Links(), result: "error") }
+
+    private func render(_ verbs: [CallScript.Verb], _ links: Links, result: String) -> Response {
+        var script = CallScript(
+            verbs: verbs,
+            call: received.call,
+            attempt: links.attempt,
+            result: result
+        )
+        switch traits.authentication {
+        case .signedURL: break
+        case .credentialsAndToken: script.password = keys.password(of: links.attempt)
+        case .tokenOnly: script.statusURL = url(links, [])
+        }
+        return provider.render(script)
+    }
+
+    // MARK: Prompts
+
+    private func say(_ prompt: Prompt) -> [CallScript.Verb] {
+        let speech = speech(prompt)
+        return speech.text.isEmpty ? [] : [.say(speech)]
+    }
+
+    private func speech(_ prompt: Prompt, code: String? = nil) -> Speech {
+        var speech = flow.speech(prompt)
+        guard let call = flow.call else { return speech }
+        if speech.language == flow.language,
+            let voice = call.voices.first(where: { $0.name == provider.name })
+        {
+            speech.voice = voice.value
+        }
+        speech.text = PromptTemplate.fill(speech.text) { name in
+            switch name {
+            // Commas make a voice read single digits, with a pause after each.
+            case PromptTemplate.code where code != nil:
+                code?.map(String.init).joined(separator: ", ")
+            case PromptTemplate.approveKey where flow.kind == .approve: call.approveKey
+            case PromptTemplate.fraudKey where flow.kind == .approve: call.fraudKey
+            default: variables.first { $0.name == name }?.value
+            }
+        }
+        return speech
+    }
+
+    // MARK: URLs
+
+    /// Where a document's URLs lead: without an attempt to the fixed URL, and without an origin to the same node.
+    private struct Links {
+        var attempt: AttemptID?
+        var origin: String?
+    }
+
+    /// An attempt ID needs no escaping in a path.
+    private func url(_ links: Links, _ step: [(String, String)]) -> String {
+        var query = step
+        if traits.authentication == .tokenOnly { query.append((StepQuery.call, received.call)) }
+        if traits.authentication != .signedURL {
+            let signed = StepQuery.signedText(Form(pairs: query))
+            query.append((StepQuery.token, keys.urlToken(of: links.attempt, step: signed)))
+        }
+        let base =
+            links.origin.map { "\($0)/v1/callbacks" }
+            ?? (links.attempt == nil ? "../callbacks" : "..")
+        let path = links.attempt.map { "\(provider.name)/\($0.text)" } ?? provider.name
+        let pairs = query.map {
+            "\($0)=\($0 == StepQuery.call ? PercentEncoding.encode($1.utf8) : $1)"
+        }
+        let overrides = traits.takesConnectionOverrides ? flow.call?.connectionOverrides ?? "" : ""
+        return "\(base)/\(path)?\(pairs.joined(separator: "&"))"
+            + (overrides.isEmpty ? "" : "#\(overrides)")
+    }
+}
+
+extension Provider {
+    /// The response to a callback that needs no next step, whatever becomes of it; nil for one that does.
+    package func acknowledgement(of callback: NormalizedCallback) -> Response? {
+        callback.wantsDocument ? nil : acknowledgement(at: callback.level)
+    }
+
+    /// Twilio logs an error for level 1's, which has no content type.
+    fileprivate func acknowledgement(at level: FeatureLevel) -> Response {
+        level == .one ? Response(status: 200) : render(CallScript())
+    }
+}

@@ -1,0 +1,120 @@
+internal import Digest
+package import HTTP
+internal import Verification
+
+/// jambonz webhooks: JSON requests and verbs, with an HMAC over the time and the body.
+package struct JambonzProvider: Provider {
+    package static let name = "jambonz"
+
+    /// jambonz waits 10 s; it resolves relative URLs against the application's, which need not be Verdict's.
+    package let traits = ProviderTraits(
+        maxHoldSeconds: 7,
+        authentication: .credentialsAndToken,
+        needsAbsoluteURLs: true,
+        takesConnectionOverrides: true,
+        postsSilence: true
+    )
+    private let keys: [SigningKey]
+
+    package init(secrets: [Secret]) {
+        keys = secrets.map { SigningKey(of: Self.name, .sha256, $0) }
+    }
+
+    package func read(_ request: Request, in context: CallbackContext) throws(CallbackError)
+        -> CallReport
+    {
+        let parts = try request.headers.credential("jambonz-signature").split(
+            separator: UInt8(ascii: ",")
+        )
+        func values(_ prefix: String) -> [ArraySlice<UInt8>] {
+            parts.filter { $0.starts(with: prefix.utf8) }.map { $0.dropFirst(prefix.utf8.count) }
+        }
+        let (times, signatures) = (values("t="), values("v1=").compactMap { Hex.decode($0) })
+        guard times.count == 1, !signatures.isEmpty else {
+            throw .unauthenticated(.malformedHeader)
+        }
+        guard
+            let signer = keys.signer(
+                of: signatures,
+                over: Array(times[0]) + ".".utf8 + request.body
+            )
+        else {
+            throw .unauthenticated(.signatureMismatch)
+        }
+        try context.checkAge(ofSignature: times[0])
+        var report = try report(JSONFields(posted: request), isStep: StepQuery.isHandedOut(request))
+        report.signer = signer
+        return report
+    }
+
+    /// The call hook and the status hook have the same fields, so a live call's status may get verbs, which are ignored.
+    private func report(_ fields: JSONFields, isStep: Bool) throws(CallbackError) -> CallReport {
+        var report = CallReport(
+            .request,
+            call: try CallReport.call(fields.bytes("call_sid"), field: "call_sid")
+        )
+        if let type = try fields.text("type"), type.hasPrefix("amd_") {
+            report.answeredBy =
+                type == "amd_machine_detected"
+                ? .machine : type == "amd_human_detected" ? .human : nil
+            report.kind = report.answeredBy == nil ? .other : .detection
+            return report
+        }
+        let word = try fields.text("call_status")
+        let status: CallStatus? =
+            word == "trying"
+            ? .initiated : word == "early-media" ? .ringing : word.flatMap(CallStatus.init(twilio:))
+        report.end = status?.end
+        report.digits = try fields.bytes("digits").map { Secret(bytes: $0) }
+        guard !isStep, report.digits == nil else { return report }
+        // An inbound call asks for its verbs before it is answered.
+        let direction = try fields.text("direction")
+        switch status {
+        case nil: report.kind = .other
+        case .initiated? where direction == "outbound": report.kind = .progress(.initiated)
+        case .ringing? where direction != "inbound": report.kind = .progress(.ringing)
+        default: break
+        }
+        return report
+    }
+
+    package func render(_ script: CallScript) -> Response {
+        func say(_ speech: Speech, _ json: inout JSONText) {
+            json.member("text", speech.plainText)
+            json.member("synthesizer") {
+                $0.member("vendor", "default")
+                $0.member("language", speech.language)
+                if let voice = speech.voiceName { $0.member("voice", voice) }
+            }
+        }
+        var json = JSONText()
+        json.beginArray()
+        for verb in script.verbs {
+            json.beginObject()
+            switch verb {
+            case .say(let speech):
+                json.member("verb", "say")
+                say(speech, &json)
+            case .pause(let seconds):
+                json.member("verb", "pause")
+                json.member("length", seconds)
+            case .next(let url), .leave(let url):
+                json.member("verb", "redirect")
+                json.member("actionHook", url)
+            case .hangup: json.member("verb", "hangup")
+            case .gather(let gather):
+                json.member("verb", "gather")
+                json.member("input", listOf: "digits")
+                json.member("numDigits", gather.digits)
+                json.member("timeout", gather.timeout ?? 10)
+                if !gather.takesSymbols { json.member("finishOnKey", "#") }
+                json.member("dtmfBargein", true)
+                json.member("actionHook", gather.action)
+                json.member("say") { say(gather.prompt, &$0) }
+            }
+            json.endObject()
+        }
+        json.endArray()
+        return Response(status: 200, contentType: "application/json", body: json.bytes)
+    }
+}

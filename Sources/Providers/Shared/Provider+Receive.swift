@@ -1,0 +1,189 @@
+private import Digest
+package import HTTP
+internal import Verification
+
+extension Provider {
+    /// Authenticates and parses a request to `/v1/callbacks/{provider}`, with or without an attempt.
+    package func receive(_ request: Request, in context: CallbackContext) throws(CallbackError)
+        -> NormalizedCallback
+    {
+        let report = try read(request, in: context)
+        let reader = CallbackReader(
+            name: name,
+            traits: traits,
+            request: request,
+            report: report,
+            context: context
+        )
+        let isAuthentic = try reader.checkToken()
+        var callback = reader.callback()
+        callback.isAuthentic = isAuthentic
+        callback.signer = report.signer
+        callback.level = context.level
+        if context.level > .one { callback.answeredBy = report.answeredBy }
+        if traits.needsAbsoluteURLs, callback.wantsDocument {
+            callback.publicOrigin = reader.origin
+        }
+        return callback
+    }
+}
+
+/// Combines a platform's report with the URL that it came to.
+private struct CallbackReader {
+    let name: String
+    let traits: ProviderTraits
+    let request: Request
+    let report: CallReport
+    let context: CallbackContext
+
+    /// The origin that the platform has called; `Host` only chooses among the configured ones.
+    var origin: PublicOrigin? {
+        let host = request.headers.firstBytes("host")
+        return report.origin ?? context.origins.first { $0.has(host: host ?? []) }
+            ?? context.origins.first
+    }
+
+    /// - Returns: false if the token is the only credential and its attempt is not known yet.
+    func checkToken() throws(CallbackError) -> Bool {
+        guard traits.authentication != .signedURL else { return true }
+        let query = try StepQuery.parse(request.query)
+        var attempt = context.attempt
+        if context.isAtFixedURL, traits.authentication == .credentialsAndToken {
+            // The authenticated body names the call, and the call names the attempt.
+            guard StepQuery.isHandedOut(query) else { return true }
+            attempt = nil
+        }
+        guard let token = query.first(StepQuery.token).map(Array.init) ?? report.token else {
+            throw .unauthenticated(.missingURLToken)
+        }
+        if attempt == nil, traits.authentication == .tokenOnly { return false }
+        guard StepQuery.isValid(token, for: query, of: attempt, context.keys) else {
+            throw .unauthenticated(.urlTokenMismatch)
+        }
+        return true
+    }
+
+    func callback() -> NormalizedCallback {
+        var callback = NormalizedCallback(call: report.call, event: .answered, wantsDocument: false)
+        switch report.kind {
+        case .progress(let status): return progress(status)
+        case .detection:
+            callback.label = "detection"
+            callback.isIgnored = context.level == .one
+        case .other: callback.isIgnored = true
+        case .request:
+            do { callback = try documentRequest() } catch {
+                // A caller is on the line: the call is told its current step.
+                callback = NormalizedCallback(call: report.call, event: .poll, wantsDocument: true)
+                if case .malformed(let field, _) = error { callback.unreadableField = field }
+            }
+            callback.isLastResort = callback.wantsDocument && report.failedURL != nil
+        }
+        return callback
+    }
+
+    private func progress(_ status: CallStatus) -> NormalizedCallback {
+        var callback = NormalizedCallback(
+            call: report.call,
+            event: status.event,
+            sequence: report.sequence,
+            status: status.end,
+            occurredAt: report.occurredAt,
+            wantsDocument: false
+        )
+        // Otherwise it would have the key of the call's first request, or of an end with another status.
+        if report.sequence == nil, !traits.alwaysNumbersEvents {
+            callback.label = status.end?.name ?? "status"
+        }
+        return callback
+    }
+
+    private func documentRequest() throws(CallbackError) -> NormalizedCallback {
+        if let field = report.unreadableField {
+            throw .malformed(field: field, detail: "unreadable")
+        }
+        guard context.level > .one else { return try step(try ownQuery() ?? Form(pairs: [])) }
+        if let end = report.end {
+            // The call has ended during a verb; a gather's digits still count.
+            guard let query = try? ownQuery(), var entry = try? step(query), entry.digits != nil
+            else { return progress(.ended(end)) }
+            entry.status = end
+            return entry
+        }
+        guard let query = try ownQuery() else {
+            var callback = NormalizedCallback(
+                call: report.call,
+                event: .answered,
+                wantsDocument: true
+            )
+            callback.isFallback = true
+            let failed = SHA256.hash(of: report.failedURL ?? [])
+            callback.label = "fallback-" + Hex.string(Array(failed.prefix(4)))
+            return callback
+        }
+        return try step(query)
+    }
+
+    /// The query of the URL that the call was sent to; `nil` if that URL has failed and is not this attempt's.
+    ///
+    /// The fallback URL is a fixed one: a platform requests it where another URL gave it no document, and says which one.
+    /// The call goes on from there; without that, the step's digits would be taken for those of the first one.
+    private func ownQuery() throws(CallbackError) -> Form? {
+        let own = try StepQuery.parse(request.query)
+        guard let failed = report.failedURL,
+            !["step", "poll", "digest"].contains(where: { own.count($0) > 0 })
+        else { return own }
+        let url = failed.prefix { $0 != UInt8(ascii: "#") }
+        let path = url.prefix { $0 != UInt8(ascii: "?") }
+        guard ownPaths.contains(where: { path.suffix($0.utf8.count).elementsEqual($0.utf8) }) else {
+            return nil
+        }
+        do throws(FormError) { return try Form(Array(url.dropFirst(path.count + 1))) } catch {
+            throw .malformed(field: "ErrorUrl", detail: error.description)
+        }
+    }
+
+    /// The paths at which the call may have reached this attempt.
+    private var ownPaths: [String] {
+        let own = String(request.path)
+        guard context.level > .one, let attempt = context.attempt else { return [own] }
+        let fixed = "/v1/callbacks/\(name)"
+        return [own, fixed, "\(fixed)/\(attempt.text)", "/v1/\(name)/\(attempt.text)"]
+    }
+
+    private func step(_ query: Form) throws(CallbackError) -> NormalizedCallback {
+        let step = try query.number("step")
+        let poll = try query.number("poll")
+        var callback = NormalizedCallback(
+            call: report.call,
+            event: .digits,
+            sequence: step,
+            occurredAt: report.occurredAt,
+            wantsDocument: true
+        )
+        callback.hold = query.first("held").flatMap(HoldHistory.init)
+        if let digest = try query.single("digest") {
+            // A call that was held asks again: the digits are those of its first request.
+            guard digest.count == 2 * SHA256.byteCount, poll == nil, let bytes = Hex.decode(digest)
+            else { throw .malformed(field: "digest", detail: "not one that was handed out") }
+            callback.digitsDigest = bytes
+            callback.shape = try query.number("shape").flatMap {
+                DigitsShape(rawValue: UInt8(clamping: $0))
+            }
+            return callback
+        }
+        if let digits = report.digits, !digits.isEmpty, poll == nil {
+            guard let shape = DigitsShape(of: digits.bytes),
+                digits.bytes.allSatisfy("0123456789*#ABCD".utf8.contains)
+            else { throw .malformed(field: "Digits", detail: "not 1 to 32 keys of a telephone") }
+            callback.digits = digits
+            callback.shape = shape
+            return callback
+        }
+        callback.event = poll != nil || step != nil ? .poll : .answered
+        callback.sequence = nil
+        let silent = try query.number("silent")
+        callback.pollNumber = UInt32(poll ?? silent ?? 0)
+        return callback
+    }
+}

@@ -1,0 +1,41 @@
+private import Digest
+internal import HTTP
+internal import Verification
+
+/// The query of Verdict's own URLs, which says where in its dialogue a call is.
+enum StepQuery {
+    /// The call's ID, for a platform that does not send it.
+    static let call = "c"
+    static let token = "t"
+    private static let names = ["step", "silent", "poll", "digest", "shape", "held", call]
+
+    static func parse(_ query: Substring?) throws(CallbackError) -> Form {
+        do throws(FormError) { return try Form(query: query) } catch {
+            throw .malformed(field: "query", detail: error.description)
+        }
+    }
+
+    /// Whether a document of Verdict has led here, as opposed to a URL in the platform's settings.
+    static func isHandedOut(_ query: Form) -> Bool { names.contains { query.count($0) > 0 } }
+
+    static func isHandedOut(_ request: Request) -> Bool {
+        (try? parse(request.query)).map(isHandedOut) ?? false
+    }
+
+    /// What the URL's token covers besides the attempt; a platform may reorder the query or add to it.
+    static func signedText(_ query: Form) -> String {
+        names.flatMap { name in
+            (0..<query.count).filter { query.name($0).elementsEqual(name.utf8) }
+                .map { "\(name)=\(PercentEncoding.encode(query.value($0)))" }
+        }.joined(separator: "&")
+    }
+
+    static func isValid(
+        _ token: [UInt8],
+        for query: Form,
+        of attempt: AttemptID?,
+        _ keys: AttemptKeys
+    ) -> Bool {
+        constantTimeEqual(token, Array(keys.urlToken(of: attempt, step: signedText(query)).utf8))
+    }
+}

@@ -1,0 +1,160 @@
+import HTTP
+import Providers
+import Raft
+import Replica
+import Requests
+import Verification
+
+/// Authenticates the requests of voice platforms and runs them through `RequestHandler`.
+extension NodeLoop {
+    func servePlatform(
+        _ name: String,
+        _ attempt: AttemptID,
+        _ request: Request,
+        _ exchange: Exchange
+    ) throws(Problem) {
+        exchange.platformAttempt = attempt
+        let provider = try self.provider(named: name, exchange)
+        var received = try receive(request, from: provider, level: replica.machine.level, exchange)
+        let step = admit(attempt, request, exchange)
+        guard case .admitted = step else {
+            note(received, from: provider, exchange)
+            return perform(step, exchange)
+        }
+        if let level = replica.machine.flow(of: attempt)?.level, level != received.level {
+            received = try receive(request, from: provider, level: level, exchange)
+        }
+        note(received, from: provider, exchange)
+        let acknowledgement = exchange.acknowledgement
+        if received.isIgnored, let acknowledgement { return answer(exchange, acknowledgement) }
+        if let field = received.unreadableField {
+            metrics.malformed += 1
+            log.warning(
+                "http",
+                "a live call's request could not be read and was not recorded; the call is told its current step",
+                [
+                    "attempt": .text(attempt.text), "call": .text(received.call),
+                    "field": .text(field),
+                ]
+            )
+        }
+        let client = RequestHandler.Client(
+            acknowledgement == nil ? .liveCall : .notification,
+            maxHold: provider.traits.maxHold
+        )
+        start(.callback(callback(received, from: provider, of: attempt), client), exchange)
+    }
+
+    /// Serves a request to a platform's fixed URL as one to the URL of its call's attempt.
+    func serveInbound(_ name: String, _ request: Request, _ exchange: Exchange) throws(Problem) {
+        if let attempt = exchange.platformAttempt {
+            return try servePlatform(name, attempt, request, exchange)
+        }
+        let provider = try self.provider(named: name, exchange)
+        let received = try receive(request, from: provider, level: .newest, exchange)
+        note(received, from: provider, exchange)
+        if received.isIgnored, let acknowledgement = exchange.acknowledgement {
+            return answer(exchange, acknowledgement)
+        }
+        // A call that can move does not wait for a quorum, so a miss in the local state proves nothing.
+        let isLocal = shouldMove(exchange)
+        // A poll may wait once more, and both waits must fit the platform's timeout.
+        let maxHold = received.wantsDocument ? provider.traits.maxHold / 4 : provider.traits.maxHold
+        run(.attemptOfCall(received.call), isCurrent: isLocal, maxHold: maxHold, exchange) {
+            [unowned self] reply, exchange in
+            switch reply {
+            case .attemptOfCall(let attempt?):
+                exchange.platformAttempt = attempt
+                needsTurn = true
+                serve(.inboundCallback(provider: name), request, exchange)
+            case .unavailable(.notServing) where replica.quarantine != nil && !replica.isRebuilding:
+                answer(exchange, problem(reply).response)
+            case .unavailable(let reason): holdOn(exchange, else: reason)
+            case _ where isLocal: holdOn(exchange)
+            case .attemptOfCall(nil) where !received.isAuthentic:
+                // Whoever has no token must not learn which calls exist.
+                answer(exchange, denySignature(.urlTokenMismatch, of: name, exchange).response)
+            case .attemptOfCall(nil): answer(exchange, Problem.unknownCall.response)
+            default: answer(exchange, problem(reply).response)
+            }
+        }
+    }
+
+    private func provider(named name: String, _ exchange: Exchange) throws(Problem) -> any Provider
+    {
+        guard let provider = secrets.providers[name] else {
+            throw denySignature(nil, of: name, exchange)
+        }
+        return provider
+    }
+
+    private func receive(
+        _ request: Request,
+        from provider: any Provider,
+        level: FeatureLevel,
+        _ exchange: Exchange
+    ) throws(Problem) -> NormalizedCallback {
+        do {
+            let context = CallbackContext(
+                origins: configuration.publicOrigins,
+                keys: bodies.keys,
+                now: wall,
+                level: level,
+                attempt: exchange.platformAttempt,
+                isAtFixedURL: exchange.route?.kind == .inboundCallback
+            )
+            let received = try provider.receive(request, in: context)
+            if received.wantsDocument, received.isAuthentic { failover.noteCall(at: now) }
+            return received
+        } catch {
+            switch error {
+            case .unauthenticated(let reason):
+                let problem = denySignature(reason, of: provider.name, exchange)
+                guard reason == .missingHeader, let challenge = provider.traits.challenge else {
+                    throw problem
+                }
+                throw .missingCredentials(challenge: challenge)
+            case .malformed(let field, let detail): throw .invalid(field: field, detail)
+            case .unsupportedType(let expected): throw .unsupportedType(expected: expected)
+            }
+        }
+    }
+
+    private func note(
+        _ received: NormalizedCallback,
+        from provider: any Provider,
+        _ exchange: Exchange
+    ) {
+        exchange.platform = (provider, received)
+        exchange.apology =
+            received.isLastResort
+            ? dialogue(provider, received, of: exchange.platformAttempt).apology() : nil
+    }
+
+    func callback(
+        _ received: NormalizedCallback,
+        from provider: any Provider,
+        of attempt: AttemptID
+    ) -> Callback {
+        received.callback(
+            of: attempt,
+            provider: provider.name,
+            digits: received.digits.map { bodies.keys.digest($0.bytes, of: attempt) }
+                ?? received.digitsDigest,
+            origin: makeOrigin()
+        )
+    }
+}
+
+extension Problem {
+    fileprivate static func missingCredentials(challenge: String) -> Problem {
+        var problem = Problem(.unauthenticated, AuthenticationFailure.missingHeader.rawValue)
+        problem.headers = [Header(name: "WWW-Authenticate", value: challenge)]
+        return problem
+    }
+
+    fileprivate static let unknownCall = Problem(
+        .unknownAttempt,
+        "no attempt has named this call; open one with the call's ID in the member call"
+    )
+}
