@@ -1,0 +1,86 @@
+import Digest
+import HTTP
+import Providers
+import Verification
+
+/// Bandwidth: JSON with HTTP Basic credentials, and BXML whose verbs carry their own credentials.
+struct BandwidthClient: PlatformClient {
+    let name = BandwidthProvider.name
+    let needsURLToken = true
+    private let credentials: String
+
+    init(_ account: PlatformCredentials.Bandwidth) {
+        credentials = "\(account.username):\(account.password)"
+    }
+
+    func request(for event: CallEvent, to link: CallLink, now: UInt64) -> PlatformRequest? {
+        let type: String
+        var cause: String?
+        switch event.kind {
+        case .first: type = "answer"
+        case .gathered: type = "gather"
+        case .redirect: type = "redirect"
+        case .status(.ended(let end)): (type, cause) = ("disconnect", Self.cause(of: end))
+        case .status: return nil
+        }
+        let request = PlatformRequest(link.url) { json in
+            json.member("eventType", type)
+            json.member("eventTime", milliseconds: event.time)
+            json.member("callId", event.call)
+            json.member("direction", "outbound")
+            json.member("from", CallEvent.from)
+            json.member("to", CallEvent.to)
+            if let digits = event.digits { json.member("digits", digits) }
+            if let cause { json.member("cause", cause) }
+        }
+        // The application's credentials are not sent to a verb's URL.
+        let isFromVerb = event.kind != .first && event.status == nil
+        guard let given = isFromVerb ? link.credentials : credentials else { return request }
+        return request.adding("Authorization", "Basic \(Base64.string(Array(given.utf8)))")
+    }
+
+    private static func cause(of end: EndStatus) -> String {
+        switch end {
+        case .completed: "hangup"
+        case .busy: "busy"
+        case .noAnswer: "timeout"
+        case .failed: "error"
+        case .canceled: "cancel"
+        }
+    }
+
+    func document(_ body: [UInt8], from url: CallURL) throws(DocumentError) -> CallDocument {
+        func speech(_ speak: XMLElement) -> CallDocument.Speech {
+            let language = speak["locale"].map { locale in
+                String(locale.map { $0 == "_" ? "-" : $0 })
+            }
+            return CallDocument.Speech(text: speak.text, language: language)
+        }
+        func link(_ verb: XMLElement, _ attribute: String) throws(DocumentError) -> CallLink {
+            CallLink(
+                try url.resolve(verb[attribute]),
+                credentials: verb["username"].map { "\($0):\(verb["password"] ?? "")" }
+            )
+        }
+        var steps: [CallDocument.Step] = []
+        for verb in try XMLElement.parse(body, root: "Response").children {
+            switch verb.name {
+            case "SpeakSentence": steps.append(.say(speech(verb)))
+            case "Pause": steps.append(.pause(seconds: verb.number("duration") ?? 1))
+            case "Redirect": steps.append(.redirect(try link(verb, "redirectUrl")))
+            case "Hangup": steps.append(.hangup)
+            case "Gather":
+                let gather = CallDocument.Gather(
+                    prompts: verb.all("SpeakSentence").map(speech),
+                    maxDigits: verb.number("maxDigits") ?? 50,
+                    endsAtHash: verb["terminatingDigits"] == "#",
+                    action: try link(verb, "gatherUrl"),
+                    postsSilence: true
+                )
+                steps.append(.gather(gather))
+            default: throw verb.unsupported
+            }
+        }
+        return CallDocument(steps: steps)
+    }
+}

@@ -1,0 +1,118 @@
+/// A response of Verdict, in terms that all platforms share.
+struct CallDocument: Sendable {
+    struct Speech: Hashable, Sendable {
+        var text: String
+        /// A BCP 47 tag.
+        var language: String?
+    }
+
+    struct Gather: Hashable, Sendable {
+        var prompts: [Speech]
+        /// The entry ends after this many keys.
+        var maxDigits: Int
+        /// Whether `#` ends the entry and is left out of it.
+        var endsAtHash: Bool
+        var action: CallLink
+        /// The platform requests `action` after silence too; otherwise the next step runs.
+        var postsSilence = false
+
+        /// What the platform collects of the keys that the caller presses.
+        func entry(of keys: String) -> String {
+            String(keys.prefix { !endsAtHash || $0 != "#" }.prefix(maxDigits))
+        }
+    }
+
+    enum Step: Hashable, Sendable {
+        case say(Speech)
+        case pause(seconds: Int)
+        case gather(Gather)
+        /// To Verdict's next step, or to the target of the outcome.
+        case redirect(CallLink)
+        case hangup
+        /// A VoiceXML subdialog returns to its calling page; `url` is the outcome's target, or empty.
+        case `return`(state: String, url: String)
+    }
+
+    /// The call is hung up after the last one.
+    var steps: [Step]
+    /// Where a platform without status callbacks reports a hang-up during this document.
+    var hangupLink: CallLink?
+}
+
+/// Why a platform could not run a document.
+struct DocumentError: Error, CustomStringConvertible {
+    var description: String
+
+    init(_ description: String) { self.description = description }
+}
+
+/// A URL, with the credentials that the document gives for it.
+struct CallLink: Hashable, Sendable {
+    var url: CallURL
+    /// `user:password`.
+    var credentials: String?
+
+    init(_ url: CallURL, credentials: String? = nil) {
+        self.url = url
+        self.credentials = credentials
+    }
+}
+
+/// An absolute URL without its fragment, which platforms neither send nor sign.
+struct CallURL: Hashable, Sendable {
+    /// Such as `https://voice.example.com`.
+    var origin: String
+    /// The path and the query.
+    var target: String
+
+    var text: String { origin + target }
+    var path: Substring { target.prefix { $0 != "?" } }
+    var query: Substring? { target.contains("?") ? target.dropFirst(path.count + 1) : nil }
+
+    /// Resolves a document's reference as RFC 3986 section 5 does.
+    func resolve(_ reference: String?) throws(DocumentError) -> CallURL {
+        guard let reference, reference.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
+            throw DocumentError("a URL is missing or is not visible ASCII")
+        }
+        let text = reference.prefix { $0 != "#" }
+        let start = text.prefix { $0 != "/" && $0 != "?" }
+        if start.contains(":") {
+            let rest = text.dropFirst(start.count)
+            let authority =
+                rest.hasPrefix("//")
+                ? 2 + rest.dropFirst(2).prefix { $0 != "/" && $0 != "?" }.count : 0
+            return CallURL(
+                origin: String(text.prefix(start.count + authority)),
+                target: String(rest.dropFirst(authority))
+            )
+        }
+        if text.hasPrefix("//") { return try resolve("\(origin.prefix { $0 != "/" })\(text)") }
+        let own = text.prefix { $0 != "?" }
+        guard !own.isEmpty else {
+            return text.isEmpty ? self : CallURL(origin: origin, target: "\(path)\(text)")
+        }
+        let given = own.split(separator: "/", omittingEmptySubsequences: false)
+        let base = path.split(separator: "/", omittingEmptySubsequences: false)
+        var segments = own.hasPrefix("/") ? [] : Array(base.dropLast())
+        for segment in given where segment != "." {
+            if segment != ".." {
+                segments.append(segment)
+            } else if segments.count > 1 {
+                segments.removeLast()
+            }
+        }
+        if given.last == "." || given.last == ".." { segments.append("") }
+        return CallURL(
+            origin: origin,
+            target: segments.joined(separator: "/") + String(text.dropFirst(own.count))
+        )
+    }
+
+    /// For platforms that take no relative URLs.
+    func absolute(_ reference: String?) throws(DocumentError) -> CallURL {
+        guard reference?.prefix(while: { $0 != "/" && $0 != "?" }).contains(":") == true else {
+            throw DocumentError("a URL is missing or is not absolute")
+        }
+        return try resolve(reference)
+    }
+}
