@@ -88,6 +88,16 @@ package struct Arguments: Sendable {
             throw failure("\(name): \"\(word)\" is not one of \(all)")
         }
     }
+    /// The values of a repeatable option of the form `NAME=VALUE`; `nil` if there are none.
+    func pairs(_ name: String, form: String) throws(CommandFailure) -> [String: String]? {
+        var pairs: [String: String] = [:]
+        for text in all(name) {
+            let parts = text.split(separator: "=", maxSplits: 1)
+            guard parts.count == 2 else { throw failure("\(name) must be \(form), is \"\(text)\"") }
+            pairs[String(parts[0])] = String(parts[1])
+        }
+        return pairs.isEmpty ? nil : pairs
+    }
     package func integer(_ name: String, _ range: ClosedRange<Int>) throws(CommandFailure) -> Int? {
         guard let text = value(name) else { return nil }
         guard let number = Int(text), range.contains(number) else {

@@ -31,6 +31,9 @@ enum AttemptCommands {
                 value: "DIGITS",
                 help: "the code that the caller must enter; - reads it from standard input"
             ),
+            .init(name: "--generate", help: "have Verdict draw the code, and print it"),
+            .init(name: "--language", value: "TAG", help: "the caller's language, such as de-DE"),
+            .variable,
             .init(name: "--max-tries", value: "N", help: "override the flow's number of tries"),
             .init(name: "--expires-in", value: "SECONDS", help: "override the flow's expiry"),
             .init(
@@ -47,25 +50,25 @@ enum AttemptCommands {
             flow: arguments.value("--flow"),
             subject: arguments.value("--subject"),
             expires_in: try arguments.integer("--expires-in", 1...31_536_000),
-            call: arguments.value("--call")
+            call: arguments.value("--call"),
+            language: arguments.value("--language"),
+            variables: try arguments.pairs("--variable", form: "NAME=VALUE")
         )
         let tries = try arguments.integer("--max-tries", 1...255)
         if let text = arguments.value("--digits") {
             guard let digits = text == "-" ? readLine(strippingNewline: true) : text else {
                 throw arguments.failure("--digits - needs a line on standard input")
             }
-            body.challenge = .init(digits: digits, max_tries: tries)
-        } else if tries != nil {
-            throw arguments.failure("--max-tries needs --digits")
-        }
-        for text in arguments.all("--target") {
-            let parts = text.split(separator: "=", maxSplits: 1)
-            guard parts.count == 2 else {
-                throw arguments.failure("--target must be STATE=URL, is \"\(text)\"")
+            guard !arguments.has("--generate") else {
+                throw arguments.failure("give --digits or --generate, not both")
             }
-            body.targets = body.targets ?? [:]
-            body.targets?[String(parts[0])] = String(parts[1])
+            body.challenge = .init(digits: digits, max_tries: tries)
+        } else if arguments.has("--generate") {
+            body.challenge = .init(generate: true, max_tries: tries)
+        } else if tries != nil {
+            throw arguments.failure("--max-tries needs --digits or --generate")
         }
+        body.targets = try arguments.pairs("--target", form: "STATE=URL")
         let reply = try client.send(
             "PUT",
             try path(arguments),
@@ -151,7 +154,8 @@ enum AttemptCommands {
 /// The body that opens an attempt.
 struct OpenBody: Encodable, Sendable {
     struct Challenge: Encodable, Sendable {
-        var digits: String
+        var digits: String?
+        var generate: Bool?
         var max_tries: Int?
     }
     var flow: String?
@@ -160,4 +164,6 @@ struct OpenBody: Encodable, Sendable {
     var challenge: Challenge?
     var targets: [String: String]?
     var call: String?
+    var language: String?
+    var variables: [String: String]?
 }

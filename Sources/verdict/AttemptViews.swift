@@ -10,6 +10,7 @@ struct Attempt: Decodable, Sendable {
         var call: String?
         var region: String?
         var verified_call: String?
+        var reason: String?
     }
     struct Counts: Decodable, Sendable {
         var callbacks: UInt64
@@ -19,6 +20,9 @@ struct Attempt: Decodable, Sendable {
         var contradicted: UInt64
         var stale: UInt64
     }
+    struct Challenge: Decodable, Sendable {
+        var digits: String
+    }
     var attempt: String
     var flow: String?
     var subject: String?
@@ -26,6 +30,10 @@ struct Attempt: Decodable, Sendable {
     var opened_at: String?
     var expires_at: String?
     var tries_left: Int?
+    var challenge: Challenge?
+    var url_token: String?
+    var language: String?
+    var variables: [String: String]?
     var outcome: Outcome?
     var counts: Counts?
 
@@ -33,11 +41,14 @@ struct Attempt: Decodable, Sendable {
         var rows: [(String, String?)] = [
             ("attempt", attempt), ("state", state), ("flow", flow), ("subject", subject),
             ("opened", opened_at), ("expires", expires_at),
-            ("tries left", tries_left.map(String.init)),
+            ("tries left", tries_left.map(String.init)), ("language", language),
+            ("code", challenge?.digits), ("URL token", url_token),
         ]
+        rows += (variables ?? [:]).sorted { $0.key < $1.key }.map { ("{\($0.key)}", $0.value) }
         if let outcome {
             let origin = [outcome.channel, outcome.call, outcome.region].compactMap { $0 }
             rows.append(("decided", "\(outcome.decided_at) by entry \(outcome.index)"))
+            rows.append(("reason", outcome.reason))
             if !origin.isEmpty { rows.append(("from", origin.joined(separator: ", "))) }
             rows.append(("verified call", outcome.verified_call))
         }
@@ -108,9 +119,13 @@ package struct Timeline: Decodable, Sendable {
 }
 
 extension Timeline.Entry {
+    private static let entries = [
+        "locked": "subject locked", "key_press": "asked for the code", "fraud": "reported fraud",
+    ]
+
     fileprivate var notes: String {
         [
-            code.map { $0 == "locked" ? "subject locked" : "\($0) code" },
+            code.map { Self.entries[$0] ?? "\($0) code" },
             answered_by.map { "answered by \($0)" },
             turned_away == true ? "turned away" : nil,
             received_in_time == true ? "received before the expiry" : nil,

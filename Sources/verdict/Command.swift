@@ -55,6 +55,12 @@ package struct Command: Sendable {
             value: "SECONDS",
             help: "timeout per node (default 12)"
         )
+        static let variable = Option(
+            name: "--variable",
+            value: "NAME=VALUE",
+            help: "text for {NAME} in the flow's prompts; repeatable",
+            isRepeatable: true
+        )
         static let json = Option(name: "--json", help: "print JSON")
     }
     /// One word or more, such as `attempt open`.
