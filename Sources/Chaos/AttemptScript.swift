@@ -62,17 +62,11 @@ package struct ScriptedPost: Hashable, Sendable {
     }
 
     /// The callback's identity, as timelines spell it; `nil` for a poll, which is a read.
-    package func key(callName: String) -> String? {
+    func key(callName: String, on platform: ScriptedPlatform) -> String? {
         switch event {
-        case .initiated: "twilio/call/\(callName)/initiated/0"
-        case .ringing: "twilio/call/\(callName)/ringing/1"
-        case .answered: "twilio/call/\(callName)/answered/2"
-        case .ended: "twilio/call/\(callName)/ended/3"
-        case .voice: "twilio/call/\(callName)/answered/-"
-        case .digits(let step, _): "twilio/call/\(callName)/digits/\(step)"
-        case .poll: nil
         case .outcome(let outcome): "verdict/key/app-\(outcome.rawValue)"
         case .cancel: "verdict/key/app-cancel"
+        default: platform.keyEnd(of: event).map { "\(platform)/call/\(callName)/\($0)" }
         }
     }
 }
@@ -130,6 +124,7 @@ package struct AttemptScript: Hashable, Sendable {
             }
         }
         disturb(&random)
+        posts = posts.filter { platform(of: $0.call).reports($0.event) }
     }
 
     private enum Course { case right, wrongThenRight, wrong, hungUp, unreachable }
@@ -213,13 +208,19 @@ package struct AttemptScript: Hashable, Sendable {
         (home + random.between(1, max(1, regions - 1))) % regions
     }
 
+    /// Two calls of one attempt are on different platforms.
+    package func platform(of call: Int) -> ScriptedPlatform {
+        let all = ScriptedPlatform.allCases
+        return all[(number + max(0, call - 1) * 3) % all.count]
+    }
+
     /// The platform's name of one of its calls.
     package func callName(_ call: Int) -> String {
         let digits = String(number * 10 + call)
         return "CA" + String(repeating: "0", count: max(0, 32 - digits.count)) + digits
     }
     package func key(of post: Int) -> String? {
-        posts[post].key(callName: callName(posts[post].call))
+        posts[post].key(callName: callName(posts[post].call), on: platform(of: posts[post].call))
     }
     /// Posts that share a key with another one of another meaning.
     package func hasTwoMeanings(_ post: Int) -> Bool {

@@ -19,7 +19,7 @@ package enum ToldState: Hashable, Sendable {
     /// Where calls of this load are sent when their attempt has ended: the URL tells how.
     package static let targetStart = "https://bank.example/chaos/"
 
-    /// Reads a body as JSON of the API or as a document of Twilio's.
+    /// Reads a body as JSON of the API or as a platform's document.
     ///
     /// It is read as bytes are, not as a language: all that is asked is which of a few words that this
     /// load put there itself it holds.
@@ -31,9 +31,10 @@ package enum ToldState: Hashable, Sendable {
         } else if ToldState.find("could not be verified", in: body) != nil {
             // What another call hears.
             self = .ended(.verified)
-        } else if ToldState.find("<Gather ", in: body) != nil
-            || ToldState.find("<Pause ", in: body) != nil
+        } else if ToldState.find("?step=", in: body) != nil
+            || ToldState.find("?poll=", in: body) != nil
         {
+            // The URL of a further step.
             self = .open
         } else {
             self = .nothing

@@ -45,6 +45,10 @@ struct ScheduleTests {
     func scripts() {
         let scripts = (0..<500).map { AttemptScript(seed: 3, number: $0, regions: 3) }
         let posts = scripts.flatMap(\.posts)
+        let platforms = scripts.flatMap { script in
+            script.posts.map { script.platform(of: $0.call) }
+        }
+        #expect(Set(platforms).count == 8)
         #expect(posts.contains { $0.copies > 1 } && posts.contains { !$0.again.isEmpty })
         #expect(posts.contains { $0.at > 5000 } && posts.contains { $0.isOwnForm })
         #expect(
@@ -59,7 +63,7 @@ struct ScheduleTests {
         }
     }
 
-    @Test("the state that an answer tells is read off JSON and off Twilio's documents")
+    @Test("the state that an answer tells is read off JSON and off the platforms' documents")
     func toldStates() {
         func told(_ text: String) -> ToldState { ToldState(body: Array(text.utf8)) }
         #expect(told(#"{"attempt":"a","state":"open","terminal":false}"#) == .open)
@@ -68,7 +72,7 @@ struct ScheduleTests {
             told("<Redirect method=\"POST\">\(ToldState.targetStart)verified/3</Redirect>")
                 == .ended(.verified)
         )
-        #expect(told("<Response><Gather input=\"dtmf\"></Gather></Response>") == .open)
+        #expect(told("<Response><Gather action=\"../twilio/a?step=1\"/></Response>") == .open)
         #expect(told("") == .nothing)
     }
 }

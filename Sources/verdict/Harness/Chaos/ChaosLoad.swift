@@ -19,7 +19,7 @@ final class ChaosLoad {
 
     private let loop: HarnessLoop
     private let settings: Settings
-    private let requests: HarnessRequests
+    private let requests: ScriptRequests
     private let nodes: Int
     private(set) var history = History()
     /// The platforms of each region, in the order of the nodes: their nearest is the node of theirs.
@@ -53,7 +53,7 @@ final class ChaosLoad {
     init(
         _ loop: HarnessLoop,
         _ settings: Settings,
-        _ requests: HarnessRequests,
+        _ requests: ScriptRequests,
         addresses: [ResolvedAddress],
         regions: [String]
     ) {
@@ -311,7 +311,7 @@ final class ChaosLoad {
             let query = isLocal ? "?consistency=local" : ""
             let reader = readers[0]
             reader.send(
-                requests.get("/v1/attempts/\(name)\(query)", node: node),
+                requests.plain.get("/v1/attempts/\(name)\(query)", node: node),
                 to: node,
                 patience: settings.patience
             ) { [weak self] end, sent, ended in

@@ -32,7 +32,7 @@ final class ChaosRun: HarnessRun {
     let loop: HarnessLoop
     private let nodes: ChaosNodes
     private let receiver: WebhookReceiver
-    private let requests: HarnessRequests
+    private let requests: ScriptRequests
     private let addresses: [ResolvedAddress]
     private let schedule: FaultSchedule
     private let progress = ChaosProgress()
@@ -60,7 +60,7 @@ final class ChaosRun: HarnessRun {
             secretLines: [receiver.secrets]
         )
         nodes = try ChaosNodes(loop, cluster)
-        requests = try HarnessRequests(cluster.file)
+        requests = try ScriptRequests(cluster.file, keys: cluster.attemptKeys())
         addresses = cluster.addresses
         var random = ChaosRandom(seed: settings.seed, stream: "disk")
         schedule = FaultSchedule(
@@ -84,8 +84,8 @@ final class ChaosRun: HarnessRun {
                 + schedule.text
         )
         for node in nodes.nodes { try nodes.start(node) }
-        let monitor = ClusterMonitor(loop, requests, addresses: addresses)
-        let outcomes = ChaosOutcomes(loop, requests, receiver, addresses: addresses)
+        let monitor = ClusterMonitor(loop, requests.plain, addresses: addresses)
+        let outcomes = ChaosOutcomes(loop, requests.plain, receiver, addresses: addresses)
         guard try run(seconds: 30, { monitor.allReady && outcomes.isReady }) else {
             throw CommandFailure(.no, "the nodes are not ready: \(nodes.cluster.lastLines)")
         }

@@ -6,7 +6,7 @@ import Reactor
 final class ChaosSweep {
     private let loop: HarnessLoop
     private let load: ChaosLoad
-    private let requests: HarnessRequests
+    private let requests: ScriptRequests
     private let client: HarnessClient
     private let number: Int
     private let nodes: Int
@@ -22,7 +22,7 @@ final class ChaosSweep {
     init(
         _ loop: HarnessLoop,
         _ load: ChaosLoad,
-        _ requests: HarnessRequests,
+        _ requests: ScriptRequests,
         addresses: [ResolvedAddress]
     ) {
         self.loop = loop
@@ -170,7 +170,7 @@ final class ChaosSweep {
 
     private func get(_ path: String, _ node: Int, _ then: @escaping (Response?) -> Void) {
         client.send(
-            requests.get(path + "?consistency=local", node: node),
+            requests.plain.get(path + "?consistency=local", node: node),
             to: node,
             patience: ChaosSweep.patience
         ) { [weak self] end, _, _ in

@@ -1,4 +1,3 @@
-import Chaos
 import Digest
 
 /// The bytes of a run's requests.
@@ -26,43 +25,7 @@ struct HarnessRequests {
         ownForm("POST", "/v1/cluster/leader", node, "{\"node\":\(target)}", token: tokens.operate)
     }
 
-    func open(_ script: AttemptScript, node: Int) -> [UInt8] {
-        let targets = Outcome.allCases.map {
-            "\"\($0.rawValue)\":\"\(ToldState.targetStart)\($0.rawValue)/\(script.number)\""
-        }
-        let body = """
-            {"flow":"chaos","subject":"user-\(script.number)","expires_in":\(script.expiresIn),\
-            "challenge":{"digits":"\(AttemptScript.rightDigits)","max_tries":\(script.maxTries)},\
-            "targets":{\(targets.joined(separator: ","))}}
-            """
-        return ownForm("PUT", "/v1/attempts/\(script.name)", node, body)
-    }
-
-    func post(_ post: Int, of script: AttemptScript, node: Int) -> [UInt8] {
-        let scripted = script.posts[post]
-        let path = "/v1/attempts/\(script.name)/callbacks"
-        switch scripted.event {
-        case .outcome(let outcome):
-            return ownForm(
-                "POST",
-                path,
-                node,
-                #"{"event":"outcome","outcome":"\#(outcome.rawValue)","channel":"app"}"#,
-                key: "app-\(outcome.rawValue)"
-            )
-        case .cancel:
-            return ownForm(
-                "POST",
-                path,
-                node,
-                #"{"event":"cancel","channel":"app"}"#,
-                key: "app-cancel"
-            )
-        default: return twilio(scripted, script, node)
-        }
-    }
-
-    private func ownForm(
+    func ownForm(
         _ method: String,
         _ path: String,
         _ node: Int,
@@ -76,35 +39,6 @@ struct HarnessRequests {
         if let key { text += "Idempotency-Key: \"\(key)\"\r\n" }
         text += "Content-Length: \(body.utf8.count)\r\n\r\n\(body)"
         return Array(text.utf8)
-    }
-
-    private func twilio(_ post: ScriptedPost, _ script: AttemptScript, _ node: Int) -> [UInt8] {
-        var query = ""
-        // In the order of their names, as they are signed.
-        var form = [
-            ("AccountSid", HarnessRequests.account), ("CallSid", script.callName(post.call)),
-        ]
-        func progress(_ status: String, _ sequence: Int) {
-            form.append(("CallStatus", status))
-            form.append(("CallbackSource", "call-progress-events"))
-            form.append(("SequenceNumber", "\(sequence)"))
-        }
-        switch post.event {
-        case .initiated: progress("initiated", 0)
-        case .ringing: progress("ringing", 1)
-        case .answered: progress("in-progress", 2)
-        case .ended(let status): progress(status, 3)
-        case .voice: form.append(("CallStatus", "in-progress"))
-        case .poll(let number):
-            form.append(("CallStatus", "in-progress"))
-            query = "?poll=\(number)"
-        case .digits(let step, let isRight):
-            form.append(("CallStatus", "in-progress"))
-            form.append(("Digits", isRight ? AttemptScript.rightDigits : "00000\(step)"))
-            query = "?step=\(step)"
-        case .outcome, .cancel: break
-        }
-        return signed("/v1/callbacks/twilio/\(script.name)\(query)", form, node)
     }
 
     /// Opens an attempt that nobody decides.

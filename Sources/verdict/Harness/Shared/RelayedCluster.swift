@@ -1,5 +1,7 @@
 import FoundationEssentials
+import Providers
 import Reactor
+import Server
 
 /// A cluster of real node processes on loopback, with a relay for each direction between two nodes.
 final class RelayedCluster {
@@ -42,6 +44,12 @@ final class RelayedCluster {
 
     var directory: String { local.directory }
     var count: Int { file.nodes.count }
+
+    func attemptKeys() throws(CommandFailure) -> AttemptKeys {
+        do { return AttemptKeys(try Secrets.load(local.secretsFile).digestKey) } catch {
+            throw CommandFailure(wrapping: error)
+        }
+    }
 
     /// A base port below the ephemeral range whose HTTP and peer ports are all unused.
     private static func freeBasePort(nodes: Int) throws(CommandFailure) -> Int {

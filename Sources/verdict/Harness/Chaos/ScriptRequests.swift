@@ -1,0 +1,104 @@
+import Chaos
+import HTTP
+import Providers
+import Reactor
+import Verification
+
+/// The requests of scripted attempts, each call's as its platform sends them.
+///
+/// A script sends steps in any order, without having seen their documents, so it makes their URLs' tokens itself.
+struct ScriptRequests {
+    let plain: HarnessRequests
+    private let nodes: [ClusterFile.Node]
+    private let keys: AttemptKeys
+    private let basicCredentials: String?
+    private var platforms: [ScriptedPlatform: any PlatformClient] = [:]
+
+    init(_ file: ClusterFile, keys: AttemptKeys) throws(CommandFailure) {
+        plain = try HarnessRequests(file)
+        nodes = file.nodes
+        self.keys = keys
+        basicCredentials = file.providers?.bandwidth.map { "\($0.username):\($0.password)" }
+        for platform in ScriptedPlatform.allCases {
+            platforms[platform] = try file.platform(named: platform.rawValue)
+        }
+    }
+
+    func open(_ script: AttemptScript, node: Int) -> [UInt8] {
+        let targets = Chaos.Outcome.allCases.map {
+            "\"\($0.rawValue)\":\"\(ToldState.targetStart)\($0.rawValue)/\(script.number)\""
+        }
+        let body = """
+            {"flow":"chaos","subject":"user-\(script.number)","expires_in":\(script.expiresIn),\
+            "challenge":{"digits":"\(AttemptScript.rightDigits)","max_tries":\(script.maxTries)},\
+            "targets":{\(targets.joined(separator: ","))}}
+            """
+        return plain.ownForm("PUT", "/v1/attempts/\(script.name)", node, body)
+    }
+
+    func post(_ post: Int, of script: AttemptScript, node: Int) -> [UInt8] {
+        let scripted = script.posts[post]
+        let path = "/v1/attempts/\(script.name)/callbacks"
+        switch scripted.event {
+        case .outcome(let outcome):
+            return plain.ownForm(
+                "POST",
+                path,
+                node,
+                #"{"event":"outcome","outcome":"\#(outcome.rawValue)","channel":"app"}"#,
+                key: "app-\(outcome.rawValue)"
+            )
+        case .cancel:
+            return plain.ownForm(
+                "POST",
+                path,
+                node,
+                #"{"event":"cancel","channel":"app"}"#,
+                key: "app-cancel"
+            )
+        default: return callback(scripted, script, node)
+        }
+    }
+
+    private func callback(_ post: ScriptedPost, _ script: AttemptScript, _ node: Int) -> [UInt8] {
+        let (platform, call) = (script.platform(of: post.call), script.callName(post.call))
+        var query: [String] = []
+        let kind: CallEvent.Kind
+        switch post.event {
+        case .initiated: kind = .status(.initiated)
+        case .ringing: kind = .status(.ringing)
+        case .answered: kind = .status(.answered)
+        case .ended(let status): kind = .status(.ended(EndStatus(name: status) ?? .noAnswer))
+        case .voice, .outcome, .cancel: kind = .first
+        case .poll(let number): (kind, query) = (.redirect, ["poll=\(number)"])
+        case .digits(let step, let isRight):
+            (kind, query) = (
+                .gathered(isRight ? AttemptScript.rightDigits : "00000\(step)"), ["step=\(step)"]
+            )
+        }
+        let event = CallEvent(kind: kind, call: call, time: Clock.wallMilliseconds())
+        guard let client = platforms[platform] else {
+            fatalError("invariant broken: no client for \(platform)")
+        }
+        if platform == .vxml, kind != .first { query.append("c=\(call)") }
+        if client.needsURLToken {
+            query.append(
+                "t=" + keys.urlToken(of: AttemptID(script.name), step: query.joined(separator: "&"))
+            )
+        }
+        if platform == .vxml, event.status != nil { query.append("event=hangup") }
+        let path = "/v1/callbacks/\(client.name)/\(script.name)"
+        let url = CallURL(
+            origin: nodes[node].public,
+            target: query.isEmpty ? path : "\(path)?\(query.joined(separator: "&"))"
+        )
+        guard
+            let request = client.request(
+                for: event,
+                to: CallLink(url, credentials: basicCredentials),
+                now: event.time
+            )
+        else { fatalError("invariant broken: \(platform) does not report \(post.event)") }
+        return request.bytes(host: nodes[node].host)
+    }
+}
