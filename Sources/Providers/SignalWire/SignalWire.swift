@@ -5,10 +5,11 @@ package import HTTP
 package struct SignalWireProvider: Provider {
     package static let name = "signalwire"
 
-    /// SignalWire waits 5 s by default.
+    /// SignalWire waits 5 s by default, and documents only an absolute URL for a gather's action.
     package let traits = ProviderTraits(
         maxHoldSeconds: 3,
         authentication: .signedURL,
+        needsAbsoluteURLs: true,
         hasFallbackURL: true,
         takesConnectionOverrides: true
     )
@@ -31,13 +32,17 @@ package struct SignalWireProvider: Provider {
             throw .unsupportedType(expected: "application/x-www-form-urlencoded")
         }
         guard let signature = Base64.decode(text) else { throw .unauthenticated(.malformedHeader) }
-        guard let signer = sha1Keys.signer(of: signature, at: context.origins, tail: tail) else {
-            throw .unauthenticated(.signatureMismatch)
+        for origin in context.origins {
+            guard let signer = sha1Keys.signer(of: signature, at: [origin], tail: tail) else {
+                continue
+            }
+            if request.method != .get { try TwilioSignature.checkBoundary(form) }
+            var report = try TwilioRequest(request: request, form: form, level: context.level)
+                .read(signer: signer)
+            report.origin = origin
+            return report
         }
-        if request.method != .get { try TwilioSignature.checkBoundary(form) }
-        return try TwilioRequest(request: request, form: form, level: context.level).read(
-            signer: signer
-        )
+        throw .unauthenticated(.signatureMismatch)
     }
 
     package func render(_ script: CallScript) -> Response { TwiML.response(script) }

@@ -6,8 +6,12 @@ internal import Verification
 package struct TelnyxProvider: Provider {
     package static let name = "telnyx"
 
-    /// Telnyx documents no read timeout for TeXML, so holds are short.
-    package let traits = ProviderTraits(maxHoldSeconds: 3, authentication: .credentialsAndToken)
+    /// Telnyx documents neither a read timeout nor relative URLs for TeXML.
+    package let traits = ProviderTraits(
+        maxHoldSeconds: 3,
+        authentication: .credentialsAndToken,
+        needsAbsoluteURLs: true
+    )
     private let keys: [(key: Ed25519.PublicKey, name: String)]
 
     package init(publicKeys: [Ed25519.PublicKey]) {
