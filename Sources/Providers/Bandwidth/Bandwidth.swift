@@ -101,12 +101,22 @@ package struct BandwidthProvider: Provider {
         }
     }
 
+    /// Bandwidth has its own names for a few locales; any other language needs a voice.
+    private static func locale(of language: String) -> String? {
+        let parts = language.lowercased().split(separator: "-").map(String.init)
+        return switch parts.first ?? "" {
+        case "en": parts.contains("gb") ? "en_UK" : "en_US"
+        case "es": parts.contains("mx") ? "es_MX" : "es"
+        case "de", "fr", "it", "ja", "ru": parts.first
+        default: nil
+        }
+    }
+
     package func render(_ script: CallScript) -> Response {
         func speak(_ speech: Speech, _ xml: inout XMLText) {
-            let locale = String(speech.language.map { $0 == "-" ? "_" : $0 })
             xml.element(
                 "SpeakSentence",
-                ["locale": locale, "voice": speech.voiceName],
+                ["locale": Self.locale(of: speech.language), "voice": speech.voiceName],
                 text: speech.text
             )
         }

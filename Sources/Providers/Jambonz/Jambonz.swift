@@ -107,6 +107,9 @@ package struct JambonzProvider: Provider {
                 json.member("input", listOf: "digits")
                 json.member("numDigits", gather.digits)
                 json.member("timeout", gather.timeout ?? 10)
+                // Without both, `timeout` limits the whole entry and a short one is taken for silence.
+                json.member("minDigits", UInt8(1))
+                json.member("interDigitTimeout", gather.timeout ?? 10)
                 if !gather.takesSymbols { json.member("finishOnKey", "#") }
                 json.member("dtmfBargein", true)
                 json.member("actionHook", gather.action)

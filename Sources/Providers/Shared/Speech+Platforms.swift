@@ -7,7 +7,7 @@ extension Speech {
 
     /// For platforms that take text as SSML or as an audio source if it begins like one, as a variable could make it.
     var plainText: String {
-        let start = text.utf8.drop { $0 == UInt8(ascii: " ") }
+        let start = text.utf8.drop { $0 <= UInt8(ascii: " ") }
         return start.first == UInt8(ascii: "<") || start.starts(with: "silence_stream".utf8)
             ? ". " + text : text
     }

@@ -46,14 +46,32 @@ enum NCCO {
     }
 
     private static func talk(_ speech: Speech, bargeIn: Bool = false, _ json: inout JSONText) {
-        json.object {
-            $0.member("action", "talk")
-            $0.member("text", speech.plainText)
-            $0.member("language", speech.language)
-            // Vonage numbers the voices of each language.
-            if let style = UInt8(speech.voice) { $0.member("style", style) }
-            if bargeIn { $0.member("bargeIn", true) }
+        var part = speech
+        for text in parts(of: speech.text) {
+            part.text = text
+            json.object {
+                $0.member("action", "talk")
+                $0.member("text", part.plainText)
+                $0.member("language", speech.language)
+                // Vonage numbers the voices of each language.
+                if let style = UInt8(speech.voice) { $0.member("style", style) }
+                if bargeIn { $0.member("bargeIn", true) }
+            }
         }
+    }
+
+    /// A `talk` has at most 1,500 characters, which variables can exceed; parts end at a space if they can.
+    private static func parts(of text: String) -> [String] {
+        let limit = 1400
+        var parts: [String] = []
+        var rest = Array(text.unicodeScalars)[...]
+        while !rest.isEmpty {
+            var part = rest.prefix(limit)
+            if rest.count > limit, let space = part.lastIndex(of: " ") { part = part[...space] }
+            parts.append(String(String.UnicodeScalarView(part)))
+            rest = rest[part.endIndex...]
+        }
+        return parts
     }
 
     private static func post(to url: String, _ json: inout JSONText) {
