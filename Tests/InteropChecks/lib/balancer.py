@@ -146,6 +146,9 @@ def check_private_paths(client: Client) -> None:
     for path in [*paths.split(), "/v1/backups/..%2fattempts%2fa"]:
         assert client.send("GET", path, {})[0] == 404, path
     assert set(client.responses) == {None}, "a private path reached a node"
+    # Relative URLs lead here. The URL token must stay out of the log, like the code that stands in for it.
+    for platform in ("twilio", "bandwidth", "vxml"):
+        assert client.send("POST", f"/v1/{platform}/va_first?t={CODE}", {})[0] in (400, 401, 403), platform
 
 
 def check_waiting(cluster: Cluster, tls: ssl.SSLContext) -> None:
