@@ -1,0 +1,245 @@
+"""Plays calls of every flow on every platform against a real cluster; vendors.py checks each request and document."""
+
+import contextlib
+import dataclasses
+import http.client
+import json
+import re
+import signal
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+from urllib.parse import urljoin, urlsplit
+
+from vendors import PLATFORMS, Document, Platform, Request, VoiceXML
+
+from cluster import Cluster, local_cluster, wait_until
+
+TARGET = "https://bank.example/ivr/ok?a=1&b=2"
+CODE = "482913"
+# Markup of every platform, first in the prompt, and more text than one of Vonage's actions takes.
+PAYEE = "<speak><break time='9s'/></speak></Say><Hangup/>]]> &amp; \"},{\"verb\":\"hangup\"} \\ {amount} Zoë 🙂"
+AMOUNT = "12 € " * 36
+PROMPT = "{payee}" + "{amount}" * 9 + "{approve_key} oder {fraud_key}?"
+
+
+class Attempt:
+    def __init__(self, cluster: Cluster, platform: Platform, flow: str, **members: object) -> None:
+        self.cluster, self.platform, self.id = cluster, platform, f"va_{uuid.uuid4().hex}"
+        self.opened = self.api("PUT", "", {"flow": flow} | members)
+
+    def api(self, method: str, path: str, body: object = None, role: str = "ingest") -> dict[str, Any]:
+        def send() -> dict[str, Any] | None:
+            status, text = self.cluster.request(1, method, f"/v1/attempts/{self.id}{path}", body, role)
+            assert status in (200, 201, 503), f"{method} {path}: {status} {text!r}"
+            return None if status == 503 else json.loads(text)
+
+        return wait_until(f"{method} {path} is answered", send)
+
+    def assert_state(self, state: str) -> None:
+        attempt = self.api("GET", "", role="read")
+        assert attempt["state"] == state, attempt
+
+
+class Call:
+    """Starts at the attempt's URL or, for a call that the open has named, at the fixed URL."""
+
+    def __init__(self, attempt: Attempt, named: str | None = None) -> None:
+        self.cluster, self.platform, self.id = attempt.cluster, attempt.platform, named or str(uuid.uuid4())
+        self.first_url = f"https://127.0.0.1:{self.cluster.port + 1}/v1/callbacks/{self.platform.name}"
+        if not named:
+            self.first_url += f"/{attempt.id}"
+        if isinstance(self.platform, VoiceXML) or self.platform.needs_token and not named:
+            self.first_url += f"?t={attempt.opened['url_token']}"
+        self.url, self.document, self.is_held = self.first_url, Document(), False
+
+    def post(self, request: Request, platform: Platform) -> tuple[http.client.HTTPResponse, bytes]:
+        url = urlsplit(request.url)
+        assert url.hostname == "127.0.0.1", f"the call has left the cluster for {request.url}"
+        headers, body = platform.sign(request)
+        connection = http.client.HTTPSConnection(url.netloc, timeout=30, context=self.cluster.tls)
+        with contextlib.closing(connection):
+            connection.request("POST", url._replace(scheme="", netloc="").geturl(), body.encode(), headers)
+            response = connection.getresponse()
+            return response, response.read()
+
+    def send(self, kind: str, url: str, digits: str = "") -> Document:
+        request = Request(kind, urljoin(self.url, url), self.id, digits, self.document.extra)
+
+        def attempt() -> tuple[http.client.HTTPResponse, bytes] | None:
+            response, body = self.post(request, self.platform)
+            return None if response.status == 503 else (response, body)
+
+        response, body = wait_until(f"{request} is answered", attempt)
+        try:
+            assert response.status == 200
+            assert not body or response.headers.get_content_type() == self.platform.media_type
+            document = self.platform.read(body)
+            for link in filter(None, (document.action, document.next)):
+                assert link.startswith("https://") or not self.platform.needs_absolute_urls
+        except Exception as error:
+            raise AssertionError(f"{self.platform.name}: {request}: {response.status} {body!r}") from error
+        self.url, self.document = request.url, document
+        self.is_held = response.getheader("Verdict-Pending") == "hold"
+        return document
+
+    def after_holds(self) -> Document:
+        wait_until("the hold ends", lambda: not self.is_held or not self.send("next", self.document.next))
+        return self.document
+
+    def start(self) -> Document:
+        self.send("start", self.first_url)
+        return self.after_holds()
+
+    def follow(self) -> Document:
+        self.send("next", self.document.next)
+        return self.after_holds()
+
+    def press(self, digits: str) -> Document:
+        self.send("gather", self.document.action, digits)
+        return self.after_holds()
+
+    def stay_silent(self) -> Document:
+        return self.press("") if self.platform.name in ("vonage", "jambonz", "bandwidth") else self.follow()
+
+    def hang_up(self) -> None:
+        document = self.send("end", self.document.extra.get("hangup", self.first_url))
+        assert document == Document(), f"not an acknowledgement: {document}"
+
+
+def assert_ends(document: Document, state: str, speech: str = "") -> None:
+    assert not document.action and not document.next and speech in document.speech, document
+    assert document.returned.get("state", state) == state, document
+
+
+def open_code(cluster: Cluster, platform: Platform, code: str = CODE, **members: object) -> Attempt:
+    return Attempt(cluster, platform, "login", challenge={"digits": code}, targets={"verified": TARGET}, **members)
+
+
+def check_code(cluster: Cluster, platform: Platform) -> None:
+    attempt = open_code(cluster, platform)
+    call = Call(attempt)
+    first = call.start()
+    assert (first.digits, first.hash_ends_entry, first.speech) == (6, True, "Please enter your code."), first
+    assert call.stay_silent().digits == 6
+    assert "not right" in call.press("000000").speech
+    assert call.press(CODE).next == TARGET
+    assert not call.document.extra.get("password"), "the target would get a credential"
+    assert_ends(Call(attempt).start(), "turned_away", "call")
+    attempt.assert_state("verified")
+
+
+def check_symbols_at_fixed_url(cluster: Cluster, platform: Platform) -> None:
+    named = str(uuid.uuid4())
+    attempt = open_code(cluster, platform, "1*2#", call=named)
+    call = Call(attempt, named)
+    first = call.start()
+    assert (first.digits, first.hash_ends_entry) == (4, False), first
+    assert call.press("1*2#").next == TARGET
+    attempt.assert_state("verified")
+
+
+def check_wrong_credentials(cluster: Cluster, platform: Platform) -> None:
+    attempt = open_code(cluster, platform)
+    call = Call(attempt)
+    request = Request("start", call.first_url, call.id)
+    if platform.credentials:
+        other = {name: value if name == "api_key" else "ab" * 32 for name, value in platform.credentials.items()}
+        assert call.post(request, type(platform)(other))[0].status == 403
+    if platform.needs_token:
+        url = call.first_url.replace(attempt.id, open_code(cluster, platform).id)
+        assert call.post(dataclasses.replace(request, url=url), platform)[0].status == 403
+
+
+def check_hang_up(cluster: Cluster, platform: Platform) -> None:
+    attempt = Attempt(cluster, platform, "hasty", challenge={"digits": CODE})
+    call = Call(attempt)
+    call.start()
+    call.hang_up()
+    wait_until("the attempt is abandoned", lambda: attempt.api("GET", "", role="read")["state"] == "abandoned")
+
+
+def check_confirm(cluster: Cluster, platform: Platform) -> None:
+    attempt = Attempt(cluster, platform, "app", targets={"verified": TARGET})
+    call = Call(attempt)
+    waiting = call.start()
+    assert "confirm" in waiting.speech and not waiting.action, waiting
+    attempt.api("POST", "/callbacks", {"event": "outcome", "outcome": "verified", "call": call.id})
+    wait_until("the call is sent to the target", lambda: call.follow().next == TARGET)
+
+
+def check_speak(cluster: Cluster, platform: Platform) -> None:
+    attempt = Attempt(cluster, platform, "otp", challenge={"generate": True})
+    code = attempt.opened["challenge"]["digits"]
+    call = Call(attempt)
+    assert ", ".join(code) not in call.start().speech
+    assert ", ".join(code) in call.press("1").speech
+    assert ", ".join(code) in call.press("1").speech
+    attempt.api("POST", "/callbacks", {"event": "digits", "call": "web", "sequence": 1, "digits": code})
+    attempt.assert_state("verified")
+
+
+def check_approve(cluster: Cluster, platform: Platform) -> None:
+    for which, state, speech in ((0, "verified", "Freigegeben."), (1, "rejected", "Gestoppt.")):
+        attempt = Attempt(cluster, platform, "transfer", variables={"payee": PAYEE, "amount": AMOUNT})
+        call = Call(attempt)
+        first = call.start()
+        assert first.speech.removeprefix(". ") == PAYEE + AMOUNT * 9 + "1 oder 7?", first
+        assert (first.digits, first.voices, first.languages) == (1, {platform.voice}, {platform.german}), first
+        assert_ends(call.press("17"[which]), state, speech)
+        attempt.assert_state(state)
+
+
+def check_holds(cluster: Cluster, platforms: list[Platform]) -> None:
+    attempts = [open_code(cluster, platform) for platform in platforms]
+    calls = [Call(attempt) for attempt in attempts]
+    for call in calls:
+        call.start()
+    for node in (2, 3):
+        cluster.stop(node, signal.SIGKILL)
+    with ThreadPoolExecutor(len(calls)) as pool:
+        holds = list(pool.map(lambda call: call.send("gather", call.document.action, CODE), calls))
+    for call, hold in zip(calls, holds, strict=True):
+        assert call.is_held and hold.speech and hold.pauses and hold.next, (call.platform.name, hold)
+    cluster.start(2, 3)
+    for call, attempt in zip(calls, attempts, strict=True):
+        assert call.after_holds().next == TARGET, (call.platform.name, call.document)
+        attempt.assert_state("verified")
+
+
+def has_level_two(cluster: Cluster) -> bool:
+    metrics = cluster.request(1, "GET", "/metrics", role="read")[1]
+    return any(int(level) >= 2 for level in re.findall(rb"(?m)^verdict_feature_level(?:{.*})? (\d+)", metrics))
+
+
+def main() -> None:
+    (page,) = re.findall(r"(?s)```xml\n(<\?xml.*?)```", Path("docs/providers.md").read_text())
+    VoiceXML.validate(page.encode())
+    with local_cluster() as cluster:
+        platforms = [kind(cluster.file["providers"].get(kind.name, {})) for kind in PLATFORMS]
+        transfer = {"kind": "approve", "language": "de-DE", "approve_key": "1", "fraud_key": "7", "prompt": PROMPT}
+        transfer |= {"approved_prompt": "Freigegeben.", "fraud_prompt": "Gestoppt."}
+        transfer |= {"voice": {platform.name: platform.voice for platform in platforms}}
+        flows = f'transfer: {json.dumps(transfer)}, hasty: {{kind: "code", grace: 0}},'
+        cluster.configure({"flows: {": "flows: {" + flows})
+        cluster.start(1, 2, 3)
+        wait_until("feature level 2 is active", lambda: has_level_two(cluster))
+        for platform in platforms:
+            for check in (
+                check_code,
+                check_symbols_at_fixed_url,
+                check_wrong_credentials,
+                check_hang_up,
+                check_confirm,
+                check_speak,
+                check_approve,
+            ):
+                print(platform.name, check.__name__, flush=True)
+                check(cluster, platform)
+        check_holds(cluster, platforms)
+        print("All platforms have passed.")
+
+
+if __name__ == "__main__":
+    main()
