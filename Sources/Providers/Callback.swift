@@ -29,8 +29,9 @@ package struct NormalizedCallback: Sendable {
     package var answeredBy: AnsweredBy?
     /// Tells the callback's key from that of the plain event.
     package var label: String?
-    /// The platform sent the call here because a URL that is not Verdict's failed.
-    package var isFallback = false
+    /// Set if the platform sent the call here because a URL that is not Verdict's failed: the start of its hash.
+    var failedURLHash: String?
+    package var isFallback: Bool { failedURLHash != nil }
     /// The request came to the fallback URL, so an error status would end the call.
     package var isLastResort = false
     /// It is about something else than the call's progress, such as a recording; it is only acknowledged.

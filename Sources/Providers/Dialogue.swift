@@ -115,6 +115,10 @@ package struct Dialogue {
             query.append(("digest", Hex.string(digits)))
             if let shape = received.shape { query.append(("shape", "\(shape.rawValue)")) }
         }
+        // Without the attempt, one of its own URLs cannot be told from a target.
+        if callback != nil, let hash = received.failedURLHash {
+            query.append((StepQuery.failed, hash))
+        }
         let before = received.hold?.count ?? 0
         let history = HoldHistory(
             count: before + 1,

@@ -111,17 +111,21 @@ private struct CallbackReader {
             return entry
         }
         guard let query = try ownQuery() else {
-            var callback = NormalizedCallback(
-                call: report.call,
-                event: .answered,
-                wantsDocument: true
-            )
-            callback.isFallback = true
-            let failed = SHA256.hash(of: report.failedURL ?? [])
-            callback.label = "fallback-" + Hex.string(Array(failed.prefix(4)))
-            return callback
+            return fallback(hash: SHA256.hash(of: report.failedURL ?? []))
         }
-        return try step(query)
+        guard let hash = query.first(StepQuery.failed).flatMap({ Hex.decode($0) }),
+            let hold = query.first("held").flatMap(HoldHistory.init)
+        else { return try step(query) }
+        var callback = fallback(hash: hash)
+        callback.hold = hold
+        return callback
+    }
+
+    private func fallback(hash: [UInt8]) -> NormalizedCallback {
+        var callback = NormalizedCallback(call: report.call, event: .answered, wantsDocument: true)
+        let text = Hex.string(Array(hash.prefix(4)))
+        (callback.failedURLHash, callback.label) = (text, "fallback-" + text)
+        return callback
     }
 
     /// The query of the URL that the call was sent to; `nil` if that URL has failed and is not this attempt's.

@@ -7,7 +7,9 @@ enum StepQuery {
     /// The call's ID, for a platform that does not send it.
     static let call = "c"
     static let token = "t"
-    private static let names = ["step", "silent", "poll", "digest", "shape", "held", call]
+    /// For a held request to the fallback URL: the start of the hash of the URL that failed.
+    static let failed = "failed"
+    private static let names = ["step", "silent", "poll", "digest", "shape", "held", failed, call]
 
     static func parse(_ query: Substring?) throws(CallbackError) -> Form {
         do throws(FormError) { return try Form(query: query) } catch {
