@@ -23,9 +23,8 @@ package struct PlivoProvider: Provider {
         -> CallReport
     {
         // The first is by the account that owns the call, the second by its main account.
-        let lists = ["x-plivo-signature-v3", "x-plivo-signature-ma-v3"].compactMap(
-            request.headers.firstBytes
-        )
+        let lists = try ["x-plivo-signature-v3", "x-plivo-signature-ma-v3"]
+            .filter { request.headers.count($0) > 0 }.map(request.headers.credential)
         guard !lists.isEmpty else { throw .unauthenticated(.missingHeader) }
         let nonce = try request.headers.credential("x-plivo-signature-v3-nonce")
         let signatures = lists.flatMap { $0.split(separator: UInt8(ascii: ",")) }
