@@ -64,6 +64,19 @@ import Verification
         #expect(callback.sequence == nil && callback.occurredAt == nil)
     }
 
+    @Test("an unknown status or source is only acknowledged, and an unreadable time is dropped")
+    func tolerated() throws {
+        for form in [
+            Example.status("resting"), Example.status("Busy"),
+            Example.document([("CallbackSource", "elsewhere")]),
+        ] {
+            let callback = try receive(form)
+            #expect(callback.isIgnored && !callback.wantsDocument)
+        }
+        let busy = try receive(Example.status("busy", [("Timestamp", "yesterday")]))
+        #expect(busy.status == .busy && busy.occurredAt == nil)
+    }
+
     @Test("the voice URL is an answered call, without a number")
     func voiceURL() throws {
         let callback = try receive(Example.document())
@@ -122,11 +135,9 @@ import Verification
     func malformed() throws {
         #expect(try field([("AccountSid", Example.account)]) == "CallSid")
         #expect(try field([("CallSid", "")]) == "CallSid")
-        #expect(try field([("CallSid", "CA/1")]) == "CallSid")
-        #expect(try field([("CallSid", String(repeating: "a", count: 129))]) == "CallSid")
+        #expect(try field([("CallSid", "CA 1")]) == "CallSid")
+        #expect(try field([("CallSid", String(repeating: "a", count: 257))]) == "CallSid")
         #expect(try field(Example.document([("CallSid", "CA2")])) == "CallSid")
-        #expect(try field(Example.status("resting")) == "CallStatus")
-        #expect(try field(Example.status("Busy")) == "CallStatus")
         #expect(try field(Example.status("busy", [("CallStatus", "completed")])) == "CallStatus")
         #expect(
             try field(Array(Example.status("busy").filter { $0.0 != "CallStatus" })) == "CallStatus"
@@ -136,10 +147,6 @@ import Verification
                 try field(Example.status("busy", [("SequenceNumber", number)])) == "SequenceNumber"
             )
         }
-        #expect(try field(Example.status("busy", [("Timestamp", "yesterday")])) == "Timestamp")
-        #expect(
-            try field(Example.document([("CallbackSource", "elsewhere")])) == "CallbackSource"
-        )
         for digits in ["12a", "1 2", "d", "é", String(repeating: "1", count: 33)] {
             #expect(try field("?step=1", Example.document([("Digits", digits)])) == "Digits")
         }
