@@ -15,6 +15,14 @@ enum Example {
         return origin
     }
 
+    /// Splits a URL into the origin a node is configured with and the target it is asked for.
+    static func split(_ url: String) throws -> (origin: PublicOrigin, target: String) {
+        let parts = url.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false)
+        guard parts.count >= 3 else { throw ExampleError.notAURL(url) }
+        let text = parts.prefix(3).joined(separator: "/")
+        return (try origin(text), String(url.dropFirst(text.count)))
+    }
+
     static func provider(_ tokens: [String] = [token], accounts: [String] = []) throws
         -> TwilioProvider
     {

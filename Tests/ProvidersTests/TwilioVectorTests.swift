@@ -36,14 +36,6 @@ import Testing
         return try JSONDecoder().decode(File.self, from: Data(contentsOf: file)).cases
     }
 
-    /// Splits a URL into the origin a node is configured with and the target it is asked for.
-    func split(_ url: String) throws -> (origin: PublicOrigin, target: String) {
-        guard let slashes = url.range(of: "://"),
-            let slash = url[slashes.upperBound...].firstIndex(of: "/")
-        else { throw ExampleError.notAURL(url) }
-        return (try Example.origin(String(url[..<slash])), String(url[slash...]))
-    }
-
     func verdict(on vector: Vector, tokens: [String], method: String? = nil) throws -> String {
         let provider = try TwilioProvider(
             secrets: tokens.map { Secret($0) },
@@ -51,7 +43,7 @@ import Testing
                 TwilioSharedKey(id: $0.key, secret: Secret($0.value))
             }
         )
-        let (origin, target) = try split(vector.request.url)
+        let (origin, target) = try Example.split(vector.request.url)
         let request = Request(
             method: vector.request.method == "GET" ? .get : .post,
             target: target,
