@@ -1,0 +1,148 @@
+import Providers
+import Server
+import Testing
+import Verification
+
+@Suite("the platforms' secrets, and flows in several languages")
+struct ConfigurationPlatformTests {
+    private static let publicKey = "0EqyMnQrtKs6E2i9RhXk5tAiSrcaAWuvhSCjMsl3hzc="
+
+    private func flow(_ settings: String) throws -> (flow: FlowSettings, warnings: [String]) {
+        var lines = ConfigurationFixture.lines
+        lines[8] = "peer: '127.0.0.1:9101',"
+        lines[21] = "app: { \(settings) },"
+        let configuration = try ConfigurationFixture.read(lines)
+        let warnings = configuration.warnings(with: try SecretsFixture.read())
+        return (
+            try #require(configuration.flow(named: "app")),
+            warnings.map { String($0.split(separator: ": ")[1]) }
+        )
+    }
+
+    @Test("a platform is served only if it has an entry")
+    func entries() throws {
+        func names(_ entries: String) throws -> [String] {
+            var lines = SecretsFixture.lines
+            lines[7] = "providers: { \(entries)"
+            return try SecretsFixture.read(lines).providers.values.map { $0.name }.sorted()
+        }
+        #expect(try names("") == ["twilio"])
+        #expect(try names("vxml: { enabled: false },") == ["twilio"])
+        let all = """
+            signalwire: { secrets: ['signalwire-key-0001'] },
+            telnyx: { public_keys: ['\(Self.publicKey)', '\(String(repeating: "1a", count: 32))'] },
+            vonage: { accounts: [{ api_key: 'a1b2c3d', secrets: ['vonage-secret-0001'] }] },
+            plivo: { secrets: ['plivo-secret-0001', 'plivo-secret-0002'] },
+            jambonz: { secrets: ['jambonz-secret-0001'] },
+            bandwidth: { accounts: [{ username: 'user', passwords: ['bandwidth-pass-0001'] }] },
+            vxml: {},
+            """
+        #expect(try names(all) == providerNames.sorted())
+    }
+
+    @Test(
+        "a bad entry is named with its line, and no secret is quoted",
+        arguments: [
+            ("signalwire: {}", "signalwire.secrets"), ("plivo: { secrets: [] }", "plivo.secrets"),
+            ("jambonz: { secrets: ['hidden with spaces'] }", "jambonz.secrets[0]"),
+            ("jambonz: { secrets: ['hidden-secret-0001'], key: 1 }", "jambonz.key"),
+            ("telnyx: {}", "telnyx.public_keys"),
+            ("telnyx: { public_keys: [] }", "telnyx.public_keys"),
+            ("telnyx: { public_keys: ['hidden'] }", "telnyx.public_keys[0]"),
+            ("vonage: {}", "vonage.accounts"), ("vonage: { accounts: [] }", "vonage.accounts"),
+            (
+                "vonage: { accounts: [{ secrets: ['hidden-secret-0001'] }] }",
+                "vonage.accounts[0].api_key"
+            ),
+            ("vonage: { accounts: [{ api_key: 'a' }] }", "vonage.accounts[0].secrets"),
+            (
+                "bandwidth: { accounts: [{ username: 'a:b', passwords: ['hidden-secret-0001'] }] }",
+                "bandwidth.accounts[0].username"
+            ),
+            ("vxml: { enabled: 'yes' }", "vxml.enabled"), ("nexmo: {}", "nexmo"),
+        ]
+    )
+    func badEntries(entry: String, field: String) {
+        let findings = SecretsFixture.findings([8: "providers: { \(entry),"])
+        #expect(findings.hasPrefix("secrets.json5:8: providers.\(field): "))
+        #expect(!findings.contains("hidden") && !findings.contains("\n"))
+    }
+
+    @Test("a translation has its own prompts and voices, and the flow's other settings")
+    func translations() throws {
+        let (flow, warnings) = try flow(
+            """
+            kind: 'code', digits: 8, timeout: 20, voice: { vonage: '2', twilio: 'Polly.Joanna' },
+            hold_prompt: 'Hold on.',
+            languages: {
+              'de-DE': { prompt: 'Code?', hold_prompt: 'Moment.', voice: 'Vicki' },
+              'en-GB': { prompt: 'Your code, please.' },
+            }
+            """
+        )
+        #expect(
+            flow.definition.call?.voices == [
+                Variable(name: "twilio", value: "Polly.Joanna"),
+                Variable(name: "vonage", value: "2"),
+            ]
+        )
+        #expect(flow.translations.map(\.language) == ["de-DE", "en-GB"])
+        let german = try #require(flow.translations.first)
+        #expect(german.digits == 8 && german.call?.timeoutSeconds == 20)
+        #expect(german.call?.voices == [])
+        #expect(german.speech(.hold) == Speech("Moment.", language: "de-DE", voice: "Vicki"))
+        #expect(german.speech(.retry) == german.speech(.first))
+        #expect(german.speech(.error).language == "en-US" && german.speech(.error).voice.isEmpty)
+        #expect(
+            warnings
+                == ["retry", "incomplete", "other_call", "error"].map {
+                    "flows.app.languages.de-DE.\($0)_prompt"
+                }
+        )
+    }
+
+    @Test(
+        "a missing translation is reported only for prompts that the kind plays",
+        arguments: [
+            ("confirm", ["retry", "hold", "other_call", "error"]),
+            ("speak", ["hold", "other_call", "error", "code"]),
+            ("approve", ["hold", "other_call", "error", "approved", "fraud"]),
+        ]
+    )
+    func missingTranslations(kind: String, prompts: [String]) throws {
+        let warnings = try flow("kind: '\(kind)', language: 'fr-FR', prompt: 'Bonjour.'").warnings
+        #expect(warnings == prompts.map { "flows.app.\($0)_prompt" })
+    }
+
+    @Test("an approval has its keys, and repeats its request after another key")
+    func approve() throws {
+        let flow = try flow("kind: 'approve', prompt: 'Pay {sum}?', approve_key: '5'").flow
+        #expect(flow.call?.approveKey == "5" && flow.call?.fraudKey == "9")
+        #expect(flow.definition.speech(.retry).text == "Pay {sum}?")
+    }
+
+    @Test(
+        "a bad flow setting is named with its line",
+        arguments: [
+            ("kind: 'approve', approve_key: '12'", "approve_key"),
+            ("kind: 'approve', fraud_key: '#'", "fraud_key"),
+            ("kind: 'approve', approve_key: '9'", "fraud_key"),
+            ("kind: 'code', approve_key: '1'", "approve_key"),
+            ("kind: 'speak', prompt: 'It is {code}.'", "prompt"),
+            ("kind: 'speak', hold_prompt: 'It is {code}.'", "hold_prompt"),
+            ("kind: 'speak', code_prompt: 'Listen.'", "code_prompt"),
+            ("kind: 'speak', languages: { de: { prompt: '{code}' } }", "languages.de.prompt"),
+            ("kind: 'code', voice: { nexmo: 'a' }", "voice.nexmo"),
+            ("kind: 'code', voice: { plivo: 'a<' }", "voice.plivo"),
+            ("kind: 'code', languages: { de: {} }", "languages.de.prompt"),
+            ("kind: 'code', languages: { de_DE: { prompt: 'a' } }", "languages.de_DE"),
+            ("kind: 'code', languages: { 'EN-us': { prompt: 'a' } }", "languages.EN-us"),
+            ("kind: 'code', languages: { de: { prompt: 'a', digits: 4 } }", "languages.de.digits"),
+        ]
+    )
+    func badFlows(settings: String, field: String) {
+        let findings = ConfigurationFixture.findings([22: "app: { \(settings) },"])
+        #expect(findings.hasPrefix("node-1.json5:22: flows.app.\(field): "))
+        #expect(!findings.contains("\n"))
+    }
+}
