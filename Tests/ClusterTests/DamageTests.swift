@@ -134,7 +134,13 @@ extension ClusterTests {
                 try eventually("the damage is found") {
                     try cluster.log(2).contains("a sealed log segment is corrupt")
                 }
-                try eventually("the segment is made again") { try !files.evidence().isEmpty }
+                // The corrupt file is moved aside before the new one gets its name.
+                try eventually("the segment is made again") {
+                    try !files.evidence().isEmpty
+                        && FileManager.default.fileExists(
+                            atPath: "\(files.directory)/log-0000000000000001.seg"
+                        )
+                }
                 #expect(try !cluster.log(2).contains("neither votes nor acknowledges"))
                 // What was in it is there, without the others.
                 let timeline = try cluster.timeline("stream-1", at: 2, isLocal: true)
