@@ -33,7 +33,7 @@ extension AttemptRecord {
 
     /// A person who has heard the code may hang up before typing it, so the call's end starts no grace time.
     var hasSpokenCode: Bool {
-        flow.definition.kind == .speak && callbacks.contains { $0.check == .keyPress }
+        flow.definition.kind == .speak && callbacks.contains { $0.reply == .speak }
     }
 
     var generatedCode: GeneratedCode? {
@@ -41,9 +41,17 @@ extension AttemptRecord {
         return codeShape.map { GeneratedCode(salt: salt, length: $0.length) }
     }
 
-    /// Whether a repeated open asks for another challenge; a code or key that Verdict chose is not compared.
-    func hasOtherChallenge(than other: OpenAttempt) -> Bool {
-        guard stated.contains(.generate) == other.stated.contains(.generate) else { return true }
-        return generatedCode == nil && fraudKey == nil && challenge != other.challenge
+    /// Whether a repeated open asks for another challenge; the flow's kind may have changed since the first one.
+    func hasOtherChallenge(than other: OpenAttempt, of otherKind: FlowKind) -> Bool {
+        stated.contains(.generate) != other.stated.contains(.generate)
+            || stated.challenge(challenge, in: flow.definition.kind)
+                != other.stated.challenge(other.challenge, in: otherKind)
+    }
+}
+
+extension OpenAttempt.Stated {
+    /// The challenge if the client gave it; `nil` for a code or key that Verdict chose.
+    fileprivate func challenge(_ digest: [UInt8]?, in kind: FlowKind) -> [UInt8]? {
+        contains(.generate) || kind == .speak || kind == .approve ? nil : digest
     }
 }

@@ -38,9 +38,11 @@ extension AttemptRecord {
         let isBounded =
             level == .one || state != .open || claim == nil && isFree
         // Which calls are live decides who gets through. The bound on calls limits these lines.
+        let endsCall =
+            callback.event == .ended || callback.event == .digits && callback.status != nil
         let changesLiveCalls =
             level > .one && state == .open && callback.event.isOfCall
-            && call.map { callback.event == .ended && calls[$0].progress.isLive } ?? true
+            && call.map { endsCall && calls[$0].progress.isLive } ?? true
         if isBounded, !changesLiveCalls, let refusal = refusal(ofLine: callback, limits: limits) {
             return .refused(refusal)
         }
@@ -195,7 +197,13 @@ extension AttemptRecord {
             return (.stale, asks ? step(after: callback) : .nothing)
         case .judge:
             let call = call ?? addCall(callback.call)
-            let reply = judge(call: call, claim, check, at: moment)
+            let reply = judge(
+                call: call,
+                claim,
+                check,
+                hasHungUp: callback.status != nil,
+                at: moment
+            )
             // The caller hung up right after the last key.
             if level > .one, callback.status != nil, state == .open, calls[call].progress.isLive {
                 end(call, callback, at: moment)
@@ -249,6 +257,7 @@ extension AttemptRecord {
         call: Int,
         _ claim: AttemptState?,
         _ check: DigitsCheck?,
+        hasHungUp: Bool,
         at moment: Moment
     ) -> Reply {
         calls[call].wasAnswered = true
@@ -259,6 +268,7 @@ extension AttemptRecord {
             return .final
         }
         if check == .keyPress {
+            guard !hasHungUp else { return .nothing }
             graceEnds = nil
             return .speak
         }

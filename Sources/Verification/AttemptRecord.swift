@@ -191,7 +191,9 @@ struct AttemptRecord: Sendable {
     func differences(from other: OpenAttempt, flow otherFlow: FlowReference) -> [String] {
         var names: [String] = []
         if namedCall != other.call { names.append("call") }
-        if hasOtherChallenge(than: other) { names.append("challenge") }
+        if hasOtherChallenge(than: other, of: otherFlow.definition.kind) {
+            names.append("challenge")
+        }
         let changed = stated.symmetricDifference(other.stated)
         if changed.contains(.expiresIn)
             || stated.contains(.expiresIn) && expiresInSeconds != other.expiresInSeconds
@@ -231,7 +233,7 @@ extension OpenAttempt {
     var variableBytes: Int {
         attempt.text.utf8.count + subject.utf8.count + (challenge?.count ?? 0)
             + origin.region.utf8.count + targets.reduce(0) { $0 + $1.url.utf8.count }
-            + (call?.utf8.count ?? 0)
+            + (call?.utf8.count ?? 0) + (fraudKey?.count ?? 0) + (language?.utf8.count ?? 0)
             + variables.reduce(0) { $0 + $1.name.utf8.count + $1.value.utf8.count }
     }
 }

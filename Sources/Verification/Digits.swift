@@ -122,7 +122,8 @@ extension AttemptRecord {
         }
         let secret =
             entries.first {
-                $0.disposition == .accepted && $0.check != .locked && isRight($0.digits)
+                $0.disposition == .accepted && $0.check != .locked && $0.check != .keyPress
+                    && isRight($0.digits)
             }
             ?? entries.last { $0.disposition == .late || $0.disposition == .contradicted }
         if let secret,
@@ -138,6 +139,8 @@ extension AttemptRecord {
 
 extension CallbackRecord {
     /// Whether a callback with another key reports the entry that this line has judged.
+    ///
+    /// A key press cost no try, so its duplicate would be a free guess.
     fileprivate func isSameEntry(as other: Callback) -> Bool {
         guard disposition == .accepted, check != .keyPress, call != nil, call == other.call,
             digits != nil,

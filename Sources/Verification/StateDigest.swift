@@ -164,7 +164,9 @@ extension AttemptRecord {
         bytes.append(varint: counts.repeated)
         bytes.append(varint: counts.mismatched &+ counts.late)
         bytes.append(varint: counts.contradicted &+ counts.stale)
-        if level > .one { bytes.append(optionalText: verifiedCall) }
+        guard level > .one else { return }
+        bytes.append(optionalText: verifiedCall)
+        bytes.append(isFraud ? 1 : 0)
     }
 }
 

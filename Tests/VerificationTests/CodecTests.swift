@@ -201,9 +201,34 @@ struct CodecTests {
         }
     }
 
-    @Test("the largest batch of repeats fits into a command")
-    func largestBatch() throws {
+    @Test("no two call IDs share a key, and those of level 1 keep theirs")
+    func callIDs() {
+        let calls = ["a", "a/b", "a%2Fb", "a%252Fb", "a/digits/1", "%", "/", "1@host:5060"]
+        #expect(calls.allSatisfy { CallID.isValid($0.utf8) })
+        let keys = calls.flatMap { call in
+            [
+                CallbackKey(provider: "p", call: call, event: .digits, sequence: 1).text,
+                CallbackKey(provider: "p", call: call, event: .ended, label: "busy").text,
+            ]
+        }
+        #expect(Set(keys).count == keys.count)
+        #expect(keys.allSatisfy { $0.split(separator: "/").count == 5 })
+        #expect(keys[0] == "p/call/a/digits/1" && keys[2] == "p/call/a%2Fb/digits/1")
+        for call in ["", "a b", "a\n", "ä", String(repeating: "a", count: 257)] {
+            #expect(!CallID.isValid(call.utf8))
+        }
+    }
+
+    @Test("the largest batch of repeats fits into a command", arguments: [false, true])
+    func largestBatch(isDerived: Bool) throws {
         let id = Script.attempt(String(repeating: "a", count: Token.maxLength))
+        let call = String(repeating: "/", count: 256)
+        let derived = CallbackKey(
+            provider: "signalwire",
+            call: call,
+            event: .initiated,
+            sequence: .max
+        )
         let key = try #require(
             CallbackKey(
                 provider: "verdict",
@@ -212,7 +237,7 @@ struct CodecTests {
         )
         let item = RepeatBatch.Item(
             attempt: id,
-            key: key,
+            key: isDerived ? derived : key,
             count: .max,
             lastAt: WallTime(milliseconds: .max)
         )

@@ -45,7 +45,7 @@ struct FeedTests {
         // The flow's digest is "login" here; the last part was computed apart from this code.
         let fields = [
             "01", "0000000000000000", "0000000000000005", "00000000000f4240", "01", "6c6f67696e",
-            "04", "76615f31", "2d861334b40c96569047142c67d20bbd4d51c1d483a9979ec3139105621475fe",
+            "04", "76615f31", "69cc08cf1e5467c9355602fa120eb090804bc0f46d0df0fc4fc37e05e57e992c",
         ]
         #expect(hex == fields.joined())
     }

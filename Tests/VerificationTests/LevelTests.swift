@@ -7,6 +7,9 @@ struct LevelTests {
         var flow = Script.flow("signed", .code)
         flow.call = CallSettings { Speech("text \($0)", language: "de-DE", voice: "Vicki") }
         flow.call?.connectionOverrides = "rc=2"
+        flow.call?.approveKey = "5"
+        flow.call?.fraudKey = "0"
+        flow.call?.voices = [Variable(name: "plivo", value: "Polly.Vicki")]
         return flow
     }()
 
@@ -16,9 +19,12 @@ struct LevelTests {
         (open.level, open.call, open.proofKey) = (.two, "CA7", "key-1")
         open.codeShape = DigitsShape(of: "4829*".utf8)
         open.origin.client = "backend"
+        (open.fraudKey, open.language) = (Script.wrong, "de-CH")
+        open.variables = [Variable(name: "amount", value: "5 €"), Variable(name: "to", value: "")]
         var digits = script.callback(.digits, sequence: 1, digits: Script.right)
         (digits.level, digits.shape, digits.answeredBy) = (.two, open.codeShape, .human)
         (digits.origin.client, digits.requiredFlow) = ("ivr", "signed")
+        digits.publicOrigin = "https://eu.example"
         let commands: [Command] = [.defineFlow(Self.flow), .open(open), .callback(digits)]
         for command in commands { script.apply(command) }
         return commands
@@ -79,15 +85,26 @@ struct LevelTests {
         #expect(script.view?.state == .verified)
     }
 
-    @Test("the verified call and its proof outlast the retention time")
+    @Test("a flow of level 1 cannot be of a newer kind", arguments: [FlowKind.speak, .approve])
+    func newerKind(kind: FlowKind) {
+        var bytes: [UInt8] = []
+        Command.defineFlow(Script.flow("new", kind)).encode(into: &bytes)
+        #expect(throws: CommandDecodeError.invalid(field: "flow kind")) {
+            try Command(decoding: bytes)
+        }
+    }
+
+    @Test("the verified call and its proof outlast the retention time, and the variables do not")
     func retention() {
         var script = Script()
         _ = verify(&script)
         let calls = ["CA1", "CA7"]
-        let before = calls.map { script.machine.pollAnswer(for: Script.id, call: $0) }
+        var before = calls.map { script.machine.pollAnswer(for: Script.id, call: $0) }
         #expect(
             before.map { $0?.isCallVerified } == [true, false] && before[0]?.proof?.key == "key-1"
         )
+        #expect(before.map { $0?.variables.count } == [2, 2])
+        for at in before.indices { before[at]?.variables = [] }
         script.advance(seconds: RetentionSettings.defaultRetentionSeconds + 1)
         script.apply(.tick)
         #expect(script.view?.isCompact == true && script.view?.outcome?.verifiedCall == "CA1")
