@@ -16,6 +16,7 @@ extension DomainModel.Attempt {
             next: .hangup,
             flow: flow.digest
         )
+        if !isCompact { answer.variables = open.variables }
         let isNew = open.level > .one
         let passed = isCompact && !isNew ? nil : passedCall
         if state == .verified, call != nil, call != passed, isNew || level > .one {
@@ -36,6 +37,8 @@ extension DomainModel.Attempt {
                     expiresAt: LogTime(milliseconds: decidedAt + 300_000)
                 )
             }
+        } else if isFraud {
+            answer.prompt = .fraud
         }
         return answer
     }
@@ -85,12 +88,28 @@ extension DomainModel.Attempt {
             && lines.contains {
                 $0.disposition == .accepted && $0.callback.call == callback.call
                     && $0.callback.sequence == callback.sequence
-                    && $0.callback.digits == callback.digits
+                    && $0.callback.digits == callback.digits && !isKeyPress($0.callback)
             }
+    }
+
+    func isKeyPress(_ callback: Callback) -> Bool {
+        flow.kind == .speak && callback.event == .digits && callback.isFromPlatform
+    }
+
+    func isFraudKey(_ callback: Callback) -> Bool {
+        flow.kind == .approve && callback.event == .digits && callback.digits == open.fraudKey
     }
 
     func isIncomplete(_ callback: Callback) -> Bool {
         open.level > .one && incomplete < 3 && callback.shape != nil
             && callback.shape != open.codeShape
+    }
+}
+
+extension OpenAttempt {
+    /// What the client said of the challenge; an empty digest stands for `generate`.
+    func statedChallenge(in flow: FlowDefinition) -> [UInt8]? {
+        if stated.contains(.generate) { return [] }
+        return flow.kind == .code || flow.kind == .confirm ? challenge : nil
     }
 }

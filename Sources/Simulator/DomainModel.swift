@@ -43,6 +43,8 @@ struct DomainModel {
         var tries = 0
         /// Entries that cost no try.
         var incomplete = 0
+        var keyPresses = 0
+        var isFraud = false
         var passedCall: String?
         var holdsDigits = false
         var graceEnds: UInt64?
@@ -232,12 +234,15 @@ extension DomainModel.Attempt {
     fileprivate func differences(from other: OpenAttempt, _ otherFlow: FlowDefinition) -> [String] {
         var names: [String] = []
         if open.call != other.call { names.append("call") }
-        if open.challenge != other.challenge { names.append("challenge") }
+        if open.statedChallenge(in: flow) != other.statedChallenge(in: otherFlow) {
+            names.append("challenge")
+        }
         if open.expiresInSeconds != other.expiresInSeconds { names.append("expires_in") }
         if flow.name != otherFlow.name { names.append("flow") }
         if open.maxTries != other.maxTries { names.append("max_tries") }
         if open.subject != other.subject { names.append("subject") }
         if open.targets != other.targets { names.append("targets") }
+        if open.variables != other.variables { names.append("variables") }
         return names
     }
 
@@ -247,7 +252,11 @@ extension DomainModel.Attempt {
     }
 
     private var gather: NextStep {
-        .gather(digits: flow.digits, triesLeft: triesLeft, step: UInt32(tries + incomplete) + 1)
+        .gather(
+            digits: flow.digits,
+            triesLeft: triesLeft,
+            step: UInt32(tries + incomplete + keyPresses) + 1
+        )
     }
 
     private func answer(_ next: NextStep, _ index: UInt64) -> Answer {
@@ -282,7 +291,8 @@ extension DomainModel.Attempt {
             return Decision(disposition: .mismatched, answer: first.answer, differs: differs)
         }
         let isGuess =
-            callback.event == .digits && flow.kind == .code && open.challenge != nil
+            callback.event == .digits && flow.kind != .confirm && open.challenge != nil
+            && !isKeyPress(callback)
         let claim: AttemptState? =
             isLocked && isGuess && !isRelayed(callback) ? .rejected : claim(of: callback)
         if state != .open {
@@ -292,6 +302,7 @@ extension DomainModel.Attempt {
             return Decision(disposition: disposition, answer: terminalAnswer(to: callback))
         }
         if claim == .verified { passedCall = callToPass(callback) }
+        isFraud = isFraudKey(callback)
         let before = incomplete
         var (disposition, next) = move(callback, claim, index, time)
         let isMachine = callback.answeredBy == .machine && flow.call?.hangsUpOnMachine == true
@@ -300,7 +311,12 @@ extension DomainModel.Attempt {
         }
         var answer = next.map { self.answer($0, index) } ?? terminalAnswer(to: callback)
         if open.level > .one {
+            answer.variables = open.variables
+            if state == .open { answer.publicOrigin = callback.publicOrigin }
             switch answer.next {
+            case .gather where isKeyPress(callback):
+                answer.prompt = .code
+                answer.spokenCode = GeneratedCode(salt: open.salt, length: flow.digits)
             case .gather where callback.event == .digits:
                 answer.prompt = incomplete > before ? .incomplete : .retry
             case .gather: answer.prompt = .first
@@ -326,13 +342,14 @@ extension DomainModel.Attempt {
         switch callback.event {
         case .outcome: callback.outcome.map { $0 == .verified ? .verified : .rejected }
         case .cancel: .cancelled
-        case .digits: isRight(callback) ? .verified : nil
+        case .digits where isKeyPress(callback): nil
+        case .digits: isFraudKey(callback) ? .rejected : isRight(callback) ? .verified : nil
         default: nil
         }
     }
 
     private func isRight(_ callback: Callback) -> Bool {
-        flow.kind == .code && callback.digits != nil && callback.digits == open.challenge
+        flow.kind != .confirm && callback.digits != nil && callback.digits == open.challenge
     }
 
     /// - Returns: the disposition and the next step; `nil` stands for the terminal answer.
@@ -364,7 +381,7 @@ extension DomainModel.Attempt {
             calls[call].rank = 4
             calls[call].status = callback.status
             lastEnded = call
-            if !calls.contains(where: \.isLive) {
+            if !calls.contains(where: \.isLive), keyPresses == 0 {
                 graceEnds = time + UInt64(flow.graceSeconds) * 1000
             }
             return (.accepted, NextStep.none)
@@ -417,7 +434,12 @@ extension DomainModel.Attempt {
             decide(claim, index, time)
             return (.accepted, nil)
         }
-        guard flow.kind == .code, open.challenge != nil else {
+        if isKeyPress(callback) {
+            keyPresses += 1
+            graceEnds = nil
+            return (.accepted, gather)
+        }
+        guard flow.kind != .confirm, open.challenge != nil else {
             if flow.kind == .code { holdsDigits = true }
             return (.accepted, .wait(seconds: flow.waitSeconds))
         }

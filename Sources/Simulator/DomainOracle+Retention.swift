@@ -34,6 +34,9 @@ extension DomainOracle {
         _ attempt: DomainModel.Attempt
     ) -> Bool {
         let expected = attempt.answerWithoutDetails(callback)
+        // A node that is behind still has them.
+        var decision = decision
+        if decision.answer.variables == attempt.open.variables { decision.answer.variables = [] }
         guard decision != expected else { return true }
         return decision.disposition == .repeated && decision.answer == expected.answer
             && facts[request.attempt].held.contains {

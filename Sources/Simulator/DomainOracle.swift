@@ -344,9 +344,12 @@ struct DomainOracle {
     ) {
         guard let callback = request.callback else { return }
         // What another node took first is answered the same, whatever it means.
-        let expected =
+        var expected =
             attempt.first(attempt.renamed(callback).key)?.answer
             ?? attempt.terminalAnswer(to: callback)
+        if decision.answer.variables.isEmpty, checker.model.standing(of: plan.id) != .whole {
+            expected.variables = []
+        }
         let isRight =
             expected == decision.answer
             || isAcrossActivation(decision.answer, callback, attempt, checker.model)

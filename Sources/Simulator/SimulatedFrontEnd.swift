@@ -121,6 +121,11 @@ extension World {
                 open.guessLimit = self.plan.outcomes.guessLimits[host.number]
                 open.codeShape = plan.challenge == nil ? nil : Flows.codeShape
                 open.proofKey = plan.hasProof ? "key" : nil
+                (open.fraudKey, open.variables) = (plan.fraudKey, plan.variables)
+                if plan.generates { open.stated.insert(.generate) }
+                // Another salt gives another code, and another configuration other keys.
+                let isChosen = plan.generates || plan.kind == .speak || plan.kind == .approve
+                if isChosen, !plan.posts[request.post].isStubborn { open.challenge?.reverse() }
             }
             return .open(open, flow)
         case .callback(var callback, let identity):
@@ -130,6 +135,8 @@ extension World {
             callback.origin.client = "key-\(request.tries % 2)"
             if level == .one {
                 (callback.shape, callback.answeredBy, callback.isFallback) = (nil, nil, false)
+            } else if callback.isFromPlatform {
+                callback.publicOrigin = "https://\(host.region).example"
             }
             // A platform's request is read by the rules of its attempt.
             if process.replica.machine.flow(of: plan.id)?.level == .one {

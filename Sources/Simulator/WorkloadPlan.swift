@@ -31,9 +31,11 @@ struct AttemptPlan: Sendable {
     let id: AttemptID
     /// The time that the ID carries, in milliseconds since the Unix epoch; nil: none.
     let idTime: UInt64?
+    /// At level 1, `speak` and `approve` are opened as `code`.
     let kind: FlowKind
     var subject: String
     let challenge: [UInt8]?
+    let fraudKey: [UInt8]?
     let expiresInSeconds: UInt32
     let maxTries: UInt8
     let targets: [Target]
@@ -42,6 +44,8 @@ struct AttemptPlan: Sendable {
     /// What the open says at level 2.
     let call: String?
     let hasProof: Bool
+    let generates: Bool
+    let variables: [Variable]
     var posts: [PlannedPost] = []
     let seed: UInt64
 }
@@ -56,20 +60,26 @@ enum Flows {
         define("app", .confirm, "Please confirm."), define("app", .confirm, "Confirm in the app."),
     ]
 
-    private static let codeWithCalls = withCalls(code)
-    private static let confirmWithCalls = withCalls(confirm)
+    /// By the kind's raw value, from 1.
+    private static let levelTwo = [
+        withCalls(code, .code), withCalls(confirm, .confirm), withCalls(code, .speak),
+        withCalls(code, .approve),
+    ]
 
     static let codeShape = DigitsShape(rawValue: 6)
 
     static func versions(of kind: FlowKind, at level: FeatureLevel) -> [FlowDefinition] {
-        guard level > .one else { return kind == .code ? code : confirm }
-        return kind == .code ? codeWithCalls : confirmWithCalls
+        guard level > .one else { return kind == .confirm ? confirm : code }
+        return levelTwo[Int(kind.rawValue) - 1]
     }
 
     /// The newer version hangs up on machines.
-    private static func withCalls(_ versions: [FlowDefinition]) -> [FlowDefinition] {
+    private static func withCalls(_ versions: [FlowDefinition], _ kind: FlowKind)
+        -> [FlowDefinition]
+    {
         versions.enumerated().map { version, old in
             var flow = old
+            flow.kind = kind
             flow.call = CallSettings(speech: old.speech)
             flow.call?.hangsUpOnMachine = version > 0
             flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
@@ -220,9 +230,10 @@ private struct Story {
 
     mutating func tell() -> AttemptPlan {
         right = secret(1)
-        let kind: FlowKind = random.chance(percent: 70) ? .code : .confirm
+        var kind: FlowKind = random.chance(percent: 70) ? .code : .confirm
         let isOpened = random.chance(percent: 96)
         let hasChallenge = kind == .code && random.chance(percent: 95)
+        if hasChallenge, number % 7 >= 5 { kind = number % 7 == 5 ? .speak : .approve }
         let expiry = UInt32(random.pick([6, 20, 60, 120]))
         let tries = UInt8(random.pick([0, 1, 2, 3, 3, 3]))
         var targets = [Target(state: .verified, url: "https://bank.example/ok/\(number)")]
@@ -248,12 +259,16 @@ private struct Story {
             kind: kind,
             subject: "user-\(number)",
             challenge: hasChallenge ? right : nil,
+            // The wrong digits of the second step.
+            fraudKey: kind == .approve ? secret(4) : nil,
             expiresInSeconds: expiry,
             maxTries: tries,
             targets: targets,
             isOpened: isOpened,
             call: random.chance(percent: 20) ? anyCall() : nil,
             hasProof: random.chance(percent: 30),
+            generates: hasChallenge && kind != .approve && number % 3 == 2,
+            variables: number % 2 == 0 ? [Variable(name: "amount", value: "\(number) €")] : [],
             posts: posts,
             seed: random.next()
         )
@@ -379,15 +394,15 @@ private struct Story {
         }
         for step in 1..<UInt64(random.between(1, 6)) {
             pass(8000)
-            if kind == .code || random.chance(percent: 10) {
+            if kind != .confirm || random.chance(percent: 10) {
                 let isRight = random.chance(percent: 35)
                 let digits = isRight ? right : secret(UInt8(2 + step))
                 let isShort = !isRight && random.chance(percent: 30)
                 add(.digits, at: at, call: call, sequence: step, digits: digits) {
                     $0.shape = isShort ? DigitsShape(rawValue: 3) : Flows.codeShape
                 }
-                // A service of the bank relays the entry.
-                if random.chance(percent: 10) {
+                // A service of the bank relays the entry, or reports a spoken code that was typed there.
+                if random.chance(percent: kind == .speak ? 50 : 10) {
                     add(
                         .digits,
                         at: at,
