@@ -100,13 +100,16 @@ extension ReplicaNode {
         _ callback: Callback,
         as id: RequestID? = nil,
         context: UInt64,
+        maxHold: Duration? = nil,
         at now: Instant
     ) -> IntakeSubmission {
         guard isServing, !isRetired, condition != .excluded else { return .refused(.notServing) }
         let waiter = Intake.Waiter(
             context: context,
             since: now,
-            deadline: now.advanced(by: configuration.intakeHold)
+            deadline: now.advanced(
+                by: min(configuration.intakeHold, maxHold ?? configuration.intakeHold)
+            )
         )
         if let (number, held, isDurable) = intake.record(of: callback) {
             guard held.hasMeaning(of: callback) else { return .refused(.heldDifferently) }

@@ -16,14 +16,20 @@ extension ReplicaNode {
     package mutating func makeAvailable(
         _ attempt: AttemptID,
         context: UInt64,
+        maxHold: Duration? = nil,
         at now: Instant
     ) -> Availability {
         guard machine.presence(of: attempt) == .unloaded else { return .ready }
-        return makeAvailable(.attempt(attempt), context: context, at: now)
+        return makeAvailable(.attempt(attempt), context: context, maxHold: maxHold, at: now)
     }
 
     /// The same for a record of any kind.
-    package mutating func makeAvailable(_ key: RecordKey, context: UInt64, at now: Instant)
+    package mutating func makeAvailable(
+        _ key: RecordKey,
+        context: UInt64,
+        maxHold: Duration? = nil,
+        at now: Instant
+    )
         -> Availability
     {
         guard machine.isUnloaded(key) else { return .ready }
@@ -31,7 +37,7 @@ extension ReplicaNode {
         let waiter = LoadTable.Waiter(
             context: context,
             key: key,
-            deadline: holdEnd(since: now)
+            deadline: holdEnd(of: maxHold, since: now)
         )
         machine.hold(key)
         enqueue(waiter)
