@@ -93,10 +93,10 @@ enum SearchCommands {
             return "subject=" + (try subject(text, arguments))
         }
         guard let call = arguments.value("--call") else { return "state=open" }
-        guard Token.isValid(call.utf8) else {
-            throw arguments.failure("--call must be 1–128 characters of A-Z a-z 0-9 . _ : -")
+        guard CallID.isValid(call.utf8) else {
+            throw arguments.failure("--call must be \(CallID.form)")
         }
-        return "call=\(call)"
+        return "call=" + escaped(call)
     }
 
     private static func subject(_ text: String, _ arguments: Arguments) throws(CommandFailure)

@@ -283,7 +283,7 @@ extension ClusterTests {
                 #expect(try run("attempt find --open \(cursor)").output.contains("\nva_1 "))
                 #expect(try run("attempt find --call CA3").output == "no attempts found\n")
                 for options in [
-                    "", "--open --call CA1", "--call a/b", "--subject=", "--open --limit 0",
+                    "", "--open --call CA1", "--call é", "--subject=", "--open --limit 0",
                 ] {
                     #expect(try run("attempt find \(options)").status == 2, "\(options)")
                 }
