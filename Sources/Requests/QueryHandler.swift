@@ -16,14 +16,22 @@ package struct QueryHandler {
     private let query: Query
     private let context: UInt64
     private let maxHold: Duration?
+    /// Ends all of the query's waits, if its client has set a limit.
+    private let deadline: Instant?
     private var work = Work.single
     /// Whether the state is known to be up to date.
     private var isCurrent = false
     private var hasTriedRead = false
 
     /// With `isCurrent` no ReadIndex is made: for a reader that was up to date and has waited at this node since.
-    package init(_ query: Query, context: UInt64, isCurrent: Bool = false, maxHold: Duration? = nil)
-    {
+    package init(
+        _ query: Query,
+        context: UInt64,
+        isCurrent: Bool = false,
+        maxHold: Duration? = nil,
+        deadline: Instant? = nil
+    ) {
+        self.deadline = deadline
         (self.query, self.context, self.maxHold, self.isCurrent) = (
             query, context, maxHold, isCurrent
         )
@@ -49,7 +57,12 @@ package struct QueryHandler {
         }
         switch scan(replica.machine) {
         case .needs(let key):
-            return replica.makeAvailable(key, context: context, at: now) == .refused
+            return replica.makeAvailable(
+                key,
+                context: context,
+                maxHold: deadline?.timeLeft(at: now),
+                at: now
+            ) == .refused
                 ? .unavailable(.overloaded) : nil
         case .done(let reply) where isCurrent || isFinal(reply): return reply
         case .done(let reply):
@@ -91,7 +104,8 @@ package struct QueryHandler {
         guard !replica.isCutOffByDisk else {
             return resume(.read(isReady: false), &replica, at: now)
         }
-        replica.beginRead(context: context, maxHold: maxHold, at: now)
+        let limit = [maxHold, deadline?.timeLeft(at: now)].compactMap { $0 }.min()
+        replica.beginRead(context: context, maxHold: limit, at: now)
         return nil
     }
 

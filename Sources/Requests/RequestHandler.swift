@@ -62,6 +62,8 @@ package struct RequestHandler {
     private let attempt: AttemptID
     private let context: UInt64
     private let arrivedAt: Instant
+    /// Ends all of the request's waits, if its client has set a limit.
+    private let deadline: Instant?
     /// The flows that the client is limited to; `nil` if it may use all.
     private let flows: Set<String>?
     private var client = Client()
@@ -71,9 +73,11 @@ package struct RequestHandler {
         _ attempt: AttemptID,
         context: UInt64,
         arrivedAt: Instant,
+        deadline: Instant? = nil,
         flows: Set<String>? = nil
     ) {
         self.flows = flows
+        self.deadline = deadline
         self.attempt = attempt
         self.context = context
         self.arrivedAt = arrivedAt
@@ -193,7 +197,12 @@ package struct RequestHandler {
     private mutating func load(for read: Read?, _ replica: inout ReplicaNode, _ now: Instant)
         -> RequestStep?
     {
-        switch replica.makeAvailable(attempt, context: context, at: now) {
+        switch replica.makeAvailable(
+            attempt,
+            context: context,
+            maxHold: deadline?.timeLeft(at: now),
+            at: now
+        ) {
         case .ready: return nil
         case .refused: return giveUp(read, .overloaded, &replica, now)
         case .loading:
@@ -207,7 +216,11 @@ package struct RequestHandler {
     {
         guard !replica.isCutOffByDisk else { return giveUp(read, .diskStalled, &replica, now) }
         state = .reading(read)
-        replica.beginRead(context: context, maxHold: client.maxHold, at: now)
+        replica.beginRead(
+            context: context,
+            maxHold: deadline?.timeLeft(at: now) ?? client.maxHold,
+            at: now
+        )
         return .waiting(.read)
     }
 
@@ -311,7 +324,7 @@ package struct RequestHandler {
             as: known,
             context: context,
             heldSince: arrivedAt,
-            maxHold: client.maxHold,
+            maxHold: deadline?.timeLeft(at: arrivedAt) ?? client.maxHold,
             at: now
         ) {
         case .taken(let id):
@@ -392,7 +405,8 @@ package struct RequestHandler {
         _ replica: inout ReplicaNode,
         _ now: Instant
     ) -> RequestStep? {
-        switch replica.takeIn(callback, as: id, context: context, at: now) {
+        let maxHold = deadline?.timeLeft(at: now)
+        switch replica.takeIn(callback, as: id, context: context, maxHold: maxHold, at: now) {
         case .refused: return nil
         case .known(let isRepeat): return .reply(.queued(decision?.repeated(if: isRepeat)))
         case .taken(let taken, let isHeld):
@@ -418,6 +432,9 @@ package struct RequestHandler {
             return .reply(.unavailable(.decisionWithdrawn, mayHold: false))
         case .takenIn(let isRepeat): return .reply(.queued(decision?.repeated(if: isRepeat)))
         case .applied: fatalError("invariant broken: the intake completed with \(result)")
+        // The client's limit has passed, which says nothing about the disk.
+        case .timedOut where deadline?.timeLeft(at: now) == .zero:
+            return .reply(.unavailable(.undecided))
         case .notTakenIn, .timedOut:
             // If only this node's disk is in the way, the others can still commit the callback.
             guard let callback, maySubmit, !replica.isCutOffByDisk, !replica.isRetired,
@@ -425,6 +442,13 @@ package struct RequestHandler {
             else { return .reply(.unavailable(result == .timedOut ? .diskStalled : .intakeFull)) }
             return submit(.callback(callback), as: id, &replica, now)
         }
+    }
+}
+
+extension Instant {
+    /// The time until this deadline; zero once it has passed.
+    func timeLeft(at now: Instant) -> Duration {
+        now < self ? .nanoseconds(nanoseconds(since: now)) : .zero
     }
 }
 

@@ -127,7 +127,7 @@ struct BadRequests {
             open("JSON of great depth", String(repeating: "[", count: 30_000), "body"),
             open("an unknown member", #"{"flwo":"login"}"#, "flwo"),
             open("an unknown inner member", #"{"challenge":{"code":"1"}}"#, "challenge.code"),
-            open("a wrong type", #"{"expires_in":"600"}"#, "expires_in"),
+            open("a wrong type", #"{"expires_in":true}"#, "expires_in"),
             open("a fraction", #"{"expires_in":60.5}"#, "expires_in"),
             open("a number that is too large", #"{"expires_in":1e99}"#, "expires_in"),
             open("an expiry out of range", #"{"expires_in":9}"#, "expires_in"),

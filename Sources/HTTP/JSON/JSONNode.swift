@@ -7,6 +7,10 @@ package enum JSONNode: Sendable {
         /// The line of a member's name, or else of the value; counted from 1.
         package var line: Int
         package var value: JSONNode
+
+        package init(name: String = "", line: Int, value: JSONNode) {
+            (self.name, self.line, self.value) = (name, line, value)
+        }
     }
 
     case null

@@ -6,7 +6,7 @@ import Verification
 /// The query string of `GET /v1/attempts`, and its cursors.
 struct AttemptSearch {
     private static let filters = ["subject", "call", "state"]
-    private static let parameters = filters + ["limit", "cursor"]
+    private static let parameters = filters + ["limit", "cursor", HoldLimit.parameter]
     /// In hexadecimal: a checksum, an ordinal and an attempt ID.
     private static let maxCursorLength = 2 * (checksumLength + 21 + 128)
     private static let checksumLength = 4
@@ -59,8 +59,8 @@ struct AttemptSearch {
         }
         if let subject = form.first("subject") { return .subject(try Subject.text(subject)) }
         if let call = form.first("call") {
-            guard Token.isValid(call) else {
-                throw .invalid(field: "call", "must be 1 to 128 characters of A-Z a-z 0-9 . _ : -")
+            guard CallID.isValid(call) else {
+                throw .invalid(field: "call", "must be \(CallID.form), with + written as %2B")
             }
             return .call(String(decoding: call, as: UTF8.self))
         }

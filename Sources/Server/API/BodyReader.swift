@@ -43,8 +43,7 @@ package struct BodyReader {
     ) throws(Problem) -> Opening {
         var body = OpenBody.none
         if !request.body.isEmpty {
-            try JSONBody.checkType(request.headers)
-            body = try OpenBody(JSONBody.parse(request.body))
+            body = try OpenBody(FormBody.parse(request))
         }
         guard let configured = flow(body.flow) else {
             throw .invalid(
@@ -188,9 +187,8 @@ package struct BodyReader {
         _ request: Request,
         origin: Origin
     ) throws(Problem) -> Callback {
-        try JSONBody.checkType(request.headers)
+        let body = try CallbackBody(FormBody.parse(request))
         let chosen = try BodyReader.idempotencyKey(request.headers)
-        let body = try CallbackBody(JSONBody.parse(request.body))
         try body.check(hasKey: chosen != nil)
         return Callback(
             attempt: attempt,

@@ -47,6 +47,8 @@ struct CallbackBody {
         }
         status = try object.choice("status", named: \EndStatus.name)
         outcome = try object.choice("outcome", named: \ClaimedOutcome.name)
+        // Silence uses no try, and is told the current step.
+        if event == .digits, digits?.isEmpty == true { (event, digits) = (.poll, nil) }
     }
 
     private static let timeForm =

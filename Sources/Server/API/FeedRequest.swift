@@ -5,7 +5,9 @@ internal import Verification
 /// The parameters of `GET /v1/feed`.
 struct FeedRequest {
     static let eventStreamType = "text/event-stream"
-    private static let names = ["after", "before", "since", "order", "limit", "wait"]
+    private static let names = [
+        "after", "before", "since", "order", "limit", "wait", HoldLimit.parameter,
+    ]
     /// Items that a stream reads at a time; this bounds its buffer.
     static let streamBatch = 256
 

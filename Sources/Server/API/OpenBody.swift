@@ -2,7 +2,7 @@ internal import HTTP
 internal import Providers
 internal import Verification
 
-/// The body of `PUT /v1/attempts/{attempt}`; every member may be left out.
+/// The body of `PUT` or `POST /v1/attempts/{attempt}`; every member may be left out.
 struct OpenBody {
     var flow: String?
     var subject: String?

@@ -132,7 +132,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     /// The methods it is served under.
     package var methods: [String] {
         switch self {
-        case .openAttempt: ["PUT"]
+        case .openAttempt: ["POST", "PUT"]
         case .callback, .handOver, .readmit, .rebuild, .finishUpgrade, .beginBackup, .unlockSubject,
             .replayWebhook, .pauseWebhook, .resumeWebhook, .discardDeadLetters:
             ["POST"]
@@ -191,6 +191,15 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
             .resumeWebhook, .discardDeadLetters:
             [.operate]
         case .platformCallback, .inboundCallback, .livez, .readyz, .routez, .metrics, .proofKeys: []
+        }
+    }
+
+    /// Whether a request may limit how long it is held.
+    var takesHoldLimit: Bool {
+        switch self {
+        case .openAttempt, .callback, .showAttempt, .timeline, .feed, .findAttempts, .showSubject:
+            true
+        default: false
         }
     }
 
@@ -343,9 +352,9 @@ extension Route {
         guard !rest.isEmpty else {
             guard encoded.isEmpty || !path.hasSuffixSlash else { return .unknown }
             switch method {
-            case .put: return attempt(encoded) { .openAttempt($0) }
+            case .put, .post: return attempt(encoded) { .openAttempt($0) }
             case .get: return attempt(encoded) { .showAttempt($0) }
-            default: return .wrongMethod(allow: "GET, PUT")
+            default: return .wrongMethod(allow: "GET, POST, PUT")
             }
         }
         let leaf = nextSegment(of: &rest)

@@ -2,6 +2,7 @@ internal import HTTP
 
 /// A JSON object whose members must all be known and appear once; `null` counts as absent.
 ///
+/// Numbers and Booleans may be strings, since forms and many IVRs have nothing else.
 /// Errors name the member by its path and never quote a value, since a value may be digits.
 /// Text is compared by its bytes: `==` normalizes it, in quadratic time for combining marks.
 struct StrictObject {
@@ -30,16 +31,24 @@ struct StrictObject {
 
     func flag(_ name: String) throws(Problem) -> Bool? {
         guard let node = node(name) else { return nil }
-        guard case .bool(let value) = node else { throw wrong(name, "true or false") }
-        return value
+        switch node {
+        case .bool(let value): return value
+        case .string(let text) where text.hasSameBytes(as: "true"): return true
+        case .string(let text) where text.hasSameBytes(as: "false"): return false
+        default: throw wrong(name, "true or false")
+        }
     }
 
     func integer<Value: BinaryInteger>(_ name: String, expected: String) throws(Problem) -> Value? {
         guard let node = node(name) else { return nil }
-        if case .string = node { throw wrong(name, "\(expected), without quotes") }
-        guard case .integer(let number) = node, let value = Value(exactly: number) else {
-            throw wrong(name, expected)
-        }
+        let number: Int128? =
+            switch node {
+            case .integer(let number): number
+            case .string(let text) where text.utf8.allSatisfy({ (0x30...0x39).contains($0) }):
+                Int128(text)
+            default: nil
+            }
+        guard let number, let value = Value(exactly: number) else { throw wrong(name, expected) }
         return value
     }
 
@@ -131,10 +140,10 @@ enum JSONBody {
     /// Refuses a body of another type than JSON.
     ///
     /// Absent passes: then the body itself has to show that it is JSON.
-    static func checkType(_ headers: Headers) throws(Problem) {
+    static func checkType(_ headers: Headers, expected: String = contentType) throws(Problem) {
         guard headers.count("content-type") > 0 else { return }
         guard headers.hasMediaType(contentType) else {
-            throw .unsupportedType(expected: contentType)
+            throw .unsupportedType(expected: expected)
         }
     }
 }

@@ -32,6 +32,8 @@ final class Exchange {
     var step: Step?
     /// When a request with `wait` is answered at the latest, or a stream sends its next keep-alive.
     var waitsUntil: Instant?
+    /// The client's limit on all waits together.
+    var holdLimit: Duration?
     /// Set for a platform's callback; other requests get JSON.
     var platform: (provider: any Provider, received: NormalizedCallback)?
     /// The attempt of a platform's callback; at a fixed URL, set once the call's attempt is found.
@@ -42,6 +44,16 @@ final class Exchange {
     init(context: UInt64, at now: Instant) {
         self.context = context
         startedAt = now
+    }
+
+    /// Lets the request wait for something to report, within its hold limit.
+    func allowWait(_ wait: Duration?) {
+        waitsUntil = wait.map { startedAt.advanced(by: min($0, holdLimit ?? $0)) }
+    }
+
+    /// When the client's limit ends the waits for the cluster and the disk; `longest` is the node's limit.
+    func deadline(within longest: Duration) -> Instant? {
+        holdLimit.map { startedAt.advanced(by: min($0, longest)) }
     }
 
     /// The response that acknowledges a callback without a decision, if that is enough.

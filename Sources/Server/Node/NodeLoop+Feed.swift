@@ -21,7 +21,7 @@ extension NodeLoop {
 
     func serveFeed(_ request: Request, _ exchange: Exchange) throws(Problem) {
         let feed = try FeedRequest(request)
-        exchange.waitsUntil = feed.wait.map { exchange.startedAt.advanced(by: $0) }
+        exchange.allowWait(feed.wait)
         try readPage(feed, request, exchange, isCurrent: false)
     }
 

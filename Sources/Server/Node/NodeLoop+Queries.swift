@@ -19,7 +19,8 @@ extension NodeLoop {
             query,
             context: exchange.context,
             isCurrent: isCurrent,
-            maxHold: maxHold
+            maxHold: maxHold,
+            deadline: exchange.deadline(within: configuration.timers.requestHold)
         )
         let reply = handler.start(&replica, at: now)
         advance(handler, reply, exchange, then: finish)

@@ -26,6 +26,7 @@ extension NodeLoop {
                 attempt,
                 context: exchange.context,
                 arrivedAt: exchange.startedAt,
+                deadline: exchange.deadline(within: configuration.timers.requestHold),
                 flows: exchange.client?.flows
             )
             exchange.request = request

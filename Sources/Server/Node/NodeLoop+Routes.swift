@@ -33,14 +33,16 @@ extension NodeLoop {
 
     func serve(_ route: Route, _ request: Request, _ exchange: Exchange) {
         do throws(Problem) {
+            if route.kind.takesHoldLimit, readers[exchange.context] == nil {
+                exchange.holdLimit = try HoldLimit.read(request)
+            }
             switch route {
             case .openAttempt(let attempt):
                 try handle(attempt, request, exchange) { () throws(Problem) in
                     try opening(attempt, request, exchange)
                 }
             case .showAttempt(let attempt):
-                let wait = try Duration.wait(inQuery: request.query)
-                exchange.waitsUntil = wait.map { exchange.startedAt.advanced(by: $0) }
+                exchange.allowWait(try Duration.wait(inQuery: request.query))
                 try handle(attempt, request, exchange) { () throws(Problem) in
                     .attempt(isLocal: try ReadConsistency(query: request.query) == .local)
                 }

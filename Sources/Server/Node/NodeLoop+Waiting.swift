@@ -23,6 +23,8 @@ extension NodeLoop {
         guard readers[exchange.context] == nil else { return }
         guard !isLeaving else { throw .stopping(retryAfter: 1) }
         guard readers.count < waitingLimit else { throw .tooManyWaiting(limit: waitingLimit) }
+        // From here `waitsUntil` has the limit; a passed deadline would fail the final read.
+        exchange.holdLimit = nil
         readers.insert(WaitingReader(kind, request, exchange, since: now))
     }
 

@@ -42,7 +42,7 @@ struct BodyTextTests {
             (#"{"subject":"BANK\jose"}"#, "subject: contains an invalid escape"),
             ("{\"subject\":\"a\tb\"}", "subject: contains a control character"),
             ("{\"subject\":\"a\nb\"}", "a line break in it must be written"),
-            (#"{"expires_in":"60"}"#, "without quotes"),
+            (#"{"expires_in":"1m"}"#, "expires_in: must be whole seconds"),
             (#"{"event":"poll","occurred_at":"2026-11-03T11:04:00"}"#, "2026-11-03T11:04:00+01:00"),
             (
                 "{\n“flow”:1}",

@@ -113,11 +113,11 @@ struct CallbackBodyTests {
             (#"{"event": "Digits"}"#, "event"), (#"{"event": 1}"#, "event"),
             (#"{"event": "cancel", "verdict": 1}"#, "verdict"),
             (#"{"event": "ringing"}"#, "call"), (#"{"event": "ended"}"#, "call"),
-            (#"{"event": "cancel", "call": "a/b"}"#, "call"),
+            (#"{"event": "cancel", "call": "a b"}"#, "call"),
             (#"{"event": "cancel", "call": ""}"#, "call"),
             (#"{"event": "cancel", "sequence": -1}"#, "sequence"),
             (#"{"event": "cancel", "sequence": 1.5}"#, "sequence"),
-            (#"{"event": "cancel", "sequence": "1"}"#, "sequence"),
+            (#"{"event": "cancel", "sequence": "+1"}"#, "sequence"),
             (#"{"event": "cancel", "channel": "a b"}"#, "channel"),
             (#"{"event": "cancel", "channel": ""}"#, "channel"),
             (
@@ -172,7 +172,7 @@ struct CallbackBodyTests {
     func handOver() throws {
         let reader = Fixture.reader()
         #expect(try reader.handOver(Fixture.request(#"{"node": 2}"#)) == 2)
-        for body in ["", "{}", #"{"node": 0}"#, #"{"node": "2"}"#, #"{"node": 4294967296}"#] {
+        for body in ["", "{}", #"{"node": 0}"#, #"{"node": "two"}"#, #"{"node": 4294967296}"#] {
             let problem = try #require(throws: Problem.self) {
                 try reader.handOver(Fixture.request(body))
             }

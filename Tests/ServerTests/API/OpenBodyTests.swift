@@ -83,7 +83,7 @@ struct OpenBodyTests {
             (#"{"subject": "\#(String(repeating: "x", count: 257))"}"#, "subject"),
             (#"{"expires_in": 9}"#, "expires_in"), (#"{"expires_in": 86401}"#, "expires_in"),
             (#"{"expires_in": -1}"#, "expires_in"), (#"{"expires_in": 60.5}"#, "expires_in"),
-            (#"{"expires_in": 1e99}"#, "expires_in"), (#"{"expires_in": "60"}"#, "expires_in"),
+            (#"{"expires_in": 1e99}"#, "expires_in"), (#"{"expires_in": "60s"}"#, "expires_in"),
             (#"{"challenge": "482913"}"#, "challenge"),
             (#"{"challenge": {"digit": "482913"}}"#, "challenge.digit"),
             (#"{"challenge": {"digits": 482913}}"#, "challenge.digits"),
@@ -139,7 +139,7 @@ struct OpenBodyTests {
     @Test("another content type is 415, none is taken as JSON, parameters and case do not matter")
     func contentType() throws {
         let reader = Fixture.reader()
-        for value in ["text/plain", "application/x-www-form-urlencoded", "application/jsonp", ""] {
+        for value in ["text/plain", "multipart/form-data", "application/jsonp", ""] {
             let request = Fixture.request("{}", [("Content-Type", value)])
             let problem = try #require(throws: Problem.self) {
                 try reader.open(attempt, request, origin: Fixture.origin)

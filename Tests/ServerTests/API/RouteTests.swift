@@ -115,7 +115,7 @@ struct RouteTests {
             "/v1/feed/x", "/v1/subjects", "/v1/subjects/", "/v1/subjects/a/", "/v1/subjects/a/b",
             "/v1/subjects/a/unlock/", "/v1/subjects/a/unlock/x", "/v1/webhooks/", "/v1/webhooks/a",
             "/v1/webhooks/a/b", "/v1/webhooks/a/pause/", "/v1/webhooks/a/pause/x",
-            "/v1/webhooks//pause", "/v1/twilio", "/v1/twilio/", "/v1/vonage/a",
+            "/v1/webhooks//pause", "/v1/twilio", "/v1/twilio/", "/v1/acme/a",
             "/v2/cluster",
             "/v1x/cluster", "/v1/clusters", "/v1/backups/", "/v1/backups//log",
             "/v1/backups/b/", "/v1/backups/b/files", "/v1/backups/b/files/",

@@ -1,0 +1,114 @@
+import HTTP
+import Testing
+
+extension LocalCluster {
+    fileprivate func post(_ target: String, form: String, at node: Int) throws -> Response {
+        try send(
+            "POST",
+            "/v1/attempts/" + target,
+            at: node,
+            token: document.tokens.ingest,
+            headers: [("Content-Type", "application/x-www-form-urlencoded")],
+            body: form
+        )
+    }
+}
+
+extension ClusterTests {
+    @Suite("IVRs on the JSON API")
+    struct IVR {
+        @Test("a call with the longest SIP Call-ID passes by POST and forms alone, and is found")
+        func formCall() throws {
+            try withCluster { cluster in
+                let end = #"+/%&="<\>@[2001:db8::1]:5060"#
+                let call = String(repeating: "x", count: 256 - end.utf8.count) + end
+                let field = "call=" + PercentEncoding.encode(call.utf8)
+                let open = "flow=login&challenge.digits=004213&challenge.max_tries=2&\(field)"
+                #expect(try cluster.post("va_1", form: open, at: 1).status == 201)
+                #expect(try cluster.open("va_2", at: 1).status == 201)
+                #expect(try cluster.post("va_1", form: open, at: 2).status == 200)
+                let ringing = "event=ringing&\(field)"
+                #expect(try cluster.post("va_2/callbacks", form: ringing, at: 1).status == 200)
+
+                func enter(_ digits: String, step: Int, at node: Int) throws -> Response {
+                    let form = "event=digits&\(field)&sequence=\(step)&digits=\(digits)"
+                    return try cluster.post("va_1/callbacks", form: form, at: node)
+                }
+                for node in 1...3 {
+                    let silence = try enter("", step: 1, at: node)
+                    #expect(silence.text.contains(#""tries_left":2,"step":1"#), "\(silence.text)")
+                }
+                #expect(try enter("111111", step: 1, at: 1).text.contains(#""step":2"#))
+                let right = try enter("004213", step: 2, at: 2)
+                #expect(right.text.contains(#""call_verified":true"#), "\(right.text)")
+                let again = try enter("004213", step: 2, at: 3)
+                #expect(again.disposition == "repeated" && again.body == right.body)
+
+                struct Page: Decodable {
+                    var attempts: [AttemptDocument]
+                    var next: String?
+                }
+                let search = "/v1/attempts?\(field)&limit=1"
+                let first: Page = try cluster.decode(cluster.get(search, at: 3))
+                let cursor = try #require(first.next)
+                let second: Page = try cluster.decode(
+                    cluster.get("\(search)&cursor=\(cursor)", at: 2)
+                )
+                #expect((first.attempts + second.attempts).map(\.attempt) == ["va_2", "va_1"])
+                let found = try cluster.command([
+                    "attempt", "find", "--call", call, "--cluster", cluster.clusterFile,
+                ])
+                #expect(found.status == 0 && found.output.contains("va_1"), "\(found)")
+            }
+        }
+
+        @Test("requests with a hold limit are answered while an older one without is still held")
+        func holdLimit() throws {
+            try withCluster(timers: LocalCluster.quickTimers + ", request_hold_ms: 10000") {
+                cluster in
+                #expect(try cluster.open("va_1", at: 1).status == 201)
+                let waited = try cluster.get(
+                    "/v1/attempts/va_1?consistency=local&wait=60&hold_ms=100",
+                    at: 1
+                )
+                #expect(waited.text.contains(#""state":"open""#), "\(waited.text)")
+                for node in [2, 3] { cluster.kill(node) }
+
+                let tokens = cluster.document.tokens
+                func start(_ method: String, _ path: String, _ body: String?, prefer: String = "a")
+                    throws -> Connection
+                {
+                    let connection = try Connection(port: cluster.httpPort(1))
+                    try connection.send(
+                        Wire.request(
+                            method,
+                            "/v1/" + path,
+                            token: body == nil ? tokens.read : tokens.ingest,
+                            headers: [("Prefer", prefer)],
+                            body: body
+                        )
+                    )
+                    return connection
+                }
+                let digits = #"{"event":"digits","call":"c","sequence":1,"digits":"111111"}"#
+                let unlimited = try start("GET", "attempts/va_1/timeline", nil)
+                let limited = [
+                    try start("POST", "attempts/va_2?hold_ms=100", LocalCluster.openBody),
+                    try start("POST", "attempts/va_1/callbacks?hold_ms=100", digits),
+                    try start("POST", "attempts/va_9/callbacks", digits, prefer: "wait=0"),
+                    try start("POST", "attempts/va_1/callbacks?hold_ms=0", #"{"event":"poll"}"#),
+                    try start("GET", "attempts/va_1", nil, prefer: "wait=0"),
+                    try start("GET", "attempts?state=open&hold_ms=100", nil),
+                    try start("GET", "subjects/user?hold_ms=100", nil),
+                ]
+                for connection in limited {
+                    let response = try #require(try connection.receive().response)
+                    #expect(response.status == 503 && !response.text.contains("disk-stalled"))
+                }
+                let refused = #"verdict_http_requests_total{route="timeline",status="503"}"#
+                #expect(try cluster.gauge(refused, at: 1) == 0)
+                #expect(try unlimited.receive().response?.status == 503)
+            }
+        }
+    }
+}
