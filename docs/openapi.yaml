@@ -25,6 +25,8 @@ paths:
       parameters:
         - $ref: "#/components/parameters/consistency"
         - $ref: "#/components/parameters/wait"
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
       responses:
         "200":
           description: The attempt's current state.
@@ -46,11 +48,57 @@ paths:
         The body and all its members are optional; the flow supplies the defaults. The response shows the
         attempt as it was opened, even if it has been decided since.
       security: [{ bearer: [open] }]
+      parameters:
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
       requestBody:
         required: false
         content:
           application/json:
             schema: { $ref: "#/components/schemas/Open" }
+          application/x-www-form-urlencoded:
+            schema: { $ref: "#/components/schemas/Form" }
+      responses:
+        "201":
+          description: Opened.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Opened" }
+        "200":
+          description: Already opened with the same values. The body is identical.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Opened" }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/OpenedDifferently" }
+        "410": { $ref: "#/components/responses/Gone" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedType" }
+        "429": { $ref: "#/components/responses/SubjectLocked" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "507": { $ref: "#/components/responses/NoRoom" }
+    post:
+      operationId: openAttemptByPost
+      summary: Open an attempt
+      description: The same as PUT, for clients that cannot send it.
+      security: [{ bearer: [open] }]
+      parameters:
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/Open" }
+          application/x-www-form-urlencoded:
+            schema: { $ref: "#/components/schemas/Form" }
       responses:
         "201":
           description: Opened.
@@ -82,15 +130,19 @@ paths:
       - $ref: "#/components/parameters/attempt"
     post:
       operationId: callback
-      summary: Report a callback as JSON
+      summary: Report a callback as JSON or as a form
       security: [{ bearer: [report] }, { bearer: [decide] }]
       parameters:
         - $ref: "#/components/parameters/idempotencyKey"
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
       requestBody:
         required: true
         content:
           application/json:
             schema: { $ref: "#/components/schemas/Callback" }
+          application/x-www-form-urlencoded:
+            schema: { $ref: "#/components/schemas/Form" }
       responses:
         "200":
           description: The decision. One key always gets the same body, from any node.
@@ -122,6 +174,8 @@ paths:
       security: [{ bearer: [read] }]
       parameters:
         - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
       responses:
         "200":
           description: The timeline.
@@ -144,10 +198,12 @@ paths:
       security: [{ bearer: [read] }]
       parameters:
         - { name: subject, in: query, description: At most 256 bytes., schema: { type: string, minLength: 1 } }
-        - { name: call, in: query, schema: { type: string, pattern: "^[A-Za-z0-9._:-]{1,128}$" } }
+        - { name: call, in: query, schema: { type: string, pattern: "^[!-~]{1,256}$" } }
         - { name: state, in: query, schema: { type: string, enum: [open] } }
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
         - { name: cursor, in: query, description: The next of the previous page., schema: { type: string } }
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
       responses:
         "200":
           description: One page.
@@ -169,6 +225,9 @@ paths:
       operationId: showSubject
       summary: Read a subject's wrong codes in a row, and its lock
       security: [{ bearer: [read] }]
+      parameters:
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
       responses:
         "200":
           description: The state. An unknown subject has no failures.
@@ -207,18 +266,19 @@ paths:
   /v1/callbacks/{provider}:
     parameters:
       - $ref: "#/components/parameters/provider"
+      - $ref: "#/components/parameters/urlToken"
     get:
       operationId: inboundCallbackGet
       summary: Receive a voice platform's callback at a fixed URL
       description: >-
-        Like the route with an attempt, for the first attempt that named the request's call. TwiML's
-        relative URLs lead from here to /v1/twilio/{attempt}, an alias of that route.
+        Like the route with an attempt, for the first attempt that named the request's call. Relative
+        URLs lead from here to /v1/{provider}/{attempt}, an alias of that route.
       security: []
       responses:
         "200":
           description: >-
-            The next step in the platform's format (TwiML for Twilio). A status callback gets
-            an empty Response element, or no body and no content type for a level-1 attempt.
+            The next step in the platform's format (XML, or JSON for vonage and jambonz). A status
+            callback gets the platform's acknowledgement, which may be empty.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
@@ -226,7 +286,14 @@ paths:
           content:
             text/xml:
               schema: { type: string }
+            application/voicexml+xml:
+              schema: { type: string }
+            application/xml:
+              schema: { type: string }
+            application/json:
+              schema: { type: [array, object] }
         "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/MissingCredentials" }
         "403": { $ref: "#/components/responses/BadSignature" }
         "404": { $ref: "#/components/responses/UnknownProviderOrAttempt" }
         "405": { $ref: "#/components/responses/WrongMethod" }
@@ -241,14 +308,15 @@ paths:
       operationId: inboundCallbackPost
       summary: Receive a voice platform's callback at a fixed URL
       description: >-
-        Like the route with an attempt, for the first attempt that named the request's call. TwiML's
-        relative URLs lead from here to /v1/twilio/{attempt}, an alias of that route.
+        Like the route with an attempt, for the first attempt that named the request's call. Relative
+        URLs lead from here to /v1/{provider}/{attempt}, an alias of that route.
       security: []
+      requestBody: { $ref: "#/components/requestBodies/Platform" }
       responses:
         "200":
           description: >-
-            The next step in the platform's format (TwiML for Twilio). A status callback gets
-            an empty Response element, or no body and no content type for a level-1 attempt.
+            The next step in the platform's format (XML, or JSON for vonage and jambonz). A status
+            callback gets the platform's acknowledgement, which may be empty.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
@@ -256,7 +324,14 @@ paths:
           content:
             text/xml:
               schema: { type: string }
+            application/voicexml+xml:
+              schema: { type: string }
+            application/xml:
+              schema: { type: string }
+            application/json:
+              schema: { type: [array, object] }
         "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/MissingCredentials" }
         "403": { $ref: "#/components/responses/BadSignature" }
         "404": { $ref: "#/components/responses/UnknownProviderOrAttempt" }
         "405": { $ref: "#/components/responses/WrongMethod" }
@@ -270,19 +345,20 @@ paths:
   /v1/callbacks/{provider}/{attempt}:
     parameters:
       - $ref: "#/components/parameters/provider"
+      - $ref: "#/components/parameters/urlToken"
       - $ref: "#/components/parameters/attempt"
     get:
       operationId: platformCallbackGet
       summary: Receive a voice platform's callback
       description: >-
-        Authenticated by the platform's own signature, not by a token. A key that is reused with
+        Authenticated by the platform's own scheme, not by a bearer token. A key that is reused with
         different content gets the first response.
       security: []
       responses:
         "200":
           description: >-
-            The next step in the platform's format (TwiML for Twilio). A status callback gets
-            an empty Response element, or no body and no content type for a level-1 attempt.
+            The next step in the platform's format (XML, or JSON for vonage and jambonz). A status
+            callback gets the platform's acknowledgement, which may be empty.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
@@ -290,7 +366,14 @@ paths:
           content:
             text/xml:
               schema: { type: string }
+            application/voicexml+xml:
+              schema: { type: string }
+            application/xml:
+              schema: { type: string }
+            application/json:
+              schema: { type: [array, object] }
         "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/MissingCredentials" }
         "403": { $ref: "#/components/responses/BadSignature" }
         "404": { $ref: "#/components/responses/UnknownProviderOrAttempt" }
         "405": { $ref: "#/components/responses/WrongMethod" }
@@ -304,14 +387,15 @@ paths:
       operationId: platformCallbackPost
       summary: Receive a voice platform's callback
       description: >-
-        Authenticated by the platform's own signature, not by a token. A key that is reused with
+        Authenticated by the platform's own scheme, not by a bearer token. A key that is reused with
         different content gets the first response.
       security: []
+      requestBody: { $ref: "#/components/requestBodies/Platform" }
       responses:
         "200":
           description: >-
-            The next step in the platform's format (TwiML for Twilio). A status callback gets
-            an empty Response element, or no body and no content type for a level-1 attempt.
+            The next step in the platform's format (XML, or JSON for vonage and jambonz). A status
+            callback gets the platform's acknowledgement, which may be empty.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
@@ -319,7 +403,14 @@ paths:
           content:
             text/xml:
               schema: { type: string }
+            application/voicexml+xml:
+              schema: { type: string }
+            application/xml:
+              schema: { type: string }
+            application/json:
+              schema: { type: [array, object] }
         "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/MissingCredentials" }
         "403": { $ref: "#/components/responses/BadSignature" }
         "404": { $ref: "#/components/responses/UnknownProviderOrAttempt" }
         "405": { $ref: "#/components/responses/WrongMethod" }
@@ -344,6 +435,8 @@ paths:
         - { name: order, in: query, schema: { type: string, enum: [asc, desc], default: asc } }
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
         - $ref: "#/components/parameters/wait"
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
         - { name: Last-Event-ID, in: header, description: Resumes a stream., schema: { type: integer, minimum: 0 } }
       responses:
         "200":
@@ -783,7 +876,25 @@ components:
       in: path
       required: true
       description: The name of a configured voice platform.
-      schema: { type: string, examples: [twilio] }
+      schema: { type: string, enum: [twilio, signalwire, telnyx, vonage, plivo, jambonz, bandwidth, vxml] }
+    urlToken:
+      name: t
+      in: query
+      description: >-
+        The open's url_token, or the MAC in a URL that Verdict handed out. Required for telnyx, vonage, jambonz
+        and bandwidth, except in a first request to the fixed URL. Always required for vxml, which may send it
+        as a form field.
+      schema: { type: string }
+    holdMs:
+      name: hold_ms
+      in: query
+      description: Limits all waits of the request together. It cannot extend timers.request_hold_ms or wait.
+      schema: { type: integer, minimum: 0 }
+    prefer:
+      name: Prefer
+      in: header
+      description: wait=SECONDS (RFC 7240) acts like hold_ms; the shorter one applies. Other preferences are ignored.
+      schema: { type: string, examples: [wait=2] }
     backup:
       name: backup
       in: path
@@ -814,6 +925,14 @@ components:
       in: header
       description: 1 to 255 printable ASCII characters, with or without quotes.
       schema: { type: string }
+  requestBodies:
+    Platform:
+      description: The platform's own fields; unknown ones are ignored. JSON for vonage, jambonz and bandwidth.
+      content:
+        application/x-www-form-urlencoded:
+          schema: { type: object }
+        application/json:
+          schema: { type: object }
   headers:
     Verdict-Node:
       description: The number of the node that answers.
@@ -862,9 +981,19 @@ components:
       content:
         application/problem+json:
           schema: { $ref: "#/components/schemas/Problem" }
+    MissingCredentials:
+      description: The problem unauthenticated, with a challenge (Basic for bandwidth, Bearer for vonage).
+      headers:
+        Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+        WWW-Authenticate: { $ref: "#/components/headers/WWW-Authenticate" }
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
     BadSignature:
       description: >-
-        The problem bad-signature.
+        The problem bad-signature. Its detail is missing_header, malformed, signature_mismatch, body_hash_mismatch,
+        body_not_covered, unsupported_algorithm, unknown_key, account_not_allowed, issuer_mismatch,
+        timestamp_out_of_tolerance, missing_url_token or url_token_mismatch.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
@@ -897,8 +1026,8 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     OpenedDifferently:
       description: >-
-        The problem opened-differently (differs names the fields) or upgrade-not-finished (call and
-        proof need feature level 2).
+        The problem opened-differently (differs names the fields) or upgrade-not-finished (field names
+        the member that needs feature level 2).
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
@@ -1039,6 +1168,13 @@ components:
     Time: { type: string, format: date-time, examples: ["2026-11-23T17:52:06.562Z"] }
     Digits: { type: [string, "null"], pattern: "^[0-9*#]{1,32}$" }
     Url: { type: [string, "null"], maxLength: 2048, description: Under one of the allowed targets. }
+    Form:
+      type: object
+      description: >-
+        The members of the JSON body as fields, with dotted names such as challenge.digits. A body that begins
+        with "{" is read as JSON.
+      additionalProperties: { type: string }
+    Flag: { enum: [true, false, "true", "false", null] }
     Open:
       type: object
       additionalProperties: false
@@ -1046,18 +1182,28 @@ components:
       properties:
         flow: { type: [string, "null"], description: A configured flow; the default flow if absent. }
         subject: { type: [string, "null"], description: At most 256 bytes in UTF-8. }
-        expires_in: { type: [integer, "null"], minimum: 10, maximum: 86400 }
+        expires_in: { type: [integer, string, "null"], pattern: "^[0-9]+$", minimum: 10, maximum: 86400 }
         call:
           type: [string, "null"]
-          pattern: "^[A-Za-z0-9._:-]{1,128}$"
+          pattern: "^[!-~]{1,256}$"
           description: The verified call if the verifying report names none.
-        proof: { type: [boolean, "null"], description: Whether redirects carry a proof; the flow's setting if absent. }
+        proof:
+          $ref: "#/components/schemas/Flag"
+          description: Whether redirects carry a proof; the flow's setting if absent.
+        language: { type: [string, "null"], maxLength: 35, description: A BCP 47 tag that selects the prompts. }
+        variables:
+          type: [object, "null"]
+          description: Text for the placeholders in the flow's prompts; at most 256 bytes each.
+          maxProperties: 16
+          propertyNames: { pattern: "^[A-Za-z0-9_]{1,32}$" }
+          additionalProperties: { type: [string, integer, "null"] }
         challenge:
           type: [object, "null"]
           additionalProperties: false
           properties:
             digits: { $ref: "#/components/schemas/Digits" }
-            max_tries: { type: [integer, "null"], minimum: 1, maximum: 10 }
+            generate: { $ref: "#/components/schemas/Flag", description: Verdict draws the code; excludes digits. }
+            max_tries: { type: [integer, string, "null"], pattern: "^[0-9]+$", minimum: 1, maximum: 10 }
         targets:
           type: [object, "null"]
           additionalProperties: false
@@ -1080,6 +1226,14 @@ components:
         opened_at: { $ref: "#/components/schemas/Time" }
         expires_at: { $ref: "#/components/schemas/Time" }
         tries_left: { type: integer, minimum: 1, maximum: 10 }
+        language: { type: string }
+        challenge:
+          type: object
+          description: Only for a generated code.
+          required: [digits]
+          properties:
+            digits: { type: string }
+        url_token: { type: string, description: The parameter t of a platform's first URL; absent at feature level 1. }
     Attempt:
       type: object
       description: After the retention period it has only attempt, flow, state, terminal, outcome and details.
@@ -1096,6 +1250,8 @@ components:
         opened_at: { $ref: "#/components/schemas/Time" }
         expires_at: { $ref: "#/components/schemas/Time" }
         tries_left: { type: integer }
+        language: { type: string }
+        variables: { type: object, additionalProperties: { type: string } }
         outcome:
           type: object
           description: Present once the attempt is terminal; without channel, call and region if a deadline decided.
@@ -1104,6 +1260,7 @@ components:
             state: { $ref: "#/components/schemas/State" }
             index: { type: integer }
             decided_at: { $ref: "#/components/schemas/Time" }
+            reason: { type: string, enum: [fraud] }
             channel: { type: string }
             call: { type: string }
             region: { type: string }
@@ -1138,16 +1295,16 @@ components:
       required: [event]
       description: A null member counts as absent. No member may appear twice.
       properties:
-        call: { type: [string, "null"], pattern: "^[A-Za-z0-9._:-]{1,128}$" }
+        call: { type: [string, "null"], pattern: "^[!-~]{1,256}$" }
         event:
           type: string
           enum: [initiated, ringing, answered, digits, poll, ended, outcome, cancel]
-        sequence: { type: [integer, "null"], minimum: 0, maximum: 18446744073709551615 }
+        sequence: { type: [integer, string, "null"], pattern: "^[0-9]+$", minimum: 0, maximum: 18446744073709551615 }
         occurred_at:
           type: [string, "null"]
           format: date-time
           description: In the years 1970 to 9999.
-        digits: { $ref: "#/components/schemas/Digits" }
+        digits: { type: [string, "null"], pattern: "^[0-9*#]{0,32}$", description: Empty digits are a poll. }
         status:
           type: [string, "null"]
           enum: [completed, busy, no_answer, failed, canceled, null]
@@ -1172,7 +1329,7 @@ components:
             outcome: { type: "null" }
         - title: DigitsCallback
           required: [digits]
-          description: Without an Idempotency-Key header, call and sequence are required too.
+          description: Without an Idempotency-Key header, digits that are not empty need call and sequence.
           properties:
             event: { enum: [digits] }
             digits: { type: string }
@@ -1252,7 +1409,8 @@ components:
               status: { type: string }
               outcome: { type: string }
               client: { type: string, description: "The first sender: a client's name, or PROVIDER:KEY for a platform." }
-              code: { type: string, enum: [right, wrong, incomplete, duplicate, locked] }
+              code: { type: string, enum: [right, wrong, incomplete, duplicate, locked, key_press, fraud] }
+              reason: { type: string, enum: [fraud] }
               answered_by: { type: string, enum: [human, machine, fax] }
               turned_away: { const: true, description: The attempt was verified but not for this call. }
               received_in_time: { const: true, description: Digits received before the expiry and committed after it. }
