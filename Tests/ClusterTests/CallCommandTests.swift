@@ -1,0 +1,315 @@
+import FoundationEssentials
+import Glibc
+import HTTP
+import Providers
+import Testing
+
+extension ClusterTests {
+    @Suite("whole calls, played by verdict call")
+    struct PlayedCalls {
+        private static let faults = ["--retry", "--late", "--reorder", "--two-regions"]
+        private static let (code, wrongCode) = (LocalCluster.digits, "111111")
+        private static let target = "https://bank.example/ivr/ok"
+
+        @Test("all flows pass on all platforms, without faults, with one, and with all")
+        func matrix() throws {
+            try withCluster { cluster in
+                for (row, provider) in providerNames.enumerated() {
+                    for (column, flow) in ["login", "app", "otp", "payment"].enumerated() {
+                        let one = Self.faults[(row + column) % Self.faults.count]
+                        for faults in [[], [one], Self.faults] {
+                            let call = try cluster.play(provider, ["--flow", flow] + faults)
+                            #expect(call.passed && call.state == "verified", "\(call)")
+                            try check(faults, in: call, cluster)
+                        }
+                    }
+                }
+            }
+        }
+
+        /// The timeline must show the faults, or the options would prove nothing.
+        private func check(_ faults: [String], in call: PlayedCall, _ cluster: LocalCluster) throws
+        {
+            let entries = try cluster.timeline(call.attempt, at: 1).entries
+            #expect(entries.count { $0.state_before != $0.state_after } == 1, "\(call)")
+            #expect(!entries.contains { $0.disposition == "mismatched" }, "\(call)")
+            // An election makes requests move or wait in an intake, which changes what follows.
+            guard call.isUndisturbed else { return }
+            if faults.contains("--retry") {
+                #expect(call.texts(of: "retry") == call.texts(of: "request"), "\(call)")
+                #expect(call.transcript.contains { $0.result == "repeated, same bytes" }, "\(call)")
+            }
+            let regions = Set(call.transcript.filter { $0.kind == "request" }.map(\.region))
+            #expect(regions.count == (faults.contains("--two-regions") ? 2 : 1), "\(call)")
+            guard !["bandwidth", "vxml"].contains(call.provider) else { return }
+            let requests = call.texts(of: "request")
+            let ringing = try #require(requests.firstIndex(of: "status ringing"))
+            let first = try #require(requests.firstIndex(of: "first request"))
+            let ended = try #require(requests.firstIndex(of: "status completed"))
+            let isReordered = faults.contains("--reorder")
+            #expect((ringing > ended) == isReordered, "\(call)")
+            #expect((ringing > first) == (isReordered || faults.contains("--late")), "\(call)")
+            let recorded = try eventually("the status callback is in the timeline") {
+                try cluster.timeline(call.attempt, at: 1).entries.first { $0.event == "ringing" }
+            }
+            #expect(recorded.disposition == (ringing > first ? "late" : "accepted"), "\(call)")
+        }
+
+        @Test("wrong codes, silence, fraud and a second call end alike on all platforms")
+        func otherOutcomes() throws {
+            try withCluster { cluster in
+                for provider in providerNames {
+                    try codes(provider, cluster)
+                    try voicemail(provider, cluster)
+                    let fraud = try cluster.play(provider, ["--flow", "payment", "--keys", "9"])
+                    #expect(fraud.state == "rejected" && fraud.reason == "fraud", "\(fraud)")
+                    #expect(fraud.heard.last?.contains("reported as fraud") == true, "\(fraud)")
+                }
+            }
+        }
+
+        private func codes(_ provider: String, _ cluster: LocalCluster) throws {
+            func play(_ attempt: String, _ keys: String...) throws -> PlayedCall {
+                #expect(try cluster.open(attempt, at: 1).status < 300)
+                let keys = keys.joined(separator: ",")
+                return try cluster.play(
+                    provider,
+                    ["--attempt", attempt, "--keys", keys, "--retry"]
+                )
+            }
+            let right = try play("va_\(provider)", Self.wrongCode, "", Self.code + "#")
+            #expect(right.passed && right.texts(of: "sent") == [Self.target], "\(right)")
+            #expect(right.texts(of: "pressed") == [Self.wrongCode, Self.code], "\(right)")
+            #expect(right.heard.contains { $0.hasPrefix("That code is not right") }, "\(right)")
+
+            let second = try play("va_\(provider)", Self.code)
+            #expect(second.state == "verified" && !second.passed, "\(second)")
+            #expect(second.texts(of: "sent").isEmpty, "\(second)")
+
+            let wrong = try play("va_wrong_\(provider)", "111111", "222222", "333333", Self.code)
+            #expect(wrong.state == "rejected", "\(wrong)")
+            #expect(wrong.texts(of: "sent") == ["https://bank.example/ivr/no"], "\(wrong)")
+        }
+
+        private func voicemail(_ provider: String, _ cluster: LocalCluster) throws {
+            let attempt = "va_voicemail_\(provider)"
+            #expect(try cluster.open(attempt, at: 1, body: #"{"flow":"otp"}"#).status == 201)
+            // Standard input is empty.
+            let call = try cluster.play(provider, ["--attempt", attempt])
+            #expect(!call.passed && call.transcript.count { $0.kind == "silence" } == 4, "\(call)")
+            let prompts = Set(call.heard).subtracting(["Please wait a moment."])
+            #expect(prompts == ["This is a verification call. Press 1 to hear your code."])
+
+            let person = try cluster.play(provider, ["--flow", "otp", "--keys", "1,1"])
+            let readings = person.heard.filter { $0.hasPrefix("Your code is") }
+            #expect(readings.count == 2 && Set(readings).count == 1, "\(person)")
+            #expect(person.state == "open", "\(person)")
+        }
+
+        @Test("the caller hears the attempt's language, and variables stay text")
+        func prompts() throws {
+            try withCluster { cluster in
+                let payee = #"<Hangup/>"'&amp;]]>\ {amount} $(id)"#
+                let words = ["--flow", "payment", "--variable", "amount=12,50 €"]
+                for provider in providerNames {
+                    let call = try cluster.play(
+                        provider,
+                        words + ["--language", "de", "--variable", "payee=\(payee)"]
+                    )
+                    let prompt =
+                        "Drücken Sie 1, um 12,50 € an \(payee) zu zahlen, oder 9, um Betrug zu melden."
+                    #expect(call.passed && call.heard.contains(prompt), "\(call)")
+                    #expect(call.heard.last == "Danke. Die Zahlung ist freigegeben.", "\(call)")
+                    #expect(Set(call.transcript.compactMap(\.language)) == ["de-DE"], "\(call)")
+
+                    let hostile = "payee=\u{1b}[2J\u{9b}0m\u{202e}\r\noutcome forged"
+                    let run = try cluster.call(
+                        words + ["--provider", provider, "--variable", hostile]
+                    )
+                    #expect(run.status == 0, "\(run)")
+                    let lines = run.output.split(separator: "\n")
+                    #expect(lines.count { $0.hasPrefix("outcome") } == 1, "\(run)")
+                    #expect(run.output.contains(#"[2J\u009b0m\u202e"#), "\(run)")
+                    #expect(!run.output.unicodeScalars.contains { $0.isControl && $0 != "\n" })
+                }
+            }
+        }
+
+        @Test("flows of any name pass, with their own keys, lengths and variables")
+        func customFlows() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let flows = """
+                    flows: {
+                      pin: { kind: "code", digits: 1 },
+                      push: { kind: "confirm" },
+                      read: { kind: "speak", digits: 4, code_prompt: "In 2026, 1 code: {code}." },
+                      wire: { kind: "approve", approve_key: "7", fraud_key: "1",
+                        prompt: "{fraud_key} stops {order}, {approve_key} sends it." },
+                    """
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacingFirst("flows: {", with: flows)
+                }
+                try cluster.start(1)
+                try cluster.awaitReady()
+                for flow in ["pin", "push", "read", "wire"] {
+                    let call = try cluster.play("vxml", ["--flow", flow] + Self.faults)
+                    #expect(call.passed, "\(call)")
+                }
+            }
+        }
+
+        @Test("a call goes on at another node when its node dies before the caller's keys")
+        func killedNode() throws {
+            try withCluster { cluster in
+                let calls = try providerNames.map { provider in
+                    #expect(try cluster.open("va_\(provider)", at: 1).status == 201)
+                    return try TypedCall(["--provider", provider], "va_\(provider)", cluster)
+                }
+                for call in calls { try call.awaitOutput("Please enter your code.") }
+                cluster.kill(1)
+                for call in calls { call.type(Self.code) }
+                for call in calls {
+                    #expect(try call.child.exitStatus(within: .seconds(60)) == 0)
+                    let output = call.child.output + call.child.errors
+                    #expect(output.contains("node 1 us-east failed"), "\(output)")
+                    #expect(output.contains("sends the call to \(Self.target)"), "\(output)")
+                }
+                #expect(try cluster.play("vonage", Self.faults).passed)
+
+                for node in cluster.numbers { cluster.kill(node) }
+                #expect(try cluster.call([]).status == 3)
+            }
+        }
+
+        @Test("a waiting call learns of a confirmation, or gives up; bad input names its cause")
+        func waitingAndBadInput() throws {
+            try withCluster(nodes: 1) { cluster in
+                for attempt in ["va_app", "va_nobody"] {
+                    #expect(
+                        try cluster.open(attempt, at: 1, body: #"{"flow":"app"}"#).status == 201
+                    )
+                }
+                let waiting = try TypedCall(["--provider", "jambonz"], "va_app", cluster)
+                try waiting.awaitOutput("Please confirm")
+                let confirmed = try cluster.send(
+                    "POST",
+                    "/v1/attempts/va_app/callbacks",
+                    at: 1,
+                    token: cluster.document.tokens.ingest,
+                    body: #"{"event":"outcome","outcome":"verified","channel":"app"}"#
+                )
+                #expect(confirmed.status == 200)
+                #expect(try waiting.child.exitStatus() == 0, "\(waiting.child.errors)")
+
+                let alone = try cluster.play("vxml", ["--attempt", "va_nobody", "--wait", "1"])
+                #expect(!alone.passed, "\(alone)")
+                #expect(alone.texts(of: "request").last == "status completed", "\(alone)")
+
+                let mistakes: [([String], Int32, String)] = [
+                    (["--provider", "skype"], 2, "not one of twilio"),
+                    (["--keys", "12x"], 2, "--keys"),
+                    (["--variable", "amount"], 2, "NAME=VALUE"),
+                    (["--attempt", "a/b"], 2, "--attempt"),
+                    (["--attempt", "va_app", "--language", "de"], 2, "--language"),
+                    (["--attempt", "va_app", "--flow", "login"], 2, "flow is app"),
+                    (["--attempt", "va_none"], 1, "404"),
+                    (["--flow", "none"], 1, "no such flow"),
+                    (["--variable", "a b=c"], 1, "variables"),
+                    (["--attempt", "va_app", "--provider", "vxml", "--url-token", "0"], 1, "403"),
+                ]
+                for (words, status, cause) in mistakes {
+                    let run = try cluster.call(words)
+                    #expect(run.status == status && run.errors.contains(cause), "\(words): \(run)")
+                }
+            }
+        }
+    }
+}
+
+/// What `verdict call --json` prints.
+private struct PlayedCall: Decodable, CustomStringConvertible {
+    struct Note: Decodable {
+        var kind: String
+        var text: String?
+        var language: String?
+        var region: String?
+        var result: String?
+    }
+
+    var attempt: String
+    var flow: String
+    var provider: String
+    var state: String
+    var reason: String?
+    var passed: Bool
+    var transcript: [Note]
+
+    var heard: [String] { texts(of: "heard") }
+    var isUndisturbed: Bool {
+        !transcript.contains {
+            $0.kind == "failure" || $0.result?.hasPrefix("hold") == true
+                || $0.result?.hasPrefix("intake") == true
+        }
+    }
+    var description: String {
+        let notes = transcript.map {
+            [$0.kind, $0.text, $0.region, $0.result].compactMap { $0 }.joined(separator: " ")
+        }
+        return "\(provider) \(flow) \(state): \(notes.joined(separator: "; "))"
+    }
+
+    func texts(of kind: String) -> [String] {
+        transcript.filter { $0.kind == kind }.compactMap(\.text)
+    }
+}
+
+extension LocalCluster {
+    fileprivate func call(_ words: [String]) throws -> (
+        status: Int32, output: String, errors: String
+    ) {
+        try command(["call", "--cluster", clusterFile] + words)
+    }
+
+    fileprivate func play(_ provider: String, _ words: [String]) throws -> PlayedCall {
+        let run = try call(["--json", "--provider", provider] + words)
+        guard let played = try? JSONDecoder().decode(PlayedCall.self, from: Data(run.output.utf8))
+        else { throw Child.Failure(description: "\(provider) \(words): \(run)") }
+        #expect(run.status == (played.passed ? 0 : 1))
+        return played
+    }
+}
+
+/// A `verdict call` whose standard input the test writes to.
+private final class TypedCall {
+    let child: Child
+    private let keyboard: Int32
+
+    init(_ words: [String], _ attempt: String, _ cluster: LocalCluster) throws {
+        let path = "\(cluster.directory)/\(attempt)"
+        guard unsafe mkfifo(path, 0o600) == 0 else {
+            throw Child.Failure(description: "\(path): errno \(errno)")
+        }
+        keyboard = unsafe open(path, O_RDWR | O_CLOEXEC)
+        let runner = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
+        let command = URL(filePath: runner).deletingLastPathComponent().path + "/verdict"
+        let call = [command, "call", "--cluster", cluster.clusterFile, "--attempt", attempt]
+        child = try Child(
+            running: "/bin/sh",
+            ["sh", "-c", #"exec "$@" <"$0""#, path] + call + words,
+            output: path + ".out",
+            errors: path + ".err"
+        )
+    }
+
+    deinit { close(keyboard) }
+
+    func awaitOutput(_ text: String) throws {
+        try eventually("the call prints: \(text)") { child.output.contains(text) }
+    }
+
+    func type(_ keys: String) {
+        let line = keys + "\n"
+        let count = unsafe write(keyboard, line, line.utf8.count)
+        #expect(count == line.utf8.count)
+    }
+}
