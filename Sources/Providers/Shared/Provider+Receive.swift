@@ -36,6 +36,13 @@ private struct CallbackReader {
     let report: CallReport
     let context: CallbackContext
 
+    /// The operator has marked the fallback URL, since not every platform says that it is using one.
+    private var isMarkedFallback: Bool {
+        request.query?.utf8.split(separator: UInt8(ascii: "&")).contains {
+            $0.elementsEqual("fallback=1".utf8)
+        } == true
+    }
+
     /// The origin that the platform has called; `Host` only chooses among the configured ones.
     var origin: PublicOrigin? {
         let host = request.headers.firstBytes("host")
@@ -77,7 +84,8 @@ private struct CallbackReader {
                 callback = NormalizedCallback(call: report.call, event: .poll, wantsDocument: true)
                 if case .malformed(let field, _) = error { callback.unreadableField = field }
             }
-            callback.isLastResort = callback.wantsDocument && report.failedURL != nil
+            callback.isLastResort =
+                callback.wantsDocument && (report.failedURL != nil || isMarkedFallback)
         }
         return callback
     }

@@ -213,7 +213,7 @@ import Verification
         #expect(first.voices == voices.filter { $0.name == platform.rawValue }.map(\.value))
         let second = try stage.press("000000", at: first)
         #expect(second.voices.isEmpty)
-        #expect(second.text.contains(platform == .bandwidth ? "de_DE" : "de-DE"))
+        #expect(second.text.contains(platform == .bandwidth ? #"locale="de""# : "de-DE"))
     }
 
     @Test("variables stay text", arguments: Platform.allCases)

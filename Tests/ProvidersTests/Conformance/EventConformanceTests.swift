@@ -103,6 +103,18 @@ import Verification
         #expect(stage.view?.triesLeft == 2 && stage.entries.map(\.repeats) == [2, 2, 2])
     }
 
+    @Test("a call stays at the node of its marked fallback URL", arguments: Platform.allCases)
+    func markedFallback(platform: Platform) throws {
+        let stage = try Stage(platform)
+        try stage.send(.answer)
+        let url = stage.url.replacing(Example.originText, with: Stage.otherOrigin)
+        let document = try stage.send(
+            .answer,
+            to: url + (url.contains("?") ? "&" : "?") + "fallback=1"
+        )
+        #expect(document.gatherURL?.hasPrefix(Stage.otherOrigin) == true)
+    }
+
     @Test("holds keep an entry's key and meaning, without its digits", arguments: Platform.allCases)
     func heldEntry(platform: Platform) throws {
         let stage = try Stage(platform)
