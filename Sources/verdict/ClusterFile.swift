@@ -186,7 +186,19 @@ package struct ClusterFile: Codable, Sendable {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
         do {
-            return String(decoding: try encoder.encode(self), as: UTF8.self) + "\n"
+            var text = String(decoding: try encoder.encode(self), as: UTF8.self) + "\n"
+            // Scripts from the first release find Twilio's secret as the only line with `"secret" : `.
+            let others = [
+                providers?.signalwire?.secret, providers?.plivo?.secret, providers?.jambonz?.secret,
+                providers?.vonage?.secret,
+            ]
+            for case let secret? in others {
+                text = text.replacing(
+                    "\"secret\" : \"\(secret)\"",
+                    with: "\"secret\": \"\(secret)\""
+                )
+            }
+            return text
         } catch {
             throw CommandFailure(.no, "cannot write the cluster file: \(error)")
         }
