@@ -31,9 +31,18 @@ package struct AttemptKeys: Sendable {
         return digits
     }
 
-    /// The MAC of an attempt's URL; without a step it is the `url_token` of the open.
-    package func urlToken(of attempt: AttemptID?, step: String = "") -> String {
-        token("url of \(attempt?.text ?? "") \(step)")
+    /// The `url_token` of the attempt's open.
+    package func urlToken(of attempt: AttemptID) -> String { token("url of \(attempt.text)") }
+
+    /// The MAC of a URL that a document hands out, which no other platform accepts.
+    ///
+    /// A fixed URL names no attempt, so its MAC covers the call instead.
+    package func stepToken(of attempt: AttemptID?, call: String, on provider: String, query: String)
+        -> String
+    {
+        token(
+            "step on \(provider) of \(attempt.map { "attempt \($0.text)" } ?? "call \(call)") \(query)"
+        )
     }
 
     /// A password that is valid only with the URLs of the attempt's steps.

@@ -42,8 +42,8 @@ package struct Dialogue {
     /// Renders a decision; `wasHeld` says that a poll has waited at this node, so the call need not pause.
     package func response(to answer: Answer, wasHeld: Bool = false) -> Response {
         guard received.wantsDocument else { return provider.acknowledgement(at: flow.level) }
-        // The first delivery's node has failed if the platform has turned to its fallback URL.
-        let recorded = received.isLastResort ? nil : answer.publicOrigin
+        // After a fallback or a hold, the call may have left the first delivery's node for good reason.
+        let recorded = received.isLastResort || received.hold != nil ? nil : answer.publicOrigin
         let links = Links(attempt: answer.attempt, origin: recorded ?? received.publicOrigin?.text)
         let poll = received.pollNumber
         let nextPoll = "\(poll == .max ? poll : poll + 1)"
@@ -195,7 +195,17 @@ package struct Dialogue {
         if traits.authentication == .tokenOnly { query.append((StepQuery.call, received.call)) }
         if traits.authentication != .signedURL {
             let signed = StepQuery.signedText(Form(pairs: query))
-            query.append((StepQuery.token, keys.urlToken(of: links.attempt, step: signed)))
+            query.append(
+                (
+                    StepQuery.token,
+                    keys.stepToken(
+                        of: links.attempt,
+                        call: received.call,
+                        on: provider.name,
+                        query: signed
+                    )
+                )
+            )
         }
         let base =
             links.origin.map { "\($0)/v1/callbacks" }

@@ -64,7 +64,18 @@ private struct CallbackReader {
             throw .unauthenticated(.missingURLToken)
         }
         if attempt == nil, traits.authentication == .tokenOnly { return false }
-        guard StepQuery.isValid(token, for: query, of: attempt, context.keys) else {
+        let expected =
+            if let attempt, !StepQuery.isHandedOut(query) {
+                context.keys.urlToken(of: attempt)
+            } else {
+                context.keys.stepToken(
+                    of: attempt,
+                    call: report.call,
+                    on: name,
+                    query: StepQuery.signedText(query)
+                )
+            }
+        guard constantTimeEqual(token, Array(expected.utf8)) else {
             throw .unauthenticated(.urlTokenMismatch)
         }
         return true

@@ -1,6 +1,4 @@
-private import Digest
 internal import HTTP
-internal import Verification
 
 /// The query of Verdict's own URLs, which says where in its dialogue a call is.
 enum StepQuery {
@@ -30,14 +28,5 @@ enum StepQuery {
             (0..<query.count).filter { query.name($0).elementsEqual(name.utf8) }
                 .map { "\(name)=\(PercentEncoding.encode(query.value($0)))" }
         }.joined(separator: "&")
-    }
-
-    static func isValid(
-        _ token: [UInt8],
-        for query: Form,
-        of attempt: AttemptID?,
-        _ keys: AttemptKeys
-    ) -> Bool {
-        constantTimeEqual(token, Array(keys.urlToken(of: attempt, step: signedText(query)).utf8))
     }
 }

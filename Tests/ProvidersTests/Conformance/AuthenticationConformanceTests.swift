@@ -117,6 +117,37 @@ import Verification
         #expect(try stage.refusal(of: bare) == .missingURLToken)
     }
 
+    @Test(
+        "a step's token is no credential for VoiceXML",
+        arguments: Platform.withURLToken.filter { $0 != .vxml }
+    )
+    func stepOfOtherPlatform(platform: Platform) throws {
+        let url = try #require(Stage(platform).send(.answer).gatherURL)
+        let copied = url.replacing("/\(platform.rawValue)/", with: "/vxml/")
+        let request = try Platform.vxml.request(["call": "CA1", "digits": Stage.code], to: copied)
+        #expect(try Stage(.vxml).refusal(of: request) == .urlTokenMismatch)
+    }
+
+    @Test(
+        "a hold at the fixed URL opens no other call",
+        arguments: Platform.withURLToken.filter { $0 != .vxml }
+    )
+    func holdOfUnknownCall(platform: Platform) throws {
+        let stage = try Stage(platform)
+        let url = stage.fixedURL
+        let received = try stage.receive(stage.request(.answer, to: url), at: url, knowsCall: false)
+        let response = try #require(
+            stage.dialogue(received).hold(as: nil, at: WallTime(milliseconds: 1))
+        )
+        let text = String(decoding: response.body, as: UTF8.self).replacing("&amp;", with: "&")
+        let held = url + (try #require(text.firstMatch(of: #/\?held=[^"<]+/#))).output
+        #expect(try stage.refusal(of: stage.request(.proceed, to: held)) == nil)
+        #expect(
+            try stage.refusal(of: stage.request(.proceed, to: held, call: "CA2"))
+                == .urlTokenMismatch
+        )
+    }
+
     @Test("VoiceXML's first request may have its token in the form")
     func tokenInForm() throws {
         let stage = try Stage(.vxml)

@@ -115,6 +115,16 @@ import Verification
         #expect(document.gatherURL?.hasPrefix(Stage.otherOrigin) == true)
     }
 
+    @Test("a moved call stays at its new node", arguments: Platform.allCases)
+    func movedRepeat(platform: Platform) throws {
+        let stage = try Stage(platform)
+        try stage.send(.answer)
+        let received = try stage.receive(stage.request(.answer))
+        let hold = try stage.hold(received, at: stage.url, movingTo: Stage.otherOrigin)
+        let document = try stage.send(.proceed, to: hold.next, login: hold.login)
+        #expect(document.gatherURL?.hasPrefix(Stage.otherOrigin) == true)
+    }
+
     @Test("holds keep an entry's key and meaning, without its digits", arguments: Platform.allCases)
     func heldEntry(platform: Platform) throws {
         let stage = try Stage(platform)

@@ -81,10 +81,13 @@ struct ScriptRequests {
             fatalError("invariant broken: no client for \(platform)")
         }
         if platform == .vxml, kind != .first { query.append("c=\(call)") }
-        if client.needsURLToken {
-            query.append(
-                "t=" + keys.urlToken(of: AttemptID(script.name), step: query.joined(separator: "&"))
-            )
+        if client.needsURLToken, let attempt = AttemptID(script.name) {
+            let step = query.joined(separator: "&")
+            let token =
+                step.isEmpty
+                ? keys.urlToken(of: attempt)
+                : keys.stepToken(of: attempt, call: call, on: client.name, query: step)
+            query.append("t=\(token)")
         }
         if platform == .vxml, event.status != nil { query.append("event=hangup") }
         let path = "/v1/callbacks/\(client.name)/\(script.name)"
