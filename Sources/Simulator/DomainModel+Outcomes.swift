@@ -75,7 +75,8 @@ extension DomainModel {
         if after.state != .open { noteDecision(of: after.open.attempt) }
         guard after.open.level > .one, var subject = current(after.open.subject) else { return }
         let status = subject.status(at: time)
-        if after.tries > before.tries, after.flow.kind != .approve {
+        guard after.flow.kind != .approve else { return }
+        if after.tries > before.tries {
             (subject.failures, subject.failedAt) = (status.failures + 1, time)
         } else if after.state == .verified, !status.isLocked, subject.failures > 0 {
             subject.failures = 0

@@ -322,8 +322,7 @@ package struct StateMachine: ~Copyable {
             if let newCall, attempts[position].names(call: newCall) {
                 indexCall(newCall, of: position)
             }
-            // A wrong key in an `approve` flow is no guess at a secret.
-            let isWrong = attempts[position].triesUsed > tries && attempts[position].fraudKey == nil
+            let isWrong = attempts[position].triesUsed > tries
             if isWrong || state == .open && attempts[position].state == .verified {
                 countGuess(of: position, isWrong: isWrong)
             }

@@ -101,6 +101,14 @@ struct ConfigurationPlatformTests {
         )
     }
 
+    @Test("a translation with other variables is reported")
+    func otherVariables() throws {
+        let read = try flow(
+            "kind: 'approve', prompt: 'Pay {amount}?', languages: { 'en-GB': { prompt: 'Pay?' } }"
+        )
+        #expect(read.warnings == ["flows.app.languages.en-GB"])
+    }
+
     @Test(
         "a missing translation is reported only for prompts that the kind plays",
         arguments: [

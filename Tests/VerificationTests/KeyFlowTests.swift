@@ -170,6 +170,16 @@ struct ApproveTests {
         #expect(answer?.state == .verified && answer?.prompt == .approved)
     }
 
+    @Test("an approval does not clear the subject's wrong codes")
+    func keepsFailures() {
+        var script = Script.upgraded()
+        script.open(number: 1)
+        script.guess(Script.wrong, number: 1)
+        script.open(.approve)
+        script.press(Script.right, step: 1)
+        #expect(script.state == .verified && script.ann.failures == 1)
+    }
+
     @Test("a fraud report rejects, and outlasts the retention time", arguments: [false, true])
     func report(isLocked: Bool) {
         var script = Script.opened(.approve)

@@ -82,7 +82,9 @@ package struct BodyReader {
         // Prompts that were written before there were variables may have braces for other reasons.
         if isNewKind || !body.variables.isEmpty,
             let missing = PromptTemplate.variables(of: definition).first(where: { name in
-                !body.variables.contains { $0.name == name }
+                !body.variables.contains {
+                    $0.name == name && !$0.value.utf8.allSatisfy { $0 <= 0x20 }
+                }
             })
         {
             throw .invalid(field: "variables.\(missing)", "is required by the flow's prompts")

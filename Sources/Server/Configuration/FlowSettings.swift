@@ -1,4 +1,5 @@
 import HTTP
+import Providers
 package import Verification
 
 /// A flow as the configuration has it.
@@ -145,6 +146,15 @@ extension FlowSettings {
             if !prompts.has("prompt") { prompts.report("prompt", "is required") }
             translated.readPrompts(prompts)
             prompts.close()
+            // A caller must not approve an amount that only the other languages state.
+            if Set(PromptTemplate.variables(of: translated.definition))
+                != Set(PromptTemplate.variables(of: flow.definition))
+            {
+                languages.document.warn(
+                    prompts.path,
+                    "uses other {variables} than the flow's own prompts"
+                )
+            }
             return translated.definition
         }
     }

@@ -131,6 +131,8 @@ extension StateMachine {
 
     /// Counts a wrong code, or resets the count after a verification; only an operator or time ends a lock.
     mutating func countGuess(of position: Int, isWrong: Bool) {
+        // A key of an `approve` flow neither guesses a secret nor proves one.
+        guard attempts[position].fraudKey == nil else { return }
         let subject = attempts[position].subject
         guard attempts[position].level > .one, var record = subjectRecord(subject) else { return }
         let view = record.view(at: time)

@@ -131,6 +131,10 @@ struct OpenFlowTests {
                 "variables"
             ),
             (#"{"flow": "payment"}"#, "variables.amount"),
+            (
+                #"{"flow": "payment", "variables": {"amount": " ", "payee": "A"}}"#,
+                "variables.amount"
+            ),
             (#"{"challenge": {"generate": true, "digits": "1"}}"#, "challenge.digits"),
             (#"{"flow": "otp", "challenge": {"digits": "1"}}"#, "challenge.digits"),
             (#"{"flow": "payment", "challenge": {"digits": "1"}}"#, "challenge.digits"),
