@@ -120,7 +120,10 @@ extension ClusterTests {
                         "Drücken Sie 1, um 12,50 € an \(payee) zu zahlen, oder 9, um Betrug zu melden."
                     #expect(call.passed && call.heard.contains(prompt), "\(call)")
                     #expect(call.heard.last == "Danke. Die Zahlung ist freigegeben.", "\(call)")
-                    #expect(Set(call.transcript.compactMap(\.language)) == ["de-DE"], "\(call)")
+                    #expect(
+                        Set(call.transcript.compactMap { $0.language?.prefix(2) }) == ["de"],
+                        "\(call)"
+                    )
 
                     let hostile = "payee=\u{1b}[2J\u{9b}0m\u{202e}\r\noutcome forged"
                     let run = try cluster.call(

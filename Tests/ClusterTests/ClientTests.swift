@@ -273,10 +273,10 @@ extension ClusterTests {
                     #expect(try cluster.send(as: "nobody", "GET", "/v1/cluster").status == 401)
                 }
                 #expect(
-                    try cluster.send("POST", "/v1/callbacks/plivo/va_1", at: 1, token: nil).status
+                    try cluster.send("POST", "/v1/callbacks/sinch/va_1", at: 1, token: nil).status
                         == 404
                 )
-                _ = try cluster.logLines("reason=provider_not_configured provider=plivo")
+                _ = try cluster.logLines("reason=provider_not_configured provider=sinch")
                 let origins = "origins=\(try cluster.member(1).public)"
                 #expect(try cluster.logLines("reason=signature_mismatch", origins).count < 10)
                 #expect(try cluster.logLines("reason=unknown_token", "route=cluster").count < 10)

@@ -87,7 +87,7 @@ struct ConfigurationTests {
             ),
             (
                 18, "      kind: 'cod',",
-                "18: flows.login.kind: must be one of code, confirm, is \"cod\""
+                "18: flows.login.kind: must be one of code, confirm, speak, approve, is \"cod\""
             ),
             (18, "", "17: flows.login.kind: is missing"),
             (
