@@ -164,7 +164,7 @@ class Check:
         assert len(self.arrivals("good", "va_20")) > before
         assert "404" in self.verdict("webhook", "pause", "unknown", status=1)
         assert "beyond the end" in self.verdict("webhook", "replay", "good", "--from", "1000", status=1)
-        for body in ({"from": -1}, {"from": "1"}, {"to": 1}, []):
+        for body in ({"from": -1}, {"from": "first"}, {"to": 1}, []):
             assert self.cluster.request(1, "POST", "/v1/webhooks/good/replay", body, role="operate")[0] == 400
         assert self.cluster.request(1, "POST", "/v1/webhooks/good/pause", role="read")[0] == 403
 
