@@ -86,6 +86,20 @@ let package = Package(
             plugins: ["StampCommit"]
         ),
 
+        // The browser console's pages, embedded in the binary.
+        .plugin(
+            name: "EmbedConsole",
+            capability: .buildTool(),
+            path: "Sources/EmbedConsole",
+            exclude: ["embed.sh"]
+        ),
+        .target(
+            name: "Console",
+            exclude: ["web"],
+            swiftSettings: strict,
+            plugins: ["EmbedConsole"]
+        ),
+
         // Effects.
         room("TLS", ["CLibSSL"]),
         room("Reactor", ["CLinux", "Journal", "TLS"]),
@@ -93,7 +107,7 @@ let package = Package(
             "Server",
             [
                 "Raft", "Verification", "Journal", "Store", "Replica", "Digest", "HTTP",
-                "Providers", "Reactor", "Requests", "TLS",
+                "Providers", "Reactor", "Requests", "TLS", "Console",
             ]
         ),
         .executableTarget(
