@@ -245,6 +245,7 @@ extension AttemptRecord {
             && record.origin.receivedAt.milliseconds < expiresAt.milliseconds
         line.disposition = record.disposition
         line.differs = record.differs.names
+        if record.disposition != .mismatched { line.answer = answer(toCallback: position).next }
         line.repeats = record.repeats.count
         line.lastRepeatAt = record.repeats.lastAt
         return line

@@ -263,6 +263,8 @@ package struct TimelineEntry: Hashable, Sendable {
     package var wasReceivedInTime = false
     package var disposition: Disposition?
     package var differs: [String] = []
+    /// The next step in the answer to the first delivery; `nil` for a mismatch, which is refused.
+    package var answer: NextStep?
     package var stateBefore: AttemptState
     package var stateAfter: AttemptState
     package var repeats: UInt64 = 0

@@ -21,7 +21,7 @@ package enum AnswerBody {
         return json.bytes
     }
 
-    private static func write(_ next: NextStep, proof: String?, to json: inout JSONText) {
+    static func write(_ next: NextStep, proof: String?, to json: inout JSONText) {
         json.beginObject()
         switch next {
         case .redirect(let url):

@@ -52,6 +52,10 @@ package enum TimelineBody {
             for name in entry.differs { json.string(name) }
             json.endArray()
         }
+        if let answer = entry.answer {
+            json.key("answer")
+            AnswerBody.write(answer, proof: nil, to: &json)
+        }
         json.member("state_before", entry.stateBefore.name)
         json.member("state_after", entry.stateAfter.name)
         if case .callback = entry.what { json.member("repeats", entry.repeats) }
