@@ -152,6 +152,10 @@ extension LocalCluster {
                 -H 'Content-Type: application/json' \\
                 -d '\(body)'
 
+            The console: \(file.nodes[0].http)/console/
+            Sign in with the token that this prints:
+              \(verdict) local token read --dir \(directory)
+
             More:
               \(verdict) status --cluster \(clusterFile)
               \(verdict) --help
