@@ -494,7 +494,7 @@ paths:
         required: true
         content:
           application/json:
-            schema: { $ref: "#/components/schemas/HandOver" }
+            schema: { $ref: "#/components/schemas/Transfer" }
       responses:
         "200":
           description: The target node leads.
@@ -849,6 +849,47 @@ paths:
           content:
             text/plain:
               schema: { type: string }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+  /console/:
+    get:
+      operationId: console
+      summary: The console's page; /console redirects here
+      security: []
+      responses:
+        "200":
+          description: Sent with a Content-Security-Policy that allows only this origin.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            text/html:
+              schema: { type: string }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+  /console/{file}:
+    get:
+      operationId: consoleFile
+      summary: A file of the console
+      security: []
+      parameters:
+        - { name: file, in: path, required: true, schema: { type: string } }
+      responses:
+        "200":
+          description: Sent with a Content-Security-Policy that allows only this origin.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            text/html:
+              schema: { type: string }
+            text/css:
+              schema: { type: string }
+            text/javascript:
+              schema: { type: string }
+            image/svg+xml:
+              schema: { type: string }
+        "404":
+          description: There is no such file.
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/Problem" }
         "405": { $ref: "#/components/responses/WrongMethod" }
 components:
   securitySchemes:
@@ -1412,6 +1453,9 @@ components:
               code: { type: string, enum: [right, wrong, incomplete, duplicate, locked, key_press, fraud] }
               reason: { type: string, enum: [fraud] }
               answered_by: { type: string, enum: [human, machine, fax] }
+              answer:
+                $ref: "#/components/schemas/Answer/properties/next"
+                description: The next step decided for the first delivery, without a proof. Absent for a mismatch.
               turned_away: { const: true, description: The attempt was verified but not for this call. }
               received_in_time: { const: true, description: Digits received before the expiry and committed after it. }
               disposition: { type: string }
@@ -1423,8 +1467,22 @@ components:
     Cluster:
       type: object
       required:
-        [leader, term, node, level, best_leader, decision_ms, best_decision_ms, election_timeout_ms, retention, nodes]
+        [leader, term, node, level, best_leader, decision_ms, best_decision_ms, election_timeout_ms, retention, nodes, cluster, links]
       properties:
+        cluster: { type: string, description: The cluster's name. }
+        links:
+          type: array
+          description: One item for every ordered pair of nodes.
+          items:
+            type: object
+            required: [from, to, up, round_trip_ms]
+            properties:
+              from: { type: integer }
+              to: { type: integer }
+              up:
+                type: [boolean, "null"]
+                description: Whether from has heard from to in the last two seconds; null if from is unreachable.
+              round_trip_ms: { type: [number, "null"], description: The shortest recent round trip; null unless up. }
         leader: { type: [integer, "null"] }
         term: { type: integer }
         node: { type: integer, description: The node that answers. }
@@ -1462,7 +1520,7 @@ components:
           items:
             type: object
             required:
-              [node, region, role, disk, commit_index, applied_index, reachable, round_trip_ms, http, condition, directory, starts, refused, intake, clock_correction_ms, log_missing_entries, version, supported_level]
+              [node, region, role, disk, commit_index, applied_index, reachable, round_trip_ms, http, condition, directory, starts, refused, intake, clock_correction_ms, log_missing_entries, version, supported_level, certificates]
             properties:
               node: { type: integer }
               region: { type: string }
@@ -1483,7 +1541,7 @@ components:
               starts: { type: [integer, "null"], description: The number of starts on that directory. }
               refused: { type: [string, "null"], description: Why it is excluded. }
               intake:
-                description: Queued callbacks that are not yet in the log; null for the other nodes.
+                description: Queued callbacks that are not yet in the log; null if unknown.
                 type: [object, "null"]
                 required: [records, bytes, oldest_seconds]
                 properties:
@@ -1500,6 +1558,15 @@ components:
                 type: [integer, "null"]
               version: { type: [string, "null"], description: Its release; null if unknown. }
               supported_level: { type: [integer, "null"], description: Its highest feature level; null if unknown. }
+              certificates:
+                description: As last heard; empty without TLS; null if unknown.
+                type: [array, "null"]
+                items:
+                  type: object
+                  required: [use, expires_at]
+                  properties:
+                    use: { type: string, enum: [http, peer, ca] }
+                    expires_at: { $ref: "#/components/schemas/Time" }
     Upgrade:
       type: object
       required: [level]
@@ -1556,6 +1623,13 @@ components:
       required: [node]
       properties:
         node: { type: integer, minimum: 1 }
+    Transfer:
+      type: object
+      additionalProperties: false
+      required: [node]
+      properties:
+        node: { type: integer, minimum: 1 }
+        forward: { type: boolean, description: A follower passes the request to the leader instead of answering 409. }
     HandedOver:
       type: object
       required: [leader, term]

@@ -57,6 +57,8 @@ func describe(_ message: PeerMessage) -> String {
     case .pull(let message): describe(message)
     case .roundTrips: "round trips"
     case .activationWanted(let level): "activate level \(level)"
+    case .details: "details"
+    case .transferWanted(let target, _): "transfer leadership to \(target)"
     case .members(let tags, let isFormed): "members \(tags.count), formed: \(isFormed)"
     }
 }

@@ -70,6 +70,17 @@ enum FrameSamples {
             .message(.readIndexReply(round: 1 << 63, index: LogIndex(0))),
             .message(.readIndexReply(round: 4, index: LogIndex(.max))),
             .message(.ping(sentAt: Instant(nanoseconds: .max), status)),
+            .message(.transferWanted(to: NodeID(3), term: Term(.max))),
+            .message(
+                .details(
+                    NodeDetails(
+                        intake: IntakeDepth(records: 2, bytes: .max, oldestMilliseconds: 7),
+                        certificates: NodeDetails.Certificate.Use.allCases.map {
+                            .init(use: $0, expiresAt: WallTime(milliseconds: 1 << 41))
+                        }
+                    )
+                )
+            ),
             .message(.roundTrips(RoundTripReport([]))),
             .message(
                 .roundTrips(

@@ -45,6 +45,56 @@ struct UpgradeTests {
         cluster.with(node) { $0.finishUpgrade(context: 1000, at: cluster.now) }
     }
 
+    @Test("the first release is sent neither details nor a transfer request")
+    func operatorMessages() throws {
+        let releases = Releases([.current, .current, .first])
+        let cluster = try cluster(releases)
+        cluster.intercept = { _, to, message in
+            switch message {
+            case .details, .transferWanted: #expect(releases.of[to] == .current)
+            default: break
+            }
+            return message
+        }
+        let details = NodeDetails(intake: IntakeDepth(records: 2), certificates: [])
+        func share(from sender: Int, heardAt node: Int) -> NodeDetails? {
+            cluster.with(sender) { $0.share(details) }
+            cluster.run(for: .milliseconds(100))
+            let peers = cluster.look(node) { $0.peerStates }
+            return peers?.first { $0.node == cluster.members[sender].id }?.details
+        }
+        func request(_ target: Int, at node: Int) -> Bool? {
+            let (id, now) = (cluster.members[target].id, cluster.now)
+            defer { cluster.run(for: .seconds(1)) }
+            return cluster.with(node) { $0.requestTransfer(to: id, at: now) }
+        }
+        #expect(share(from: 0, heardAt: 1) == details)
+        #expect(share(from: 0, heardAt: 2) == nil)
+        try cluster.elect(0)
+        cluster.run(for: .seconds(1))
+        #expect(request(2, at: 1) == true)
+        #expect(cluster.leader == 2)
+        #expect(request(0, at: 1) == false)
+        #expect(cluster.leader == 2)
+
+        try restart(0, as: .first, releases, cluster)
+        #expect(share(from: 1, heardAt: 0) == nil)
+        #expect(cluster.look(1) { $0.peerStates.allSatisfy { $0.details == nil } } == true)
+    }
+
+    @Test("a transfer request of an earlier term moves nothing")
+    func staleTransferRequest() throws {
+        let cluster = try cluster(Releases([.current, .current, .current]))
+        let leader = try cluster.awaitLeader()
+        let (other, now) = (cluster.members[(leader + 1) % 3].id, cluster.now)
+        let earlier = Term(cluster.term(leader).number - 1)
+        cluster.with(leader) {
+            $0.received(.transferWanted(to: other, term: earlier), from: other, at: now)
+        }
+        cluster.run(for: .seconds(1))
+        #expect(cluster.leader == leader)
+    }
+
     @Test("a cluster with an old release waits for the operator, and can roll back until then")
     func rolling() throws {
         let releases = Releases([.current, .current, .first])

@@ -19,6 +19,12 @@ package struct IntakeDepth: Hashable, Sendable {
     package var bytes = 0
     /// How long ago, by this node's clock, the oldest record was received; in milliseconds.
     package var oldestMilliseconds: UInt64 = 0
+
+    package init(records: Int = 0, bytes: Int = 0, oldestMilliseconds: UInt64 = 0) {
+        self.records = records
+        self.bytes = bytes
+        self.oldestMilliseconds = oldestMilliseconds
+    }
 }
 
 /// What became of a callback that was handed to the intake.

@@ -49,6 +49,7 @@ struct PeerSet {
     mutating func connect(_ node: NodeID, at now: Instant) -> Bool {
         guard let i = index(of: node) else { return false }
         all[i].isConnected = true
+        all[i].connectedAt = now
         all[i].lastHeardAt = now
         return true
     }
@@ -101,6 +102,12 @@ struct PeerSet {
         all[i].release = Release(announcedIn: report)
         all[i].report = report
         all[i].reportedAt = now
+        // After a rollback nothing would refresh them.
+        if all[i].release?.level == .one { all[i].details = nil }
+    }
+
+    mutating func received(_ details: NodeDetails, from node: NodeID) {
+        if let i = index(of: node) { all[i].details = details }
     }
 
     /// Records a pong: the peer's clock and a round trip in nanoseconds.

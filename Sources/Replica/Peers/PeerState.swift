@@ -30,6 +30,15 @@ package struct PeerState: Hashable, Sendable {
     /// Its latest round-trip report, and when that arrived.
     var report: RoundTripReport?
     var reportedAt = Instant(nanoseconds: 0)
+    var connectedAt = Instant(nanoseconds: 0)
+    /// What it last said for operators, on this link or an earlier one.
+    package var details: NodeDetails?
+
+    /// It has announced level 2 since this link came up; an earlier announcement may be another process's.
+    var understandsLevelTwo: Bool {
+        guard isConnected, let release, reportedAt >= connectedAt else { return false }
+        return release.level >= .two
+    }
 
     /// A peer heard from within this time counts as reachable.
     static let reachableWithin = Duration.seconds(2)

@@ -108,6 +108,10 @@ extension ReplicaNode {
             if level == configuration.release.level, raft.role == .leader {
                 activation.peerRequested()
             }
+        case .details(let details): peers.received(details, from: peer)
+        case .transferWanted(let target, let term):
+            // A delayed request must not move a later leader.
+            if term == raft.currentTerm { _ = transferLeadership(to: target, at: now) }
         }
     }
 

@@ -84,6 +84,8 @@ extension PeerMessage {
         static let pull: UInt8 = 16
         static let roundTrips: UInt8 = 24
         static let activationWanted: UInt8 = 25
+        static let details: UInt8 = 26
+        static let transferWanted: UInt8 = 27
     }
 
     func encode(into out: inout [UInt8]) {
@@ -127,6 +129,13 @@ extension PeerMessage {
         case .activationWanted(let level):
             out.append(Tag.activationWanted)
             out.append(level.number)
+        case .details(let details):
+            out.append(Tag.details)
+            details.encode(into: &out)
+        case .transferWanted(let target, let term):
+            out.append(Tag.transferWanted)
+            out.append(littleEndian: target.number)
+            out.append(littleEndian: term.number)
         }
     }
 
@@ -154,6 +163,10 @@ extension PeerMessage {
         case Tag.pull: self = .pull(try PullMessage(from: &reader))
         case Tag.roundTrips: self = .roundTrips(try RoundTripReport(from: &reader))
         case Tag.activationWanted: self = .activationWanted(FeatureLevel(try reader.byte()))
+        case Tag.details: self = .details(try NodeDetails(from: &reader))
+        case Tag.transferWanted:
+            let target = NodeID(try reader.uint32())
+            self = .transferWanted(to: target, term: Term(try reader.uint64()))
         default: throw .invalid(field: "message type")
         }
     }

@@ -22,6 +22,10 @@ package enum PeerMessage: Hashable, Sendable {
     case roundTrips(RoundTripReport)
     /// Asks the leader to activate a level; sent only to a node that has announced it.
     case activationWanted(FeatureLevel)
+    /// For operators; sent only to a node that has announced level 2.
+    case details(NodeDetails)
+    /// Asks the leader of a term to transfer leadership; sent only to a node that has announced level 2.
+    case transferWanted(to: NodeID, term: Term)
     /// What one node fetches from another.
     case pull(PullMessage)
 }

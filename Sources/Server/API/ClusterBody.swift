@@ -1,8 +1,8 @@
 internal import HTTP
 
 /// The body of `GET /v1/cluster`: the cluster as one node sees it.
-package struct ClusterBody: Hashable, Sendable, Decodable {
-    package struct Node: Hashable, Sendable, Decodable {
+package struct ClusterBody: Hashable, Sendable {
+    package struct Node: Hashable, Sendable {
         package var node: UInt32
         package var region: String
         /// `leader`, `follower`, `pre_candidate`, `candidate` or `learner`; `unknown` for a peer not
@@ -27,8 +27,10 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
         package var starts: UInt64?
         /// Why the answering node does not let it in, or for itself, why it is not let in.
         package var refused: String?
-        /// What it has acknowledged and the log does not have yet; `nil` for the other nodes.
+        /// What it has acknowledged and the log does not have yet; `nil` if this node cannot know.
         package var intake: Intake?
+        /// As last heard; `nil` if never.
+        package var certificates: [Certificate]?
         /// How far its clock is behind what most nodes' clocks show; 0 while no majority shows another time, `nil` for
         /// the other nodes.
         package var clockCorrectionMilliseconds: Int64?
@@ -59,21 +61,37 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
             self.roundTripMilliseconds = roundTripMilliseconds
             self.http = http
         }
+    }
 
-        private enum CodingKeys: String, CodingKey {
-            case node, region, role, disk, http, condition, directory, starts, refused, intake
-            case version
-            case supportedLevel = "supported_level"
-            case commitIndex = "commit_index"
-            case appliedIndex = "applied_index"
-            case isReachable = "reachable"
-            case roundTripMilliseconds = "round_trip_ms"
-            case clockCorrectionMilliseconds = "clock_correction_ms"
-            case missingEntries = "log_missing_entries"
+    package struct Certificate: Hashable, Sendable {
+        /// `http`, `peer` or `ca`.
+        package var use: String
+        /// Milliseconds since the Unix epoch.
+        package var expiresAt: UInt64
+
+        package init(use: String, expiresAt: UInt64) {
+            self.use = use
+            self.expiresAt = expiresAt
         }
     }
 
-    package struct Intake: Hashable, Sendable, Decodable {
+    /// The link between two nodes, as `from` sees it.
+    package struct Link: Hashable, Sendable {
+        package var from: UInt32
+        package var to: UInt32
+        /// `nil` if the answering node cannot know.
+        package var isUp: Bool?
+        package var roundTripMilliseconds: Double?
+
+        package init(from: UInt32, to: UInt32, isUp: Bool?, roundTripMilliseconds: Double?) {
+            self.from = from
+            self.to = to
+            self.isUp = isUp
+            self.roundTripMilliseconds = roundTripMilliseconds
+        }
+    }
+
+    package struct Intake: Hashable, Sendable {
         package var records: Int
         package var bytes: Int
         package var oldestSeconds: UInt64
@@ -83,15 +101,10 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
             self.bytes = bytes
             self.oldestSeconds = oldestSeconds
         }
-
-        private enum CodingKeys: String, CodingKey {
-            case records, bytes
-            case oldestSeconds = "oldest_seconds"
-        }
     }
 
     /// For how long decided attempts are kept, in seconds, as of what the answering node has applied.
-    package struct Retention: Hashable, Sendable, Decodable {
+    package struct Retention: Hashable, Sendable {
         package var detailsSeconds: UInt64
         /// `nil`: for ever.
         package var forgetAfterSeconds: UInt64?
@@ -99,11 +112,6 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
         package init(detailsSeconds: UInt64, forgetAfterSeconds: UInt64?) {
             self.detailsSeconds = detailsSeconds
             self.forgetAfterSeconds = forgetAfterSeconds
-        }
-
-        private enum CodingKeys: String, CodingKey {
-            case detailsSeconds = "details_seconds"
-            case forgetAfterSeconds = "forget_after_seconds"
         }
     }
 
@@ -129,6 +137,9 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
     package var level: UInt8 = 1
     /// Fingerprints of the answering node's settings that should be equal on all nodes, by name.
     package var configuration: [String: String] = [:]
+    /// The cluster's name.
+    package var cluster = ""
+    package var links: [Link] = []
 
     package init(
         leader: UInt32?,
@@ -198,6 +209,7 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
             json.member("log_missing_entries", orNull: node.missingEntries)
             json.member("version", orNull: node.version)
             json.member("supported_level", orNull: node.supportedLevel.map { UInt64($0) })
+            json.certificates(node.certificates)
             json.endObject()
         }
         json.endArray()
@@ -205,6 +217,8 @@ package struct ClusterBody: Hashable, Sendable, Decodable {
         json.beginObject()
         for (name, fingerprint) in configuration.sorted(by: <) { json.member(name, fingerprint) }
         json.endObject()
+        json.member("cluster", cluster)
+        json.links(links)
         json.endObject()
         return json.bytes
     }
@@ -252,6 +266,34 @@ package enum RebuildBody {
 }
 
 extension JSONText {
+    fileprivate mutating func certificates(_ certificates: [ClusterBody.Certificate]?) {
+        key("certificates")
+        guard let certificates else { return null() }
+        beginArray()
+        for certificate in certificates {
+            beginObject()
+            member("use", certificate.use)
+            member("expires_at", milliseconds: certificate.expiresAt)
+            endObject()
+        }
+        endArray()
+    }
+
+    fileprivate mutating func links(_ links: [ClusterBody.Link]) {
+        key("links")
+        beginArray()
+        for link in links {
+            beginObject()
+            member("from", link.from)
+            member("to", link.to)
+            key("up")
+            if let isUp = link.isUp { bool(isUp) } else { null() }
+            milliseconds("round_trip_ms", link.roundTripMilliseconds)
+            endObject()
+        }
+        endArray()
+    }
+
     fileprivate mutating func milliseconds(_ name: String, _ value: Double?) {
         key(name)
         if let value, let microseconds = UInt64(exactly: (value * 1000).rounded()) {

@@ -47,6 +47,10 @@ package enum Route: Hashable, Sendable {
     /// Whether a load balancer should send requests here.
     case routez
     case metrics
+    /// The console's page, its other files, and its address without the trailing slash.
+    case console
+    case consoleFile(String)
+    case consoleRedirect
 
     /// The row of the table, without what the path carries.
     package var kind: RouteKind {
@@ -81,6 +85,8 @@ package enum Route: Hashable, Sendable {
         case .readyz: .readyz
         case .routez: .routez
         case .metrics: .metrics
+        case .console, .consoleRedirect: .console
+        case .consoleFile: .consoleFile
         }
     }
 }
@@ -93,6 +99,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case cluster, handOver, readmit, rebuild, finishUpgrade, proofKeys
     case beginBackup, showBackup, endBackup, backupFile, backupLog
     case livez, readyz, routez, metrics
+    case console, consoleFile
 
     package var name: String {
         switch self {
@@ -126,6 +133,8 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .readyz: "readyz"
         case .routez: "routez"
         case .metrics: "metrics"
+        case .console: "console"
+        case .consoleFile: "console_file"
         }
     }
 
@@ -139,7 +148,8 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .endBackup: ["DELETE"]
         case .platformCallback, .inboundCallback: ["GET", "POST"]
         case .showAttempt, .timeline, .cluster, .showBackup, .backupFile, .backupLog, .livez,
-            .readyz, .routez, .metrics, .proofKeys, .feed, .findAttempts, .showSubject, .webhooks:
+            .readyz, .routez, .metrics, .proofKeys, .feed, .findAttempts, .showSubject, .webhooks,
+            .console, .consoleFile:
             ["GET"]
         }
     }
@@ -175,6 +185,8 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .readyz: "/readyz"
         case .routez: "/routez"
         case .metrics: "/metrics"
+        case .console: "/console/"
+        case .consoleFile: "/console/{file}"
         }
     }
 
@@ -190,7 +202,9 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
             .backupLog, .finishUpgrade, .unlockSubject, .replayWebhook, .pauseWebhook,
             .resumeWebhook, .discardDeadLetters:
             [.operate]
-        case .platformCallback, .inboundCallback, .livez, .readyz, .routez, .metrics, .proofKeys: []
+        case .platformCallback, .inboundCallback, .livez, .readyz, .routez, .metrics, .proofKeys,
+            .console, .consoleFile:
+            []
         }
     }
 
@@ -256,6 +270,7 @@ extension Route {
         let root = nextSegment(of: &rest)
         guard root == "v1" else {
             if path == RouteKind.proofKeys.template { return fixed(.proofKeys, method, .get) }
+            if root == "console" { return matchConsole(method, path, rest) }
             guard rest.isEmpty, !path.hasSuffixSlash else { return .unknown }
             switch root {
             case "livez": return fixed(.livez, method, .get)
@@ -296,6 +311,16 @@ extension Route {
             return matchPlatformCallback(method, path, &whole)
         default: return .unknown
         }
+    }
+
+    private static func matchConsole(_ method: Request.Method, _ path: Substring, _ file: Substring)
+        -> RouteMatch
+    {
+        if file.isEmpty {
+            return fixed(path.hasSuffixSlash ? .console : .consoleRedirect, method, .get)
+        }
+        guard !file.utf8.contains(UInt8(ascii: "/")) else { return .unknown }
+        return fixed(.consoleFile(String(file)), method, .get)
     }
 
     private static func matchWebhook(_ method: Request.Method, _ rest: inout Substring)

@@ -13,6 +13,8 @@ final class Exchange {
         case awaitingOutcome(Answer)
         case upgrading
         case transferring(NodeID)
+        /// The leader was asked to transfer leadership to this node.
+        case awaitingLeader(NodeID, until: Instant)
         case readmitting(NodeID, DirectoryID)
         case readingBackup
         case querying(QueryHandler, then: (QueryReply, Exchange) -> Void)

@@ -19,7 +19,7 @@ extension NodeLoop {
         guard route.isOperatorAction else { return }
         audit.operatorAction(
             route,
-            node: try? bodies.handOver(request),
+            node: try? bodies.transfer(request).node,
             by: client.name,
             from: http.remoteAddress(of: exchange.context)
         )

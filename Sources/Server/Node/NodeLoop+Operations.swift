@@ -9,7 +9,7 @@ import Verification
 /// Operator actions.
 extension NodeLoop {
     /// Hands leadership over; answered when another leader is seen, or the transfer failed.
-    func handOver(to target: NodeID, _ exchange: Exchange) throws(Problem) {
+    func handOver(to target: NodeID, forwards: Bool, _ exchange: Exchange) throws(Problem) {
         switch replica.transferLeadership(to: target, at: now) {
         case nil:
             exchange.step = .transferring(target)
@@ -17,11 +17,47 @@ extension NodeLoop {
         case .alreadyLeader:
             answer(exchange, handedOver())
         case .notLeader(let known):
-            throw .notLeader(leader: known?.number)
+            guard forwards else { throw .notLeader(leader: known?.number) }
+            try forwardTransfer(to: target, exchange)
         case .notVoter:
             throw .invalid(field: "node", "is not a voter")
         case .transferring, .noTarget:
             throw .notHandedOver(to: target.number, leader: replica.raft.leader?.number)
+        }
+    }
+
+    private func forwardTransfer(to target: NodeID, _ exchange: Exchange) throws(Problem) {
+        guard replica.raft.membership.isVoter(target) else {
+            throw .invalid(field: "node", "is not a voter")
+        }
+        if isLeading(target) { return answer(exchange, handedOver()) }
+        guard replica.requestTransfer(to: target, at: now) else {
+            throw .notHandedOver(to: target.number, leader: replica.raft.leader?.number)
+        }
+        // The leader's own time limit, and time for the request and the news to travel.
+        let timing = replica.raft.timing
+        let deadline = now.advanced(nanoseconds: timing.transfer + timing.electionTimeout)
+        exchange.step = .awaitingLeader(target, until: deadline)
+        needsTurn = true
+    }
+
+    /// A node that is cut off may still remember a former leader.
+    private func isLeading(_ node: NodeID) -> Bool {
+        guard replica.raft.leader == node else { return false }
+        return node == configuration.node
+            || replica.link(from: configuration.node, to: node, at: now)?.isUp == true
+    }
+
+    /// Answers the forwarded transfers that have succeeded or timed out.
+    func finishForwardedTransfers() {
+        for exchange in exchanges.all {
+            guard case .awaitingLeader(let target, let deadline) = exchange.step else { continue }
+            if isLeading(target) {
+                answer(exchange, handedOver())
+            } else if deadline <= now {
+                let leader = replica.raft.leader?.number
+                answer(exchange, Problem.notHandedOver(to: target.number, leader: leader).response)
+            }
         }
     }
 

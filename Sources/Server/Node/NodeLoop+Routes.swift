@@ -71,9 +71,11 @@ extension NodeLoop {
             case .discardDeadLetters(let name):
                 try changeWebhook(name, .discardDeadLetters, exchange)
             case .cluster: answer(exchange, json(clusterBody().bytes))
-            case .handOver: try handOver(to: member(in: request), exchange)
-            case .readmit: try readmit(member(in: request), exchange)
-            case .rebuild: try rebuild(member(in: request), exchange)
+            case .handOver:
+                let body = try bodies.transfer(request)
+                try handOver(to: member(body.node), forwards: body.forwards, exchange)
+            case .readmit: try readmit(member(bodies.handOver(request)), exchange)
+            case .rebuild: try rebuild(member(bodies.handOver(request)), exchange)
             case .finishUpgrade: try finishUpgrade(exchange)
             case .proofKeys: answer(exchange, json(signer.keySet))
             case .beginBackup: try beginBackup(request, exchange)
@@ -86,6 +88,9 @@ extension NodeLoop {
             case .readyz: answer(exchange, readiness())
             case .routez: answer(exchange, routability())
             case .metrics: answer(exchange, metricsPage())
+            case .console: answer(exchange, try ConsoleResponse.file("index.html"))
+            case .consoleFile(let name): answer(exchange, try ConsoleResponse.file(name))
+            case .consoleRedirect: answer(exchange, ConsoleResponse.redirect)
             }
         } catch {
             if error.status == 400 { metrics.malformed += 1 }
@@ -93,8 +98,8 @@ extension NodeLoop {
         }
     }
 
-    private func member(in request: Request) throws(Problem) -> NodeID {
-        let node = NodeID(try bodies.handOver(request))
+    private func member(_ number: UInt32) throws(Problem) -> NodeID {
+        let node = NodeID(number)
         guard configuration.peers.contains(where: { $0.node == node }) else {
             throw .invalid(field: "node", "is not a node of this cluster")
         }

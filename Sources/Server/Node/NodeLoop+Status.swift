@@ -27,12 +27,7 @@ extension NodeLoop {
                     http: "\(configuration.scheme)://\(peer.http)"
                 )
                 own.condition = replica.condition.name
-                let depth = replica.intakeDepth(wall: wall)
-                own.intake = ClusterBody.Intake(
-                    records: depth.records,
-                    bytes: depth.bytes,
-                    oldestSeconds: depth.oldestMilliseconds / 1000
-                )
+                own.add(ownDetails)
                 own.directory = record?.directory.description
                 own.starts = replica.directoryIdentity?.starts
                 own.refused = replica.exclusion
@@ -58,6 +53,7 @@ extension NodeLoop {
             if isReachable, let condition = state?.status?.condition {
                 node.condition = condition.name
             }
+            if let details = state?.details { node.add(details) }
             node.directory = record?.directory.description
             node.starts = record?.starts
             node.refused = state?.refusal?.description
@@ -78,6 +74,8 @@ extension NodeLoop {
         )
         let placement = replica.placementView
         func milliseconds(_ nanoseconds: UInt64) -> Double { Double(nanoseconds / 1000) / 1000 }
+        body.cluster = configuration.cluster
+        body.links = clusterLinks()
         body.level = replica.machine.level.number
         body.bestLeader = placement.best?.number
         body.decisionMilliseconds = placement.mean.map(milliseconds)

@@ -187,9 +187,13 @@ final class NodeLoop {
         if replica.turn(at: now, wall: wall) { needsTurn = true }
         metrics.replicaTurned(nanoseconds: Clock.monotonic() - start + mailTime)
         mailTime = 0
+        if nextSweepAt <= now { replica.share(ownDetails) }
         carryOut()
         releaseDecidedPolls()
-        if nextSweepAt <= now { sweepCalls() }
+        if nextSweepAt <= now {
+            sweepCalls()
+            finishForwardedTransfers()
+        }
         if ending != nil { releasePolls(dueBy: .distantFuture) }
         let hadPipelined = http.hasPipelined
         http.servePipelined(serve)
@@ -299,7 +303,9 @@ final class NodeLoop {
     private func note(_ notice: Notice) {
         NoticeLog(log).write(notice, placement: replica.placementView)
         switch notice {
-        case .roleChanged(let change): count(change)
+        case .roleChanged(let change):
+            count(change)
+            finishForwardedTransfers()
         case .transferEnded(let target, let succeeded):
             transferIsUnderWay = false
             transferEnded(to: target, succeeded: succeeded)
