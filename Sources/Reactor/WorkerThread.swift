@@ -3,7 +3,7 @@ import Glibc
 import Synchronization
 
 /// A thread beside the loop.
-final class WorkerThread: Sendable {
+package final class WorkerThread: Sendable {
     private final class Work: Sendable {
         let run: @Sendable () -> Void
         init(_ run: @escaping @Sendable () -> Void) { self.run = run }
@@ -13,7 +13,7 @@ final class WorkerThread: Sendable {
     private let thread: Mutex<pthread_t?>
 
     /// Starts it; `what` names it in the error if there can be no more threads.
-    init(_ what: String, _ run: @escaping @Sendable () -> Void) throws(SystemError) {
+    package init(_ what: String, _ run: @escaping @Sendable () -> Void) throws(SystemError) {
         // Signals are the loop's, from the thread's first instruction on.
         var all = sigset_t()
         var before = sigset_t()
@@ -62,7 +62,7 @@ final class WorkerThread: Sendable {
     }
 
     /// Leaves it to itself.
-    func detach() { if let running = take() { _ = pthread_detach(running) } }
+    package func detach() { if let running = take() { _ = pthread_detach(running) } }
 }
 
 /// Has one thread sleep until another one has something for it.
