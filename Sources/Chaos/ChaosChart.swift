@@ -47,6 +47,14 @@ struct ChaosChart {
         return "\(tenths / 10).\(abs(tenths % 10))"
     }
 
+    /// An upper bound for a label's width in DejaVu Sans, the widest of the fonts.
+    private static func textWidth(of words: String) -> Double { 7.7 * Double(words.count) }
+
+    /// The nearest centre at which a label is wholly in the picture.
+    private static func centre(of words: String, near x: Double) -> Double {
+        min(x, ChaosChart.width - ChaosChart.textWidth(of: words) / 2)
+    }
+
     private mutating func label(
         _ words: String,
         x: Double,
@@ -130,40 +138,32 @@ struct ChaosChart {
         "#\(fault.plan.number) \(fault.plan.kind.rawValue): \(fault.plan.description)"
     }
 
-    /// Bars in as many rows as it takes for none to lie on another, with their names.
+    /// Bars with their names, in as many rows as it takes for none to lie on another.
     private mutating func drawNamedFaults(at top: Double) -> Double {
         let height = 17.0
         var rowEnds: [Double] = []
-        var rows: [(row: Int, fault: InjectedFault, from: Double, to: Double, name: String)] = []
         for fault in report.faults {
             let from = x(fault.began)
             let to = max(x(fault.ended), from + 3)
             let name = "\(fault.plan.number) \(fault.plan.kind.rawValue)"
-            // A name may stand beside its bar, where a row has room for it.
-            let needs = max(to - from, 6.4 * Double(name.count) + 8)
-            let row = rowEnds.firstIndex { $0 + 3 <= from } ?? rowEnds.count
+            let width = ChaosChart.textWidth(of: name)
+            // A name goes into its bar, else after it, else before it.
+            let fits = width + 8 <= to - from
+            let isBefore = !fits && to + 3 + width > ChaosChart.width
+            let begin = isBefore ? from - 3 - width : from
+            let row = rowEnds.firstIndex { $0 + 6 <= begin } ?? rowEnds.count
             if row == rowEnds.count { rowEnds.append(0) }
-            rowEnds[row] = from + needs
-            rows.append((row, fault, from, to, name))
-        }
-        for item in rows {
-            let y = top + Double(item.row) * (height + 3)
-            let color = FaultFamily(item.fault.plan.kind).color
-            rectangle(
-                item.from,
-                y,
-                item.to - item.from,
-                height,
-                color,
-                "rx=\"2\"",
-                title: ChaosChart.title(of: item.fault)
-            )
-            let fits = 6.4 * Double(item.name.count) + 4 <= item.to - item.from
+            rowEnds[row] = fits || isBefore ? to : to + 3 + width
+
+            let y = top + Double(row) * (height + 3)
+            let color = FaultFamily(fault.plan.kind).color
+            let title = ChaosChart.title(of: fault)
+            rectangle(from, y, to - from, height, color, "rx=\"2\"", title: title)
             label(
-                item.name,
-                x: fits ? item.from + 4 : item.to + 3,
+                name,
+                x: fits ? from + 4 : isBefore ? from - 3 : to + 3,
                 y: y + 12.5,
-                anchor: "start",
+                anchor: isBefore ? "end" : "start",
                 color: fits ? "#ffffff" : color
             )
         }
@@ -238,19 +238,16 @@ struct ChaosChart {
             )
         }
         // The longest few are named, where their names do not lie on each other.
-        var named: [Double] = []
+        var named: [Range<Double>] = []
         for gap in report.series.gaps.sorted(by: { $0.length > $1.length }).prefix(10)
         where gap.length >= 500_000_000 {
-            let place = x((gap.began + gap.ended) / 2)
-            guard !named.contains(where: { abs($0 - place) < 44 }) else { continue }
-            named.append(place)
-            label(
-                "\(ChaosReport.seconds(gap.length)) s",
-                x: place,
-                y: y(0) + 18,
-                anchor: "middle",
-                color: "#b3261e"
-            )
+            let name = "\(ChaosReport.seconds(gap.length)) s"
+            let place = ChaosChart.centre(of: name, near: x((gap.began + gap.ended) / 2))
+            let half = ChaosChart.textWidth(of: name) / 2
+            let box = (place - half)..<(place + half)
+            guard !named.contains(where: { $0.overlaps(box) }) else { continue }
+            named.append(box)
+            label(name, x: place, y: y(0) + 18, anchor: "middle", color: "#b3261e")
         }
     }
 
@@ -335,7 +332,7 @@ struct ChaosChart {
                         title: leads ? "node \(node) leads in term \(run.term)" : ""
                     )
                     let name = "\(run.term)"
-                    if leads, x(run.to) - x(run.from) > 7 * Double(name.count) + 6 {
+                    if leads, x(run.to) - x(run.from) > ChaosChart.textWidth(of: name) + 6 {
                         label(
                             name,
                             x: (x(run.from) + x(run.to)) / 2,
@@ -375,7 +372,9 @@ struct ChaosChart {
         let step = ChaosChart.roundStep(span / 10)
         var second = 0.0
         while second <= span {
-            label("\(Int(second)) s", x: x(second), y: top + 16, anchor: "middle")
+            let name = "\(Int(second)) s"
+            let place = ChaosChart.centre(of: name, near: x(second))
+            label(name, x: place, y: top + 16, anchor: "middle")
             second += max(1, step)
         }
     }
