@@ -158,6 +158,35 @@ extension ClusterTests {
                     let call = try cluster.play("vxml", ["--flow", flow] + Self.faults)
                     #expect(call.passed, "\(call)")
                 }
+                try unknownApproveKey(cluster)
+            }
+        }
+
+        /// The flow `wire` reports fraud with 1, so a guessed key would reject the attempt.
+        private func unknownApproveKey(_ cluster: LocalCluster) throws {
+            let remote = "\(cluster.directory)/remote"
+            try FileManager.default.createDirectory(
+                atPath: remote,
+                withIntermediateDirectories: true
+            )
+            try FileManager.default.copyItem(
+                atPath: cluster.clusterFile,
+                toPath: "\(remote)/copy.json"
+            )
+            let call = ["call", "--cluster", "\(remote)/copy.json", "--flow"]
+            func expectRefusal(_ flow: String) throws {
+                let run = try cluster.command(call + [flow])
+                #expect(run.status == 2 && run.errors.contains("--keys"), "\(run)")
+                #expect(!run.output.contains("presses"), "\(run)")
+            }
+            try expectRefusal("wire")
+            // The configuration of another cluster, beside the file, says nothing about this one.
+            let other = try cluster.command("local", "init", "--dir", remote, "--base-port", "1100")
+            #expect(other.status == 0, "\(other)")
+            try expectRefusal("payment")
+            for words in [["wire", "--keys", "7"], ["pin"], ["push"], ["read"]] {
+                let run = try cluster.command(call + words)
+                #expect(run.status == 0, "\(words): \(run)")
             }
         }
 

@@ -13,6 +13,7 @@ enum CallCommand {
 
             Without --attempt it opens an attempt, and without --keys it also passes it. With --attempt and
             no --keys it reads one entry a line from standard input; the end of the input is silence.
+            An approve flow needs --keys unless the cluster is local, since the API does not tell its keys.
 
             Exits 0 if the call verified the attempt, and 1 after any other outcome.
             """,
@@ -82,11 +83,11 @@ enum CallCommand {
                 Terminal.error("The attempt's code is \(code).")
             }
             if caller == nil {
-                let key = approveKey(of: plan.flow, file, arguments)
+                let flows = try? localCluster(arguments).flows(of: file)
                 caller = PassingCaller(
                     attempt,
                     code: opened.code,
-                    approveKey: key,
+                    approveKey: flows?.first { $0.name == plan.flow }?.approveKey,
                     backend: backend
                 )
             }
@@ -136,15 +137,6 @@ enum CallCommand {
             )
         }
         return AttemptKeys(secrets.digestKey).urlToken(of: attempt)
-    }
-
-    /// A prompt does not reliably say which key approves, so it is looked up in a local node's configuration.
-    private static func approveKey(of flow: String, _ file: ClusterFile, _ arguments: Arguments)
-        -> String
-    {
-        let path = try? localCluster(arguments).configuration(of: file.nodes[0].node)
-        let settings = path.flatMap { try? NodeConfiguration.load($0) }
-        return settings?.flows.first { $0.name == flow }?.call?.approveKey ?? "1"
     }
 }
 

@@ -55,12 +55,12 @@ final class TerminalCaller: Caller {
 final class PassingCaller: Caller {
     private let attempt: String
     private let code: String?
-    private let approveKey: String
+    private let approveKey: String?
     private let backend: CallBackend
     private var hasActed = false
 
-    /// `code` is the one that the open returned.
-    init(_ attempt: String, code: String?, approveKey: String, backend: CallBackend) {
+    /// `code` is the one that the open returned; `approveKey` is `nil` if it is unknown.
+    init(_ attempt: String, code: String?, approveKey: String?, backend: CallBackend) {
         self.attempt = attempt
         self.code = code
         self.approveKey = approveKey
@@ -69,7 +69,17 @@ final class PassingCaller: Caller {
 
     func answer(_ gather: CallDocument.Gather) throws(CommandFailure) -> CallerAction {
         defer { hasActed = true }
-        guard let code else { return hasActed ? .hangUp : .press(approveKey) }
+        guard let code else {
+            // Any guess could be the key that reports fraud.
+            guard let approveKey else {
+                throw CommandFailure(
+                    .usage,
+                    "cannot tell which key approves \(attempt): the flow's approve_key is known only "
+                        + "for a local cluster. No key was pressed; give it with --keys."
+                )
+            }
+            return hasActed ? .hangUp : .press(approveKey)
+        }
         guard hasActed else { return .press(gather.maxDigits < code.count ? "1" : code) }
         // Only a `speak` flow asks again, and has just read the code out.
         let heard = gather.prompts.flatMap { Self.spelledNumbers(in: $0.text) }
