@@ -11,7 +11,8 @@ package enum Commands {
             RegionCommand.command, InspectCommand.command, BackupCommand.command,
             RestoreCommand.command, CompletionCommand.command, FeedCommand.command,
         ]
-        + [CallCommand.command, InitCommand.command] + CertificateCommands.all + WebhookCommands.all
+        + [CallCommand.command, DemoCommand.command, InitCommand.command]
+        + CertificateCommands.all + WebhookCommands.all
         + AttemptCommands.all + SearchCommands.all + MemberCommands.all + UpgradeCommands.all
         + LocalCommands.all
 

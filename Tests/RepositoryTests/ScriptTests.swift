@@ -34,7 +34,7 @@ struct ScriptTests {
 
     @Test("the scripts that others rely on are there")
     func present() throws {
-        for name in ["up", "down", "kill", "start", "pause", "resume", "chaos", "regions"] {
+        for name in ["up", "down", "kill", "start", "pause", "resume", "chaos", "regions", "demo"] {
             #expect(try ScriptTests.scripts().contains("cluster/\(name)"))
         }
     }

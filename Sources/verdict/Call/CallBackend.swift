@@ -8,6 +8,9 @@ struct CallBackend {
         var language: String?
         var variables: [String: String] = [:]
         var generatesCode = true
+        var subject: String?
+        /// URLs by the name of an outcome.
+        var targets: [String: String] = [:]
     }
 
     struct Opened {
@@ -27,6 +30,8 @@ struct CallBackend {
     private static let samples = ["amount": "250 EUR", "payee": "Example Shop"]
 
     let transport: CallTransport
+    /// Limits how long a node holds a write while it has no majority.
+    var maxHoldSeconds: Int?
 
     /// The API does not describe flows, so its refusals tell whether a flow has a code and which variables it needs.
     func open(_ attempt: String, _ plan: inout Plan) throws(CommandFailure) -> Opened {
@@ -35,6 +40,12 @@ struct CallBackend {
                 [plan] json in
                 json.member("flow", plan.flow)
                 if let language = plan.language { json.member("language", language) }
+                if let subject = plan.subject { json.member("subject", subject) }
+                if !plan.targets.isEmpty {
+                    json.nested("targets") {
+                        for (state, url) in plan.targets.sorted(by: <) { $0.member(state, url) }
+                    }
+                }
                 if plan.generatesCode { json.nested("challenge") { $0.member("generate", true) } }
                 json.nested("variables") {
                     for (name, value) in plan.variables.sorted(by: <) { $0.member(name, value) }
@@ -67,6 +78,15 @@ struct CallBackend {
             $0.member("event", "outcome")
             $0.member("outcome", "verified")
             $0.member("channel", "app")
+        }
+    }
+
+    /// Reports that a risk check has rejected the attempt.
+    func reject(_ attempt: String) throws(CommandFailure) {
+        try report("rejected by a risk check", attempt, key: "risk-check") {
+            $0.member("event", "outcome")
+            $0.member("outcome", "rejected")
+            $0.member("channel", "risk")
         }
     }
 
@@ -115,6 +135,7 @@ struct CallBackend {
         var request = PlatformRequest(CallURL(origin: "", target: target), json: members)
             .adding("Authorization", "Bearer \(try transport.file.tokens.ingest)")
         if let key { request = request.adding("Idempotency-Key", key) }
+        if let maxHoldSeconds { request = request.adding("Prefer", "wait=\(maxHoldSeconds)") }
         let delivery = try transport.send(text, from: CallNote.backend, method: method) { _, _ in
             request
         }

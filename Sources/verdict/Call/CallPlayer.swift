@@ -15,6 +15,13 @@ struct CallPlayer {
         var maxWait = Duration.seconds(120)
     }
 
+    /// A point at which a real call takes time.
+    enum Delay {
+        case ringing
+        /// Between the end of the call and its late status callbacks.
+        case lateDelivery
+    }
+
     private enum Next {
         case request(CallEvent.Kind, CallLink)
         case end
@@ -31,11 +38,25 @@ struct CallPlayer {
     let call: String
     let transport: CallTransport
     var options = Options()
+    var delay: (Delay) -> Void = { _ in }
+
+    /// Plays a call to a busy line.
+    func playBusy() throws(CommandFailure) {
+        _ = try send(event(.status(.initiated)), to: nil)
+        delay(.ringing)
+        _ = try send(event(.status(.ended(.busy))), to: nil)
+    }
 
     /// Returns when the call has ended; a target's URL is never requested.
     func play(_ caller: any Caller) throws(CommandFailure) {
-        let setup = [CallStatus.initiated, .ringing, .answered].map { event(.status($0)) }
-        var (early, late) = (setup, [CallEvent]())
+        var setup: [CallEvent] = []
+        for status in [CallStatus.initiated, .ringing, .answered] {
+            if status == .answered { delay(.ringing) }
+            let next = event(.status(status))
+            setup.append(next)
+            if !options.isLate, !options.reorders { _ = try send(next, to: nil) }
+        }
+        var (early, late) = ([CallEvent](), [CallEvent]())
         if options.isLate {
             (early, late) = ([], options.reorders ? setup.reversed() : setup)
         } else if options.reorders {
@@ -43,6 +64,7 @@ struct CallPlayer {
         }
         func finish(at link: CallLink?) throws(CommandFailure) {
             let ended = event(.status(.ended(.completed)))
+            if options.isLate { delay(.lateDelivery) }
             for status in options.reorders ? [ended] + late : late + [ended] {
                 _ = try send(status, to: status.kind == ended.kind ? link : nil)
             }
