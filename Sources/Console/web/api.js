@@ -1,0 +1,186 @@
+// The public API of the node that served this page.
+
+/**
+ * @typedef {object} Attempt
+ * @property {string} attempt
+ * @property {string} flow
+ * @property {string} state
+ * @property {boolean} terminal
+ * @property {false} [details] present once the retention time is over
+ * @property {string} [subject]
+ * @property {string} [opened_at]
+ * @property {string} [expires_at]
+ * @property {number} [tries_left]
+ * @property {string} [language]
+ * @property {Record<string, string>} [variables]
+ * @property {{decided_at: string, index: number, reason?: string, verified_call?: string}} [outcome]
+ */
+
+/**
+ * @typedef {object} Entry a line of a timeline
+ * @property {number} index
+ * @property {string} at when it was committed
+ * @property {string} event
+ * @property {string} state_before
+ * @property {string} state_after
+ * @property {string} [received_at]
+ * @property {string} [occurred_at]
+ * @property {string} [last_repeat_at]
+ * @property {number} [repeats]
+ * @property {string} [region]
+ * @property {number} [node]
+ * @property {string} [client]
+ * @property {string} [provider]
+ * @property {string} [key]
+ * @property {string} [call]
+ * @property {string} [channel]
+ * @property {number} [sequence]
+ * @property {string} [status]
+ * @property {string} [outcome]
+ * @property {string} [code]
+ * @property {string} [answered_by]
+ * @property {boolean} [turned_away]
+ * @property {boolean} [received_in_time]
+ * @property {string} [disposition]
+ * @property {string[]} [differs]
+ * @property {{action: string, url?: string, tries_left?: number}} [answer]
+ */
+
+/** @typedef {{sequence: number, attempt: string, flow: string, state: string, decided_at: string}} FeedItem */
+/** @typedef {{subject: string, failures: number, locked: boolean, locked_until?: string}} Subject */
+
+/**
+ * @typedef {object} Member
+ * @property {number} node
+ * @property {string} region
+ * @property {string} role
+ * @property {string} condition
+ * @property {boolean} reachable
+ * @property {?string} disk
+ * @property {?string} version
+ * @property {?string} refused
+ * @property {?number} supported_level
+ * @property {?number} commit_index
+ * @property {?number} applied_index
+ * @property {?number} clock_correction_ms
+ * @property {?number} log_missing_entries
+ * @property {?{records: number, oldest_seconds: number}} intake
+ * @property {?{use: string, expires_at: string}[]} certificates
+ */
+
+/** @typedef {{from: number, to: number, up: ?boolean, round_trip_ms: ?number}} Link */
+/**
+ * @typedef {object} Cluster
+ * @property {string} cluster
+ * @property {number} node the node that answers
+ * @property {?number} leader
+ * @property {number} term
+ * @property {number} level
+ * @property {Member[]} nodes
+ * @property {Link[]} links
+ */
+
+/**
+ * @typedef {object} Webhook
+ * @property {string} name
+ * @property {string} destination
+ * @property {boolean} registered
+ * @property {boolean} paused
+ * @property {number} lag
+ * @property {number} retries
+ * @property {number} dead_letters
+ * @property {number[]} dead_letter_sequences
+ * @property {?string} last_error
+ * @property {?string} last_error_at
+ */
+
+const tokenKey = "verdict-token";
+
+export const session = {
+  /** @returns {string} */
+  token: () => sessionStorage.getItem(tokenKey) || "",
+  /** @param {string} token */
+  begin: (token) => sessionStorage.setItem(tokenKey, token),
+  /** @param {string} [reason] why the user must sign in again */
+  end(reason = "") {
+    sessionStorage.removeItem(tokenKey);
+    dispatchEvent(new CustomEvent("signedout", { detail: reason }));
+  },
+};
+
+/** A refusal by the API; status 0 means that there was no response. */
+export class Problem extends Error {
+  /**
+   * @param {number} status
+   * @param {string} message
+   */
+  constructor(status, message) {
+    super(message);
+    this.status = status;
+  }
+}
+
+/**
+ * @param {unknown} error
+ * @returns {number}
+ */
+export function statusOf(error) {
+  return error instanceof Problem ? error.status : -1;
+}
+
+/**
+ * @param {string} path below `/v1/`
+ * @param {{signal?: AbortSignal, token?: string, body?: object, seconds?: number}} options a body makes it a POST
+ * @returns {Promise<any>}
+ */
+export async function request(path, { signal, token, body, seconds = 15 }) {
+  const bearer = token || session.token();
+  if (!/^[!-~]+$/.test(bearer)) throw new Problem(401, "A token has only visible ASCII characters, and no spaces.");
+  const limit = new AbortController();
+  const abort = () => limit.abort();
+  const timer = setTimeout(abort, seconds * 1000);
+  if (signal) signal.addEventListener("abort", abort);
+  let response, text;
+  try {
+    // Relative, so that a proxy's path prefix is kept.
+    response = await fetch(`../v1/${path}`, {
+      method: body ? "POST" : "GET",
+      headers: { Authorization: `Bearer ${bearer}`, ...(body && { "Content-Type": "application/json" }) },
+      body: body && JSON.stringify(body),
+      signal: limit.signal,
+    });
+    text = await response.text();
+  } catch (error) {
+    throw new Problem(0, "This node does not respond. Check the connection, or open the console of another node.");
+  } finally {
+    clearTimeout(timer);
+    if (signal) signal.removeEventListener("abort", abort);
+  }
+  if (response.ok) return JSON.parse(text);
+  if (response.status === 401 && !token) session.end("The token is no longer accepted. Sign in again.");
+  throw new Problem(response.status, describe(response, text));
+}
+
+/**
+ * @param {Response} response
+ * @param {string} text
+ * @returns {string}
+ */
+function describe(response, text) {
+  if (response.headers.get("Content-Type") !== "application/problem+json") {
+    return `The server responded with status ${response.status}.`;
+  }
+  const { title, field, detail } = JSON.parse(text);
+  return `${title}: ${field ? `${field} ` : ""}${detail}.`;
+}
+
+/**
+ * Reads from a node that may have no majority, without waiting long for one.
+ * @param {string} path
+ * @param {Record<string, string>} query
+ * @param {AbortSignal} signal
+ * @returns {Promise<any>}
+ */
+export function read(path, query, signal) {
+  return request(`${path}?${new URLSearchParams({ ...query, hold_ms: "3000" })}`, { signal });
+}

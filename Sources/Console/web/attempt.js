@@ -1,0 +1,98 @@
+// One attempt: its outcome in a sentence, its facts and its timeline.
+import { read, statusOf } from "./api.js";
+import { html, show } from "./dom.js";
+import { dayAndClock } from "./format.js";
+import { sentence } from "./story.js";
+import { timeline } from "./timeline.js";
+import { badge, empty, facts, keepUpdated, notice } from "./widgets.js";
+
+/** @typedef {import("./api.js").Attempt} Attempt */
+/** @typedef {{attempt: Attempt, entries: import("./api.js").Entry[], isLocal: boolean}} Loaded */
+
+/**
+ * Without a majority, it reads this node's own copy.
+ * @param {string} id
+ * @param {AbortSignal} signal
+ * @param {boolean} isLocal
+ * @returns {Promise<Loaded>}
+ */
+async function load(id, signal, isLocal = false) {
+  const path = `attempts/${encodeURIComponent(id)}`;
+  const query = { consistency: isLocal ? "local" : "linearizable" };
+  try {
+    // In this order, so that the timeline has the entry of any outcome.
+    const attempt = await read(path, query, signal);
+    return { attempt, entries: (await read(`${path}/timeline`, query, signal)).entries, isLocal };
+  } catch (error) {
+    if (isLocal || statusOf(error) !== 503) throw error;
+    return load(id, signal, true).catch(() => Promise.reject(error));
+  }
+}
+
+/**
+ * @param {Attempt} attempt
+ * @returns {HTMLElement}
+ */
+function about({ subject, flow, opened_at: opened, terminal, tries_left: tries, language, variables = {} }) {
+  const link = subject && html("a", { href: `#/subjects/${encodeURIComponent(subject)}` }, html("bdi", {}, subject));
+  return facts([
+    ["Subject", link],
+    ["Flow", flow],
+    ["Opened", opened && dayAndClock(opened)],
+    ["Tries left", !terminal && tries],
+    ["Language", language],
+    ...Object.entries(variables),
+  ]);
+}
+
+/**
+ * @param {HTMLElement} view
+ * @param {AbortSignal} signal
+ * @param {string} id
+ */
+export function showAttempt(view, signal, id) {
+  /** @type {Set<string>} */
+  const selected = new Set();
+  /** @type {Loaded} */
+  let loaded;
+
+  /** @param {HTMLElement} content */
+  function draw(content) {
+    const { attempt, entries, isLocal } = loaded;
+    /** @param {string} key */
+    function toggle(key) {
+      if (!selected.delete(key)) selected.add(key);
+      draw(content);
+    }
+    const [start, isFirst] = [performance.now(), !content.querySelector(".timeline")];
+    show(
+      content,
+      html(
+        "div",
+        {},
+        isLocal && notice("warn", "This node has no majority. This is its own copy, which may be out of date."),
+      ),
+      html("p", { class: "sentence", role: "status" }, badge(attempt.state), " ", sentence(attempt, entries)),
+      about(attempt),
+      timeline(entries, selected, toggle),
+    );
+    if (!isFirst) return;
+    // For the browser's profiler, and with the layout.
+    performance.clearMeasures("first draw");
+    performance.measure("first draw", { start, detail: content.offsetHeight });
+  }
+
+  view.append(html("h1", {}, "Attempt ", html("span", { class: "id" }, id)));
+  keepUpdated(view, signal, async (content) => {
+    try {
+      loaded = await load(id, signal);
+    } catch (error) {
+      if (![400, 404].includes(statusOf(error))) throw error;
+      show(content, empty("No attempt has this ID. It was never opened, or its retention time is over."));
+      return 5000;
+    }
+    draw(content);
+    // Late callbacks keep arriving after the decision.
+    return loaded.attempt.terminal ? 3000 : 700;
+  });
+}

@@ -1,0 +1,78 @@
+// The cluster as this node sees it, which needs no majority.
+import { request } from "./api.js";
+import { diagram } from "./diagram.js";
+import { html, show } from "./dom.js";
+import { count, day } from "./format.js";
+import { findings, lag } from "./problems.js";
+import { facts, keepUpdated, notice, operation } from "./widgets.js";
+
+/** @typedef {import("./api.js").Cluster} Cluster */
+
+/**
+ * @param {import("./api.js").Member} member
+ * @param {Cluster} cluster
+ * @returns {HTMLElement}
+ */
+function card(member, cluster) {
+  const { node, region, role, reachable, condition, intake, certificates } = member;
+  const behind = lag(member, cluster);
+  const expiry = (certificates || []).map((certificate) => certificate.expires_at).sort()[0];
+  const canLead = cluster.leader !== null && role === "follower" && condition === "healthy";
+  const state = reachable ? (condition === "healthy" ? role.replace("_", "-") : condition) : "unreachable";
+  const tone = condition !== "healthy" ? "rejected" : role === "leader" ? "open" : "";
+  return html(
+    "section",
+    { class: "card node" },
+    html("h3", {}, `Node ${node} · ${region} `, html("span", { class: `badge ${tone}` }, state)),
+    facts([
+      ["Version", member.version || "unknown"],
+      ["Lag", behind === null ? "unknown" : count(behind, "entry", "entries")],
+      ["Disk", member.disk || "unknown"],
+      ["Intake", intake ? (intake.records ? count(intake.records, "callback") : "empty") : "unknown"],
+      ["Certificate until", expiry ? day(expiry) : certificates ? "no TLS" : "unknown"],
+    ]),
+    canLead &&
+      operation({
+        label: "Make leader",
+        question: `Transfer leadership to node ${node} (${region})?`,
+        effect: "Commits pause for a moment. Leadership may move again if another region is better placed.",
+        path: "cluster/leader",
+        body: { node, forward: true },
+      }),
+  );
+}
+
+/**
+ * @param {HTMLElement} view
+ * @param {AbortSignal} signal
+ */
+export function showCluster(view, signal) {
+  view.append(html("h1", {}, "Cluster"));
+  keepUpdated(view, signal, async (content) => {
+    /** @type {Cluster} */
+    const cluster = await request("cluster", { signal, seconds: 5 });
+    const problems = findings(cluster).map(({ tone, text, remedy, command }) =>
+      notice(tone, html("strong", {}, text), " ", remedy, command && " ", command && html("code", {}, command)),
+    );
+    const leader = cluster.nodes.find((member) => member.node === cluster.leader);
+    const fine =
+      leader &&
+      notice("good", html("strong", {}, "All nodes are healthy."), ` Node ${leader.node} (${leader.region}) leads.`);
+    show(
+      content,
+      html("p", { class: "muted" }, `${cluster.cluster} as node ${cluster.node} sees it, in term ${cluster.term}.`),
+      html("div", {}, problems.length ? problems : fine),
+      html(
+        "div",
+        { class: "overview" },
+        html("div", { class: "card" }, diagram(cluster)),
+        html(
+          "div",
+          {},
+          cluster.nodes.map((member) => card(member, cluster)),
+        ),
+      ),
+    );
+    return 1000;
+  });
+}

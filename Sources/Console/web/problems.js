@@ -1,0 +1,188 @@
+// What is wrong with a cluster, in words, and what to do about it.
+import { count, day, duration } from "./format.js";
+
+/** @typedef {import("./api.js").Cluster} Cluster */
+/** @typedef {import("./api.js").Member} Member */
+/** @typedef {{tone: "warn" | "bad", text: string, remedy: string, command?: string}} Finding */
+
+const restart = "sudo systemctl restart verdict";
+const readLog = "journalctl -u verdict -n 100";
+const certificateWarningDays = 30;
+const laggingEntries = 10000;
+
+/**
+ * How many committed entries a node has not applied; `null` if that is not known.
+ * @param {Member} member
+ * @param {Cluster} cluster
+ * @returns {?number}
+ */
+export function lag({ reachable, applied_index: applied }, { nodes }) {
+  if (!reachable || applied === null) return null;
+  return Math.max(0, ...nodes.map((other) => (other.commit_index || 0) - applied));
+}
+
+/**
+ * The link between two nodes is broken if either end says so.
+ * @param {Cluster} cluster
+ * @returns {{one: Member, other: Member, up: ?boolean, roundTrip: ?number}[]}
+ */
+export function pairs({ nodes, links }) {
+  return nodes.flatMap((one, at) =>
+    nodes.slice(at + 1).map((other) => {
+      const ends = [one.node, other.node];
+      const known = links.filter((link) => ends.includes(link.from) && ends.includes(link.to) && link.up !== null);
+      const measured = known.find((link) => link.round_trip_ms !== null);
+      const up = known.length ? known.every((link) => link.up) : null;
+      return { one, other, up, roundTrip: measured ? measured.round_trip_ms : null };
+    }),
+  );
+}
+
+/**
+ * Whether any node is known to hear from it.
+ * @param {Member} member
+ * @param {Cluster} cluster
+ * @returns {boolean}
+ */
+function isHeard(member, cluster) {
+  return member.reachable || pairs(cluster).some(({ one, other, up }) => up && [one, other].includes(member));
+}
+
+/**
+ * @param {Member} member
+ * @returns {string}
+ */
+function name({ node, region }) {
+  return `${node} (${region})`;
+}
+
+/**
+ * @param {Member} member
+ * @returns {Finding[]}
+ */
+function conditionOf({ node, condition, refused, reachable }) {
+  if (refused || condition === "excluded") {
+    const text = `is not admitted: ${refused || "its peers refuse its data directory"}.`;
+    return [
+      { tone: "bad", text, remedy: "If its disk was replaced on purpose, run", command: `verdict readmit ${node}` },
+    ];
+  }
+  /** @type {Record<string, Finding>} */
+  const conditions = {
+    forming: {
+      tone: "warn",
+      text: "waits for the other nodes of its new cluster.",
+      remedy: "Start each with",
+      command: restart,
+    },
+    repairing: {
+      tone: "warn",
+      text: "is repairing its log, and does not vote.",
+      remedy: "Wait, and stop no other node.",
+    },
+    rebuilding: { tone: "warn", text: "is rebuilding its state.", remedy: "Wait, and start any stopped nodes." },
+    damaged: {
+      tone: "bad",
+      text: "cannot read part of its state.",
+      remedy: "Start any stopped nodes, so that it can repair itself.",
+    },
+    quarantined: {
+      tone: "bad",
+      text: "has diverged, and serves no requests.",
+      remedy: "Run",
+      command: `verdict rebuild ${node}`,
+    },
+  };
+  return reachable && condition in conditions ? [conditions[condition]] : [];
+}
+
+/**
+ * @param {Member} member
+ * @param {Cluster} cluster
+ * @returns {Finding[]} each without the node's name
+ */
+function findingsOf(member, cluster) {
+  const { node, disk, intake, clock_correction_ms: skew, log_missing_entries: missing } = member;
+  const found = conditionOf(member);
+  /** @type {(tone: "warn" | "bad", text: string, remedy: string, command?: string) => number} */
+  const add = (tone, text, remedy, command) => found.push({ tone, text, remedy, command });
+  if (!found.length && !isHeard(member, cluster)) {
+    const remedy = `Check the network. If it is stopped, run cluster/start ${node} locally, or on its host`;
+    add("bad", "cannot be reached.", remedy, restart);
+  }
+  if (disk === "stalled")
+    add("bad", "has a stalled disk.", "It resumes by itself. Look for the cause with", "sudo dmesg | tail");
+  if (disk === "reserve" || disk === "full")
+    add("bad", "is out of disk space.", "Free some; see", "df -h /var/lib/verdict");
+  const behind = lag(member, cluster) || 0;
+  if (behind > laggingEntries)
+    add("warn", `is ${count(behind, "entry", "entries")} behind.`, "If that grows, read", readLog);
+  if (intake && intake.oldest_seconds >= 5) {
+    const text = `has queued ${count(intake.records, "callback")} for up to ${duration(intake.oldest_seconds * 1000)}.`;
+    add("warn", text, "They are committed once it reaches a majority. Until then, keep its disk.");
+  }
+  if (skew) add("warn", `has a clock that is ${duration(Math.abs(skew))} off.`, "Check it with", "timedatectl");
+  if (missing) add("warn", `lacks ${count(missing, "log entry", "log entries")}.`, "Start any stopped nodes.");
+  for (const { use, expires_at: end } of member.certificates || []) {
+    const days = (Date.parse(end) - Date.now()) / 86400000;
+    if (days > certificateWarningDays) continue;
+    const kind = use === "http" ? "an HTTPS" : use === "ca" ? "a CA" : "a peer";
+    const text = `has ${kind} certificate that ${days < 0 ? "expired" : "expires"} on ${day(end)}.`;
+    const command = use === "ca" ? `ca --dir NEW --cluster ${cluster.cluster}` : `issue --dir DIR --node ${node}`;
+    add(
+      days < 7 ? "bad" : "warn",
+      text,
+      "Install a new one and send SIGHUP. Create it with",
+      `verdict certificate ${command}`,
+    );
+  }
+  return found;
+}
+
+/**
+ * @param {Cluster} cluster
+ * @returns {Finding[]} the worst first
+ */
+export function findings(cluster) {
+  const { nodes, leader, level } = cluster;
+  /** @type {Finding[]} */
+  const found = [];
+  const reached = nodes.filter((member) => member.reachable).length;
+  if (reached <= nodes.length / 2) {
+    found.push({
+      tone: "bad",
+      text: `This node has no majority: it reaches ${reached} of ${nodes.length} nodes, itself included.`,
+      remedy: "It decides nothing, but serves known outcomes. To see whether the others still decide, run",
+      command: "verdict status",
+    });
+  } else if (leader === null) {
+    found.push({
+      tone: "bad",
+      text: "There is no leader.",
+      remedy: "An election takes seconds. If this stays, run",
+      command: "verdict status",
+    });
+  }
+  for (const member of nodes) {
+    found.push(...findingsOf(member, cluster).map((each) => ({ ...each, text: `Node ${name(member)} ${each.text}` })));
+  }
+  for (const { one, other, up } of pairs(cluster)) {
+    if (up !== false || !isHeard(one, cluster) || !isHeard(other, cluster)) continue;
+    const text = `The link between nodes ${name(one)} and ${name(other)} is broken.`;
+    found.push({
+      tone: "warn",
+      text,
+      remedy: "Check the firewall of the peer port, and on both hosts read",
+      command: readLog,
+    });
+  }
+  if (leader !== null && nodes.every((member) => (member.supported_level || 0) > level)) {
+    found.push({
+      tone: "warn",
+      text: "An upgrade waits to be finished.",
+      remedy: "Run",
+      command: "verdict upgrade finish",
+    });
+  }
+  return found.sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad"));
+}

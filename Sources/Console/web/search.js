@@ -1,0 +1,125 @@
+// Search results, and a subject's attempts and lock.
+import { read, statusOf } from "./api.js";
+import { html, show } from "./dom.js";
+import { count, dayAndClock } from "./format.js";
+import { attemptLink, badge, empty, failure, keepUpdated, notice, operation, table } from "./widgets.js";
+
+/** @typedef {import("./api.js").Attempt} Attempt */
+/** @typedef {{attempts: Attempt[], next: ?string}} Page */
+
+/**
+ * @param {Attempt[]} attempts
+ * @returns {HTMLElement}
+ */
+function list(attempts) {
+  const rows = attempts.map(({ attempt, state, flow, opened_at: opened }) => [
+    attemptLink(attempt),
+    badge(state),
+    flow,
+    opened ? dayAndClock(opened) : "no longer kept",
+  ]);
+  return html("div", { class: "card" }, table(["Attempt", "State", "Flow", "Opened"], rows));
+}
+
+/**
+ * Looks the text up as an attempt ID, a call ID and a subject at once.
+ * @param {HTMLElement} view
+ * @param {AbortSignal} signal
+ * @param {string} text
+ */
+export async function showSearch(view, signal, text) {
+  const content = html("div", {}, empty("Searching…"));
+  view.append(html("h1", {}, "Search for “", html("bdi", {}, text), "”"), content);
+  /** @type {unknown[]} */
+  const errors = [];
+  /**
+   * @param {Promise<Attempt[]>} search
+   * @returns {Promise<Attempt[]>}
+   */
+  const orNone = (search) =>
+    search.catch((error) => {
+      // Text that cannot be an ID of some kind is no match of that kind.
+      if (![400, 404].includes(statusOf(error))) errors.push(error);
+      return [];
+    });
+  const isID = /^[\w.:-]+$/.test(text) && !/^\.\.?$/.test(text);
+  const [byID, byCall, bySubject] = await Promise.all([
+    isID ? orNone(read(`attempts/${text}`, {}, signal).then((attempt) => [attempt])) : [],
+    orNone(read("attempts", { call: text }, signal).then((page) => page.attempts)),
+    orNone(read("attempts", { subject: text, limit: "20" }, signal).then((page) => page.attempts)),
+  ]);
+  if (signal.aborted) return;
+  const direct = new Set([...byID, ...byCall].map(({ attempt }) => attempt));
+  if (direct.size === 1 && !bySubject.length) return location.replace(`#/attempts/${[...direct][0]}`);
+  const all = html(
+    "a",
+    { href: `#/subjects/${encodeURIComponent(text)}` },
+    "All attempts and the lock of this subject",
+  );
+  show(
+    content,
+    errors.length > 0 && failure(errors[0]),
+    byID.length > 0 && [html("h2", {}, "Attempt with this ID"), list(byID)],
+    byCall.length > 0 && [html("h2", {}, "Attempts of this call"), list(byCall)],
+    bySubject.length > 0 && [html("h2", {}, "Latest attempts of this subject"), list(bySubject), html("p", {}, all)],
+    !errors.length && !direct.size && !bySubject.length && empty("Nothing found. The whole ID or subject must match."),
+  );
+}
+
+/**
+ * @param {import("./api.js").Subject} subject
+ * @returns {HTMLElement}
+ */
+function lock({ subject, failures, locked, locked_until: until }) {
+  const wrong = `${count(failures, "wrong code")} in a row`;
+  if (!locked) return notice("good", failures ? `Not locked; ${wrong}.` : "Not locked.");
+  return notice(
+    "bad",
+    html("p", {}, `Locked ${until ? `until ${dayAndClock(until)} ` : ""}after ${wrong}. New attempts are refused.`),
+    operation({
+      label: "Unlock",
+      question: "Unlock this subject?",
+      effect: "Its count of wrong codes returns to zero, so whoever has been guessing can go on.",
+      path: `subjects/${encodeURIComponent(subject)}/unlock`,
+    }),
+  );
+}
+
+/**
+ * @param {HTMLElement} view
+ * @param {AbortSignal} signal
+ * @param {string} subject
+ */
+export function showSubject(view, signal, subject) {
+  /** @type {Record<string, string>} */
+  let position = {};
+  /** @param {HTMLElement} content */
+  async function update(content) {
+    /** @type {[import("./api.js").Subject, Page]} */
+    const [state, { attempts, next }] = await Promise.all([
+      read(`subjects/${encodeURIComponent(subject)}`, {}, signal),
+      read("attempts", { subject, limit: "50", ...position }, signal),
+    ]);
+    /**
+     * @param {string} label
+     * @param {Record<string, string>} target
+     */
+    function turn(label, target) {
+      function click() {
+        position = target;
+        // The next regular update shows any error.
+        update(content).catch(() => {});
+      }
+      return html("button", { click, "data-key": `${label} ${target.cursor}` }, label);
+    }
+    show(
+      content,
+      lock(state),
+      attempts.length ? list(attempts) : empty("This subject has no attempts."),
+      html("div", { class: "actions" }, position.cursor && turn("Newest", {}), next && turn("Older", { cursor: next })),
+    );
+    return 2000;
+  }
+  view.append(html("h1", {}, "Subject ", html("bdi", { class: "id" }, subject)));
+  keepUpdated(view, signal, update);
+}

@@ -1,0 +1,168 @@
+// Says in plain words what a timeline's entries mean.
+import { capitalized, clock, count, duration, shortened } from "./format.js";
+
+/** @typedef {import("./api.js").Attempt} Attempt */
+/** @typedef {import("./api.js").Entry} Entry */
+
+/** @type {Record<string, string>} */
+const events = {
+  opened: "Attempt opened",
+  initiated: "Call started",
+  ringing: "Ringing",
+  answered: "Answered",
+  digits: "Digits entered",
+  cancel: "Cancelled",
+  deadline: "Deadline passed",
+  decided: "Decided",
+};
+/** @type {Record<string, string>} */
+const codes = {
+  right: "Right digits",
+  wrong: "Wrong digits",
+  incomplete: "Incomplete digits",
+  duplicate: "Same wrong digits again",
+  locked: "Digits of a locked subject",
+  key_press: "Asked to hear the code",
+  fraud: "Fraud reported",
+};
+/** @type {Record<string, string>} */
+const endings = { completed: "Call ended", busy: "Busy", no_answer: "No answer", failed: "Call failed" };
+
+/** @type {Record<string, string>} */
+export const dispositions = {
+  accepted: "It arrived while the attempt was open, and counted.",
+  stale: "Its call had already come further, so it changed nothing.",
+  late: "It arrived after the decision, so it changed nothing.",
+  contradicted: "It claims another outcome, but arrived after the decision.",
+  mismatched: "It reused the key of another callback with different content, and was refused.",
+};
+
+/**
+ * @param {Entry} entry
+ * @returns {boolean}
+ */
+export function decides(entry) {
+  return entry.state_before !== entry.state_after;
+}
+
+/**
+ * @param {Entry} entry
+ * @returns {string}
+ */
+export function title(entry) {
+  if (entry.code) return codes[entry.code] || entry.code;
+  if (entry.event === "ended") return endings[entry.status || ""] || "Call cancelled";
+  if (entry.event === "outcome") return `Reported ${entry.outcome}`;
+  if (entry.answered_by && entry.event === "answered") return `Answered by a ${entry.answered_by}`;
+  return events[entry.event] || entry.event;
+}
+
+/**
+ * How a callback's arrival departs from the plain case.
+ * @param {Entry} entry
+ * @param {Entry[]} earlier the entries of its lane that were committed before it
+ * @returns {string[]}
+ */
+export function remarks(entry, earlier) {
+  const { occurred_at: occurred = "", received_at: received = "" } = entry;
+  const transit = Date.parse(received) - Date.parse(occurred);
+  const wait = Date.parse(entry.at) - Date.parse(received);
+  // Many platforms give whole seconds.
+  const isOvertaken =
+    occurred && earlier.some((other) => (other.occurred_at || "").slice(0, 19) > occurred.slice(0, 19));
+  return [
+    transit >= 3000 && `arrived after ${duration(transit)}`,
+    wait >= 2000 && `waited ${duration(wait)} to commit`,
+    isOvertaken && "out of order",
+    entry.repeats && `repeated ${entry.repeats}×`,
+    entry.turned_away && asksForStep(entry) && "turned away",
+  ].flatMap((remark) => (remark ? [remark] : []));
+}
+
+/**
+ * Whether the sender acts on the answer; a platform's status callback is only acknowledged.
+ * @param {Entry} entry
+ * @returns {boolean}
+ */
+function asksForStep({ provider, event, key = "" }) {
+  return provider === "verdict" || event === "digits" || (event === "answered" && /\/(-|~fallback-\w+)$/.test(key));
+}
+
+/**
+ * @param {Entry} entry
+ * @returns {string}
+ */
+export function answer(entry) {
+  if (entry.disposition === "mismatched") {
+    return entry.provider === "verdict" ? "Refused with status 422" : "That of the first callback with this key";
+  }
+  if (!entry.answer) return "";
+  const { action, url, tries_left: tries = 0 } = entry.answer;
+  if (action === "none" || !asksForStep(entry)) return "Acknowledged";
+  if (action === "redirect") return `Sent to ${url}`;
+  if (action === "wait") return "Told to wait";
+  if (action === "hangup") return entry.turned_away ? "Turned away, and told to hang up" : "Told to hang up";
+  return entry.code === "key_press"
+    ? "The code was read out"
+    : `Asked for digits, ${count(tries, "try", "tries")} left`;
+}
+
+/**
+ * @param {Entry} entry
+ * @returns {string}
+ */
+function sender({ call, channel, region }) {
+  return `${call ? `call ${shortened(call)}` : `the ${channel} channel`} in ${region}`;
+}
+
+/**
+ * Why a decided attempt has its state.
+ * @param {Attempt} attempt
+ * @param {Entry[]} entries
+ * @returns {string}
+ */
+function cause({ state }, entries) {
+  const deciding = entries.find(decides);
+  if (!deciding || deciding.event === "decided") return "; its details are no longer kept";
+  const before = entries.slice(0, entries.indexOf(deciding));
+  if (deciding.event === "deadline") {
+    const ended = before.filter((entry) => entry.event === "ended").pop();
+    if (state === "abandoned") return ": the call ended without a result";
+    if (state !== "unreachable") return before.length > 1 ? ": time ran out without a result" : ": no call arrived";
+    if (before.some((entry) => entry.answered_by && entry.answered_by !== "human")) return ": a machine answered";
+    return ended && ended.status === "busy" ? ": the line was busy" : ": nobody answered the call";
+  }
+  if (deciding.code === "fraud") return `: ${sender(deciding)} reported fraud`;
+  if (deciding.code === "locked") return ": the subject was locked after too many wrong codes";
+  if (deciding.code === "wrong") return `: ${sender(deciding)} used the last try on wrong digits`;
+  return ` by ${sender(deciding)}`;
+}
+
+/**
+ * The outcome and its reason in one sentence.
+ * @param {Attempt} attempt
+ * @param {Entry[]} entries
+ * @returns {string}
+ */
+export function sentence(attempt, entries) {
+  if (!attempt.outcome) {
+    const last = entries[entries.length - 1];
+    const progress =
+      entries.length > 1 ? `the last event was “${title(last)}”, at ${clock(last.at)}` : "no call has arrived";
+    return `Open until ${clock(attempt.expires_at || 0)}; ${progress}.`;
+  }
+  const turnedAway = new Set(
+    entries.filter((entry) => entry.turned_away && asksForStep(entry)).map((entry) => entry.call),
+  ).size;
+  const other = attempt.outcome.verified_call ? "a second call" : "a call";
+  const late = entries.filter((entry) => entry.state_before !== "open");
+  const right = attempt.state !== "verified" && late.find((entry) => entry.code === "right");
+  const clauses = [
+    `${capitalized(attempt.state)} at ${clock(attempt.outcome.decided_at)}${cause(attempt, entries)}`,
+    turnedAway && `${turnedAway > 1 ? `${turnedAway} calls were` : `${other} was`} turned away`,
+    right && `the right digits ${right.received_in_time ? "arrived in time but were committed" : "arrived"} too late`,
+    late.some((entry) => entry.code === "fraud") && "fraud was reported afterwards",
+    late.some((entry) => entry.disposition === "contradicted" && !entry.code) && "a later report contradicts it",
+  ];
+  return `${clauses.filter(Boolean).join("; ")}.`;
+}

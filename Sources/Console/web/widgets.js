@@ -1,0 +1,182 @@
+// The parts that several views share.
+import { request, statusOf } from "./api.js";
+import { html, show } from "./dom.js";
+
+/** @typedef {import("./dom.js").Child} Child */
+
+/** The outcomes, each with a sign, so that colour is never the only difference. */
+export const outcomeSigns = new Map([
+  ["verified", "✓"],
+  ["rejected", "✕"],
+  ["abandoned", "↩"],
+  ["unreachable", "∅"],
+  ["expired", "◷"],
+  ["cancelled", "–"],
+]);
+
+/**
+ * @param {string} state
+ * @returns {HTMLElement}
+ */
+export function badge(state) {
+  const sign = html("span", { "aria-hidden": "true" }, `${outcomeSigns.get(state) || "…"} `);
+  return html("span", { class: `badge ${state}` }, sign, state);
+}
+
+/**
+ * @param {string} attempt
+ * @returns {HTMLElement}
+ */
+export function attemptLink(attempt) {
+  return html("a", { class: "id", href: `#/attempts/${attempt}`, "data-key": `attempt ${attempt}` }, attempt);
+}
+
+/**
+ * @param {"good" | "warn" | "bad"} tone
+ * @param {Child[]} children
+ * @returns {HTMLElement}
+ */
+export function notice(tone, ...children) {
+  return html("div", { class: `notice ${tone}`, role: tone === "bad" ? "alert" : "status" }, children);
+}
+
+/**
+ * @param {unknown} error
+ * @returns {HTMLElement}
+ */
+export function failure(error) {
+  return notice("bad", error instanceof Error ? error.message : String(error));
+}
+
+/**
+ * @param {Child[]} children
+ * @returns {HTMLElement}
+ */
+export function empty(...children) {
+  return html("p", { class: "empty" }, children);
+}
+
+/**
+ * A list of labelled values; absent ones are left out.
+ * @param {[string, Child][]} pairs
+ * @returns {HTMLElement}
+ */
+export function facts(pairs) {
+  const given = pairs.filter(([, value]) => value || value === 0);
+  return html(
+    "dl",
+    { class: "facts" },
+    given.map(([label, value]) => html("div", {}, html("dt", {}, label), html("dd", {}, value))),
+  );
+}
+
+/**
+ * @param {string[]} headings
+ * @param {Child[][]} rows
+ * @returns {HTMLElement}
+ */
+export function table(headings, rows) {
+  return html(
+    "table",
+    {},
+    html(
+      "thead",
+      {},
+      html(
+        "tr",
+        {},
+        headings.map((heading) => html("th", { scope: "col" }, heading)),
+      ),
+    ),
+    html(
+      "tbody",
+      {},
+      rows.map((row) =>
+        html(
+          "tr",
+          {},
+          row.map((cell) => html("td", {}, cell)),
+        ),
+      ),
+    ),
+  );
+}
+
+/**
+ * @param {number} milliseconds
+ * @returns {Promise<void>}
+ */
+export function sleep(milliseconds) {
+  return new Promise((resolve) => setTimeout(resolve, milliseconds));
+}
+
+/**
+ * Fills a view again and again until it is left. After an error the last content stays, below the error.
+ * @param {HTMLElement} view
+ * @param {AbortSignal} signal
+ * @param {(content: HTMLElement) => Promise<number>} update returns the milliseconds until the next update
+ */
+export async function keepUpdated(view, signal, update) {
+  const loading = empty("Loading…");
+  const [status, content] = [html("div"), html("div", {}, loading)];
+  view.append(status, content);
+  while (!signal.aborted) {
+    let pause = 2000;
+    try {
+      pause = await update(content);
+      show(status);
+      content.classList.remove("outdated");
+    } catch (error) {
+      loading.remove();
+      show(status, failure(error));
+      content.classList.add("outdated");
+    }
+    do await sleep(pause);
+    while (document.hidden && !signal.aborted);
+  }
+}
+
+/**
+ * A button that asks for confirmation and an operate token, and then posts. The token is not kept.
+ * @param {{label: string, question: string, effect: string, path: string, body?: object}} action
+ * @returns {HTMLElement}
+ */
+export function operation({ label, question, effect, path, body = {} }) {
+  function ask() {
+    const token = html("input", { type: "password", autocomplete: "off" });
+    const status = html("div");
+    const confirm = html("button", { class: "primary" }, label);
+    /** @param {Event} event */
+    async function submit(event) {
+      event.preventDefault();
+      confirm.disabled = true;
+      try {
+        await request(path, { token: token.value.trim(), body });
+        dialog.close();
+      } catch (error) {
+        const isRefused = [401, 403].includes(statusOf(error));
+        show(status, isRefused ? notice("bad", "This needs a valid token with the scope operate.") : failure(error));
+        confirm.disabled = false;
+        token.focus();
+      }
+    }
+    const cancel = html("button", { type: "button", click: () => dialog.close() }, "Cancel");
+    /** @type {HTMLDialogElement} */
+    const dialog = html(
+      "dialog",
+      { "aria-label": question, close: () => dialog.remove() },
+      html(
+        "form",
+        { submit },
+        html("h2", {}, question),
+        html("p", {}, effect),
+        html("label", {}, "Operate token, unless yours has that scope", token),
+        status,
+        html("div", { class: "actions" }, cancel, confirm),
+      ),
+    );
+    document.body.append(dialog);
+    dialog.showModal();
+  }
+  return html("button", { type: "button", click: ask, "data-key": `${path} ${JSON.stringify(body)}` }, label);
+}
