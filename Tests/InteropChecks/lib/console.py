@@ -1,0 +1,221 @@
+"""Uses the console of a real cluster as support staff and an engineer on call would, by keyboard alone."""
+
+import datetime
+import json
+import signal
+import socket
+import subprocess
+import urllib.parse
+
+from browser import chromium
+
+from cluster import NODES, local_cluster, new_webhook_secret, wait_until
+
+TARGET = "https://bank.example/ivr/ok"
+MARKUP = '<img src=x onerror="document.title=1"> & <b>Zoë/#?</b>'
+
+
+class Check:
+    def __init__(self, cluster, browser):
+        self.cluster = cluster
+        self.page = browser
+        self.tokens = cluster.file["tokens"]
+        self.node = 1
+
+    def api(self, method, path, body=None, role="ingest", node=None):
+        """Retries, since a loaded machine may hold an election at any time."""
+
+        def send():
+            status, text = self.cluster.request(node or self.node, method, f"/v1/{path}", body, role)
+            assert status in (200, 201, 422, 503), (status, text)
+            return status != 503 and json.loads(text)
+
+        return wait_until(f"{method} {path} is answered", send)
+
+    def open(self, attempt, subject="customer-1042", tries=3):
+        challenge = {"digits": "482913", "max_tries": tries}
+        body = {"flow": "login", "subject": subject, "challenge": challenge, "targets": {"verified": TARGET}}
+        self.api("PUT", f"attempts/{attempt}", body)
+
+    def report(self, attempt, event, node=None, **members):
+        self.api("POST", f"attempts/{attempt}/callbacks", {"event": event, **members}, node=node)
+
+    def go(self, address):
+        self.page.driver.get(f"https://127.0.0.1:{self.cluster.port + self.node}/console/#/{address}")
+
+    def leader(self):
+        return wait_until("there is a leader", lambda: self.api("GET", "cluster", role="read")["leader"])
+
+    def confirm(self):
+        self.page.submit("dialog input", self.tokens["operate"])
+        wait_until("the dialog closes", lambda: not self.page.count("dialog"))
+
+    def sign_in(self):
+        page = self.page
+        self.go("outcomes")
+        page.submit("input[type=password]", self.tokens["ingest"])
+        page.sees("not a valid token")
+        page.look("sign-in")
+        page.submit("input[type=password]", self.tokens["read"])
+        page.sees("No outcomes yet")
+        assert page.run("return [localStorage.length, document.cookie, sessionStorage.length]") == [0, "", 1]
+
+    def timeline(self):
+        page, call = self.page, "a84b4c76e66710@pbx.bank.example"
+        earlier = (datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(minutes=3)).isoformat()
+        self.open("va_1")
+        page.submit("input[type=search]", "va_1")
+        page.sees("no call has arrived")
+        self.report("va_1", "answered", call=call)
+        self.report("va_1", "ringing", call=call, occurred_at=earlier)
+        self.report("va_1", "digits", call=call, sequence=1, digits="000000")
+        page.sees("Wrong digits", "arrived after 3 min")
+        for node in (2, 2):
+            self.report("va_1", "digits", node, call=call, sequence=2, digits="482913")
+        self.report("va_1", "digits", call=call, sequence=2, digits="999999")
+        self.report("va_1", "digits", 3, call="CA2", sequence=1, digits="111111")
+        self.report("va_1", "outcome", outcome="rejected", channel="app")
+        page.sees("Verified at", "by call a84b4c…mple in eu-west", "a second call was turned away", within=".sentence")
+        page.sees("Call CA2", "Channel app", within=".lane h3")
+        kinds = ("deciding", "accepted", "stale", "late", "contradicted", "mismatched", "repeat")
+        wait_until("every kind is drawn", lambda: all(page.count(f".track .{kind}") for kind in kinds))
+        shape = "return document.querySelector(arguments[0]).getAttribute('d')"
+        assert len({page.run(shape, f".track .{kind}") for kind in kinds}) == len(kinds)
+        page.press("Right digits")
+        index = self.api("GET", "attempts/va_1", role="read")["outcome"]["index"]
+        page.sees(f"Sent to {TARGET}", f"{call}/digits/2", "ingest", "eu-west", f"index\n{index}", within=".details")
+        assert "Right digits" in page.run("return document.activeElement.innerText")
+        page.look("attempt")
+        page.submit("input[type=search]", "no such thing")
+        page.sees("Nothing found")
+        page.submit("input[type=search]", call)
+        page.sees("Verified at")
+        self.go("attempts/va_missing")
+        page.sees("No attempt has this ID")
+
+    def hostile_subject(self):
+        page = self.page
+        for attempt in ("va_2", "va_3"):
+            self.open(attempt, MARKUP)
+            for sequence in (1, 2, 3):
+                self.report(attempt, "digits", call=f"<b>{attempt}</b>", sequence=sequence, digits="000000")
+        page.submit("input[type=search]", MARKUP)
+        page.sees("va_2", "va_3")
+        page.look("search")
+        page.press("va_3")
+        page.sees(MARKUP, "Call <b>va_3</b>", "used the last try")
+        assert not page.count("main img, main b")
+        page.press("onerror")
+        page.sees("Locked after 6 wrong codes", "va_2", MARKUP)
+        page.look("subject")
+        page.press("Unlock")
+        page.submit("dialog input", "")
+        page.sees("scope operate", within="dialog .notice")
+        page.look("dialog")
+        self.confirm()
+        page.sees("Not locked")
+        assert not self.api("GET", "subjects/" + urllib.parse.quote(MARKUP, safe=""), role="read")["locked"]
+
+    def outcomes(self):
+        page = self.page
+        page.press("Outcomes")
+        page.sees("newest 3 outcomes")
+        call = [self.cluster.binary, "call", "--cluster", self.cluster.directory / "cluster.json"]
+        subprocess.run([*call, "--provider", "vonage", "--flow", "payment", "--keys", "9"], check=False)
+        page.sees("payment", within="tbody")
+        page.look("outcomes")
+        page.press("Pause")
+        self.open("va_4")
+        self.report("va_4", "cancel")
+        page.sees("Paused: the newest 4")
+        page.press("Resume")
+        page.sees("va_4")
+        page.type("//label[contains(., 'State')]/select", "rejected")
+        page.sees("3 of the newest 5")
+        page.type("//label[contains(., 'Flow')]/select", "payment")
+        page.sees("1 of the newest 5")
+        start = """const input = document.querySelector("main input");
+            input.value = arguments[0];
+            input.dispatchEvent(new Event("change"));"""
+        page.run(start, "2999-01-01T00:00")
+        page.sees("No outcomes since that time")
+        page.run(start, "2020-01-01T00:00")
+        page.sees("1 of the first 5")
+        page.press("va_")
+        page.sees("reported fraud", within=".sentence")
+
+    def webhooks(self):
+        page = self.page
+        page.press("Webhooks")
+        page.sees("refused", "va_1", "va_4")
+        page.look("webhooks")
+        failed_at = self.api("GET", "webhooks", role="read")["webhooks"][0]["last_error_at"]
+        page.press("Replay")
+        self.confirm()
+        again = lambda: self.api("GET", "webhooks", role="read")["webhooks"][0]["last_error_at"] != failed_at  # noqa: E731
+        wait_until("the dead letters are sent again", again)
+
+    def long_timeline(self):
+        self.open("va_long")
+        for sequence in range(256):
+            self.report("va_long", "ringing", call=f"CA{sequence % 8}", sequence=sequence)
+        self.go("attempts/va_long")
+        wait_until("all rows are drawn", lambda: self.page.count(".lane li") == 257)
+        first = self.page.run("return performance.getEntriesByName('first draw')[0].duration")
+        print(f"An attempt with 256 callbacks was drawn in {first:.0f} ms.")
+
+    def failures(self):
+        page = self.page
+        page.press("Cluster")
+        page.sees("All nodes are healthy")
+        wait_until("all nodes have reported", lambda: "unknown" not in page.text())
+        page.look("cluster")
+        # The second transfer is asked of a follower.
+        for target in (2, 3):
+            if self.leader() != target:
+                page.submit(f"//section[contains(h3, 'Node {target}')]/button", "")
+                self.confirm()
+            page.sees(f"★ {target}, leader")
+        self.cluster.stop(3, signal.SIGKILL)
+        page.sees("Node 3 (ap-south) cannot be reached", "systemctl restart verdict", "broken")
+        page.sees(f"★ {wait_until('another node leads', lambda: self.leader() % 3)}, leader")
+        page.look("cluster-degraded")
+        self.cluster.stop(2, signal.SIGKILL)
+        page.sees("This node has no majority", "Node 2 (eu-west) cannot be reached")
+        page.look("cluster-no-majority")
+        self.go("attempts/va_1")
+        page.sees("its own copy", "Verified at")
+        self.cluster.stop(1, signal.SIGKILL)
+        page.sees("This node does not respond", "Verified at")
+        page.press("Sign out")
+        page.sees("Sign in")
+        assert page.run("return sessionStorage.length") == 0
+
+
+def main():
+    with local_cluster() as cluster, socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        webhooks = {"crm": {"url": f"http://127.0.0.1:{closed.getsockname()[1]}/", "retry_schedule": []}}
+        settings = {
+            "webhooks": webhooks,
+            "subjects": {"max_failures": 6},
+            "placement": {"move_leader": False},
+            # A busy browser must not cause elections.
+            "timers": {"election_timeout_min_ms": 2000},
+        }
+        cluster.configure({"allowed_targets:": f"{json.dumps(settings)[1:-1]}, allowed_targets:"})
+        cluster.set_webhook_secrets({"crm": [new_webhook_secret()]})
+        cluster.start(*NODES)
+        with chromium() as browser:
+            check = Check(cluster, browser)
+            wait_until(
+                "crm is registered", lambda: check.api("GET", "webhooks", role="read")["webhooks"][0]["registered"]
+            )
+            steps = ("sign_in", "timeline", "hostile_subject", "outcomes", "webhooks", "long_timeline", "failures")
+            for step in steps:
+                getattr(check, step)()
+                assert not (errors := browser.errors()), errors
+                print("ok", step, flush=True)
+
+
+main()
