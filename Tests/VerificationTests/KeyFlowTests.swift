@@ -173,9 +173,9 @@ struct ApproveTests {
     @Test("an approval does not clear the subject's wrong codes")
     func keepsFailures() {
         var script = Script.upgraded()
-        script.open(number: 1)
-        script.guess(Script.wrong, number: 1)
-        script.open(.approve)
+        script.open(number: 2)
+        script.guess(Script.wrong, number: 2)
+        script.open(.approve) { _ in }
         script.press(Script.right, step: 1)
         #expect(script.state == .verified && script.ann.failures == 1)
     }
