@@ -53,6 +53,7 @@
  * @typedef {object} Member
  * @property {number} node
  * @property {string} region
+ * @property {string} http
  * @property {string} role
  * @property {string} condition
  * @property {boolean} reachable

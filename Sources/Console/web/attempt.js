@@ -33,9 +33,10 @@ async function load(id, signal, isLocal = false) {
  * @param {Attempt} attempt
  * @returns {HTMLElement}
  */
-function about({ subject, flow, opened_at: opened, terminal, tries_left: tries, language, variables = {} }) {
+function about({ state, subject, flow, opened_at: opened, terminal, tries_left: tries, language, variables = {} }) {
   const link = subject && html("a", { href: `#/subjects/${encodeURIComponent(subject)}` }, html("bdi", {}, subject));
   return facts([
+    ["State", badge(state)],
     ["Subject", link],
     ["Flow", flow],
     ["Opened", opened && dayAndClock(opened)],
@@ -70,9 +71,9 @@ export function showAttempt(view, signal, id) {
       html(
         "div",
         {},
-        isLocal && notice("warn", "This node has no majority. This is its own copy, which may be out of date."),
+        isLocal && notice("warn", "This node cannot confirm with a majority that its own copy is up to date."),
       ),
-      html("p", { class: "sentence", role: "status" }, badge(attempt.state), " ", sentence(attempt, entries)),
+      html("p", { class: "sentence", role: "status" }, sentence(attempt, entries)),
       about(attempt),
       timeline(entries, selected, toggle),
     );

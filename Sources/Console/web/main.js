@@ -63,7 +63,7 @@ function showSignIn(reason) {
       route();
     } catch (error) {
       const isRefused = [401, 403].includes(statusOf(error));
-      show(status, isRefused ? notice("bad", "That is not a valid token with the scope read.") : failure(error));
+      show(status, isRefused ? notice("bad", "That is not a valid token with the scope “read”.") : failure(error));
     }
   }
   const command = html("code", {}, "verdict local token read");
@@ -72,7 +72,7 @@ function showSignIn(reason) {
       "form",
       { class: "card sign-in", submit },
       html("h1", {}, "Sign in"),
-      html("label", {}, "Token with the scope read", token),
+      html("label", {}, "Token with the scope “read”", token),
       status,
       html("button", { class: "primary" }, "Sign in"),
       html("p", { class: "muted" }, "The token stays in this tab. For a local cluster, ", command, " prints one."),
@@ -106,6 +106,7 @@ function route(reason = "") {
   if (!query.isConnected) header.append(...tools);
   const [, area = "", ...rest] = location.hash.split("/");
   const name = decoded(rest.join("/"));
+  query.value = area === "search" ? name : "";
   for (const tab of tabs) tab.setAttribute("aria-current", tab.hash === `#/${area}` ? "page" : "false");
   // Each view has its own element, so a response that arrives after leaving it shows nowhere.
   const view = html("div");

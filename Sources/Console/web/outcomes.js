@@ -95,8 +95,9 @@ export function showOutcomes(view, signal) {
   function restart(where) {
     const last = feed.items[feed.items.length - 1];
     const start = since.value && new Date(Math.max(0, new Date(since.value).getTime())).toISOString();
+    const { origin } = feed;
     feed = new FeedWindow(start);
-    if (where === "later") feed.items = [last];
+    if (where === "later") Object.assign(feed, { items: [last], origin });
     pending.abort();
     setPaused(false);
   }

@@ -58,14 +58,18 @@ function name({ node, region }) {
 
 /**
  * @param {Member} member
+ * @param {Cluster} cluster
  * @returns {Finding[]}
  */
-function conditionOf({ node, condition, refused, reachable }) {
-  if (refused || condition === "excluded") {
+function conditionOf({ node, condition, refused, reachable }, cluster) {
+  // An excluded node says of each peer what its own line says.
+  const isEcho = cluster.nodes.some(
+    (own) => own.node === cluster.node && own.node !== node && own.condition === "excluded",
+  );
+  if ((refused && !isEcho) || condition === "excluded") {
     const text = `is not admitted: ${refused || "its peers refuse its data directory"}.`;
-    return [
-      { tone: "bad", text, remedy: "If its disk was replaced on purpose, run", command: `verdict readmit ${node}` },
-    ];
+    const remedy = "Put its directory or its configuration right. Only if its disk was replaced on purpose, run";
+    return [{ tone: "bad", text, remedy, command: `verdict readmit ${node}` }];
   }
   /** @type {Record<string, Finding>} */
   const conditions = {
@@ -103,12 +107,12 @@ function conditionOf({ node, condition, refused, reachable }) {
  */
 function findingsOf(member, cluster) {
   const { node, disk, intake, clock_correction_ms: skew, log_missing_entries: missing } = member;
-  const found = conditionOf(member);
+  const found = conditionOf(member, cluster);
   /** @type {(tone: "warn" | "bad", text: string, remedy: string, command?: string) => number} */
   const add = (tone, text, remedy, command) => found.push({ tone, text, remedy, command });
   if (!found.length && !isHeard(member, cluster)) {
-    const remedy = `Check the network. If it is stopped, run cluster/start ${node} locally, or on its host`;
-    add("bad", "cannot be reached.", remedy, restart);
+    const start = member.http.includes("//127.0.0.1:") ? `cluster/start ${node}` : restart;
+    add("bad", "cannot be reached.", "Check its host and the network. If it is stopped, start it there with", start);
   }
   if (disk === "stalled")
     add("bad", "has a stalled disk.", "It resumes by itself. Look for the cause with", "sudo dmesg | tail");

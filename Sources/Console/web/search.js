@@ -95,11 +95,13 @@ export function showSubject(view, signal, subject) {
   let position = {};
   /** @param {HTMLElement} content */
   async function update(content) {
+    const asked = position;
     /** @type {[import("./api.js").Subject, Page]} */
     const [state, { attempts, next }] = await Promise.all([
       read(`subjects/${encodeURIComponent(subject)}`, {}, signal),
       read("attempts", { subject, limit: "50", ...position }, signal),
     ]);
+    if (asked !== position) return 2000;
     /**
      * @param {string} label
      * @param {Record<string, string>} target

@@ -27,6 +27,8 @@ const codes = {
 };
 /** @type {Record<string, string>} */
 const endings = { completed: "Call ended", busy: "Busy", no_answer: "No answer", failed: "Call failed" };
+/** @type {Record<string, string>} */
+const unanswered = { busy: "the line was busy", failed: "the call failed", canceled: "the call was cancelled" };
 
 /** @type {Record<string, string>} */
 export const dispositions = {
@@ -75,7 +77,7 @@ export function remarks(entry, earlier) {
     wait >= 2000 && `waited ${duration(wait)} to commit`,
     isOvertaken && "out of order",
     entry.repeats && `repeated ${entry.repeats}×`,
-    entry.turned_away && asksForStep(entry) && "turned away",
+    isTurnedAway(entry) && "turned away",
   ].flatMap((remark) => (remark ? [remark] : []));
 }
 
@@ -86,6 +88,15 @@ export function remarks(entry, earlier) {
  */
 function asksForStep({ provider, event, key = "" }) {
   return provider === "verdict" || event === "digits" || (event === "answered" && /\/(-|~fallback-\w+)$/.test(key));
+}
+
+/**
+ * Whether a caller was on the line and was refused.
+ * @param {Entry} entry
+ * @returns {boolean}
+ */
+function isTurnedAway(entry) {
+  return Boolean(entry.turned_away && entry.call) && ["answered", "digits"].includes(entry.event) && asksForStep(entry);
 }
 
 /**
@@ -101,7 +112,7 @@ export function answer(entry) {
   if (action === "none" || !asksForStep(entry)) return "Acknowledged";
   if (action === "redirect") return `Sent to ${url}`;
   if (action === "wait") return "Told to wait";
-  if (action === "hangup") return entry.turned_away ? "Turned away, and told to hang up" : "Told to hang up";
+  if (action === "hangup") return isTurnedAway(entry) ? "Turned away, and told to hang up" : "Told to hang up";
   return entry.code === "key_press"
     ? "The code was read out"
     : `Asked for digits, ${count(tries, "try", "tries")} left`;
@@ -126,11 +137,14 @@ function cause({ state }, entries) {
   if (!deciding || deciding.event === "decided") return "; its details are no longer kept";
   const before = entries.slice(0, entries.indexOf(deciding));
   if (deciding.event === "deadline") {
-    const ended = before.filter((entry) => entry.event === "ended").pop();
+    const ended = before.filter((entry) => entry.event === "ended" && entry.disposition === "accepted").pop();
     if (state === "abandoned") return ": the call ended without a result";
     if (state !== "unreachable") return before.length > 1 ? ": time ran out without a result" : ": no call arrived";
-    if (before.some((entry) => entry.answered_by && entry.answered_by !== "human")) return ": a machine answered";
-    return ended && ended.status === "busy" ? ": the line was busy" : ": nobody answered the call";
+    const { call, status = "" } = ended || deciding;
+    const isMachine = before.some(
+      (entry) => entry.call === call && ["machine", "fax"].includes(entry.answered_by || ""),
+    );
+    return `: ${isMachine ? "a machine answered" : unanswered[status] || "nobody answered the call"}`;
   }
   if (deciding.code === "fraud") return `: ${sender(deciding)} reported fraud`;
   if (deciding.code === "locked") return ": the subject was locked after too many wrong codes";
@@ -151,9 +165,7 @@ export function sentence(attempt, entries) {
       entries.length > 1 ? `the last event was “${title(last)}”, at ${clock(last.at)}` : "no call has arrived";
     return `Open until ${clock(attempt.expires_at || 0)}; ${progress}.`;
   }
-  const turnedAway = new Set(
-    entries.filter((entry) => entry.turned_away && asksForStep(entry)).map((entry) => entry.call),
-  ).size;
+  const turnedAway = new Set(entries.filter(isTurnedAway).map((entry) => entry.call)).size;
   const other = attempt.outcome.verified_call ? "a second call" : "a call";
   const late = entries.filter((entry) => entry.state_before !== "open");
   const right = attempt.state !== "verified" && late.find((entry) => entry.code === "right");

@@ -145,7 +145,12 @@ function legend() {
     { class: "legend" },
     html("p", {}, group("occurred", "received", "repeat")),
     html("p", {}, "Committed as", group("deciding", "accepted", "late", "stale", "contradicted", "mismatched")),
-    html("p", {}, `Times are in ${timeZone()}, and long gaps are shortened. Select an event for its details.`),
+    html(
+      "p",
+      {},
+      `Times are in ${timeZone()}, and long gaps are shortened. The long line marks the decision.`,
+      " Select an event for its details.",
+    ),
   );
 }
 

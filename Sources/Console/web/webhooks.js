@@ -50,7 +50,8 @@ function card(webhook, items) {
     webhook.paused &&
       notice("warn", "Nothing is sent. Resume it with ", html("code", {}, `verdict webhook resume ${name}`)),
     dead > 0 && [
-      table([dead > shownLetters ? `Newest ${shownLetters} dead letters` : "Dead letter", "State", "Decided"], rows),
+      html("h3", {}, dead > shownLetters ? `The newest ${shownLetters} dead letters` : "Dead letters"),
+      table(["Attempt", "State", "Decided"], rows),
       operation({
         label: "Replay dead letters",
         question: `Send the dead letters of ${name} again?`,

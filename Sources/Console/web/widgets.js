@@ -155,7 +155,7 @@ export function operation({ label, question, effect, path, body = {} }) {
         dialog.close();
       } catch (error) {
         const isRefused = [401, 403].includes(statusOf(error));
-        show(status, isRefused ? notice("bad", "This needs a valid token with the scope operate.") : failure(error));
+        show(status, isRefused ? notice("bad", "This needs a valid token with the scope “operate”.") : failure(error));
         confirm.disabled = false;
         token.focus();
       }
@@ -170,7 +170,7 @@ export function operation({ label, question, effect, path, body = {} }) {
         { submit },
         html("h2", {}, question),
         html("p", {}, effect),
-        html("label", {}, "Operate token, unless yours has that scope", token),
+        html("label", {}, "Token with the scope “operate” (empty: your own)", token),
         status,
         html("div", { class: "actions" }, cancel, confirm),
       ),

@@ -52,7 +52,11 @@ package enum TimelineBody {
             for name in entry.differs { json.string(name) }
             json.endArray()
         }
-        if let answer = entry.answer {
+        if var answer = entry.answer {
+            // A target's query may hold a session's token, which support staff must not learn.
+            if case .redirect(let url) = answer {
+                answer = .redirect(url: String(url.prefix { $0 != "?" }))
+            }
             json.key("answer")
             AnswerBody.write(answer, proof: nil, to: &json)
         }

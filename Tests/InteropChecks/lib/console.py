@@ -34,7 +34,8 @@ class Check:
 
     def open(self, attempt, subject="customer-1042", tries=3):
         challenge = {"digits": "482913", "max_tries": tries}
-        body = {"flow": "login", "subject": subject, "challenge": challenge, "targets": {"verified": TARGET}}
+        targets = {"verified": f"{TARGET}?session=hidden"}
+        body = {"flow": "login", "subject": subject, "challenge": challenge, "targets": targets}
         self.api("PUT", f"attempts/{attempt}", body)
 
     def report(self, attempt, event, node=None, **members):
@@ -47,8 +48,20 @@ class Check:
         return wait_until("there is a leader", lambda: self.api("GET", "cluster", role="read")["leader"])
 
     def confirm(self):
-        self.page.submit("dialog input", self.tokens["operate"])
-        wait_until("the dialog closes", lambda: not self.page.count("dialog"))
+        """Asks again after a refusal, since a transfer of leadership can time out."""
+
+        def is_done():
+            self.page.submit("dialog input", self.tokens["operate"])
+            wait_until("there is a response", lambda: not self.page.count("dialog[open] :disabled"))
+            return not self.page.count("dialog[open]")
+
+        wait_until("the action succeeds", is_done)
+
+    def start_at(self, time):
+        script = """const input = document.querySelector("main input");
+            input.value = arguments[0];
+            input.dispatchEvent(new Event("change"));"""
+        self.page.run(script, time)
 
     def sign_in(self):
         page = self.page
@@ -62,11 +75,11 @@ class Check:
 
     def timeline(self):
         page, call = self.page, "a84b4c76e66710@pbx.bank.example"
-        earlier = (datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(minutes=3)).isoformat()
         self.open("va_1")
         page.submit("input[type=search]", "va_1")
         page.sees("no call has arrived")
         self.report("va_1", "answered", call=call)
+        earlier = (datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(minutes=3)).isoformat()
         self.report("va_1", "ringing", call=call, occurred_at=earlier)
         self.report("va_1", "digits", call=call, sequence=1, digits="000000")
         page.sees("Wrong digits", "arrived after 3 min")
@@ -84,6 +97,7 @@ class Check:
         page.press("Right digits")
         index = self.api("GET", "attempts/va_1", role="read")["outcome"]["index"]
         page.sees(f"Sent to {TARGET}", f"{call}/digits/2", "ingest", "eu-west", f"index\n{index}", within=".details")
+        assert "hidden" not in page.text()
         assert "Right digits" in page.run("return document.activeElement.innerText")
         page.look("attempt")
         page.submit("input[type=search]", "no such thing")
@@ -110,7 +124,7 @@ class Check:
         page.look("subject")
         page.press("Unlock")
         page.submit("dialog input", "")
-        page.sees("scope operate", within="dialog .notice")
+        page.sees("needs a valid token", within="dialog .notice")
         page.look("dialog")
         self.confirm()
         page.sees("Not locked")
@@ -134,12 +148,9 @@ class Check:
         page.sees("3 of the newest 5")
         page.type("//label[contains(., 'Flow')]/select", "payment")
         page.sees("1 of the newest 5")
-        start = """const input = document.querySelector("main input");
-            input.value = arguments[0];
-            input.dispatchEvent(new Event("change"));"""
-        page.run(start, "2999-01-01T00:00")
+        self.start_at("2999-01-01T00:00")
         page.sees("No outcomes since that time")
-        page.run(start, "2020-01-01T00:00")
+        self.start_at("2020-01-01T00:00")
         page.sees("1 of the first 5")
         page.press("va_")
         page.sees("reported fraud", within=".sentence")
@@ -164,6 +175,22 @@ class Check:
         first = self.page.run("return performance.getEntriesByName('first draw')[0].duration")
         print(f"An attempt with 256 callbacks was drawn in {first:.0f} ms.")
 
+    def paging(self):
+        page = self.page
+        for number in range(500):
+            self.open(f"va_page_{number}", "frequent")
+            self.report(f"va_page_{number}", "cancel")
+        self.go("subjects/frequent")
+        page.sees("va_page_499")
+        page.press("Older")
+        page.sees("va_page_449")
+        self.go("outcomes")
+        page.sees("Live: the newest 500")
+        self.start_at("2020-01-01T00:00")
+        page.sees("History: the first 500")
+        page.press("Later outcomes")
+        page.sees("va_page_499")
+
     def failures(self):
         page = self.page
         page.press("Cluster")
@@ -177,7 +204,7 @@ class Check:
                 self.confirm()
             page.sees(f"★ {target}, leader")
         self.cluster.stop(3, signal.SIGKILL)
-        page.sees("Node 3 (ap-south) cannot be reached", "systemctl restart verdict", "broken")
+        page.sees("Node 3 (ap-south) cannot be reached", "cluster/start 3", "broken")
         page.sees(f"★ {wait_until('another node leads', lambda: self.leader() % 3)}, leader")
         page.look("cluster-degraded")
         self.cluster.stop(2, signal.SIGKILL)
@@ -211,8 +238,8 @@ def main():
             wait_until(
                 "crm is registered", lambda: check.api("GET", "webhooks", role="read")["webhooks"][0]["registered"]
             )
-            steps = ("sign_in", "timeline", "hostile_subject", "outcomes", "webhooks", "long_timeline", "failures")
-            for step in steps:
+            steps = ("sign_in", "timeline", "hostile_subject", "outcomes", "webhooks", "long_timeline", "paging")
+            for step in (*steps, "failures"):
                 getattr(check, step)()
                 assert not (errors := browser.errors()), errors
                 print("ok", step, flush=True)
