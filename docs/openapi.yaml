@@ -1455,7 +1455,7 @@ components:
               answered_by: { type: string, enum: [human, machine, fax] }
               answer:
                 $ref: "#/components/schemas/Answer/properties/next"
-                description: The next step decided for the first delivery, without a proof. Absent for a mismatch.
+                description: The next step decided for the first delivery, without a proof or a query. Absent for a mismatch.
               turned_away: { const: true, description: The attempt was verified but not for this call. }
               received_in_time: { const: true, description: Digits received before the expiry and committed after it. }
               disposition: { type: string }
