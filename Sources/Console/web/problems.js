@@ -66,11 +66,8 @@ function conditionOf({ node, condition, refused, reachable }, cluster) {
   const isEcho = cluster.nodes.some(
     (own) => own.node === cluster.node && own.node !== node && own.condition === "excluded",
   );
-  if ((refused && !isEcho) || condition === "excluded") {
-    const text = `is not admitted: ${refused || "its peers refuse its data directory"}.`;
-    const remedy = "Put its directory or its configuration right. Only if its disk was replaced on purpose, run";
-    return [{ tone: "bad", text, remedy, command: `verdict readmit ${node}` }];
-  }
+  // The server's text has the remedy for its cause.
+  if (refused && !isEcho) return [{ tone: "bad", text: "is not admitted:", remedy: refused }];
   /** @type {Record<string, Finding>} */
   const conditions = {
     forming: {
@@ -79,6 +76,7 @@ function conditionOf({ node, condition, refused, reachable }, cluster) {
       remedy: "Start each with",
       command: restart,
     },
+    excluded: { tone: "bad", text: "is not admitted.", remedy: "For the reason, run", command: "verdict status" },
     repairing: {
       tone: "warn",
       text: "is repairing its log, and does not vote.",
