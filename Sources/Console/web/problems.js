@@ -165,6 +165,13 @@ export function findings(cluster) {
       command: "verdict status",
     });
   }
+  if (leader !== null && reached < nodes.length && reached === Math.floor(nodes.length / 2) + 1) {
+    found.push({
+      tone: "warn",
+      text: "Calls are still decided, but one more failure can stop that.",
+      remedy: "Stop no other node.",
+    });
+  }
   for (const member of nodes) {
     found.push(...findingsOf(member, cluster).map((each) => ({ ...each, text: `Node ${name(member)} ${each.text}` })));
   }

@@ -56,6 +56,7 @@ export function title(entry) {
   if (entry.event === "ended") return endings[entry.status || ""] || "Call cancelled";
   if (entry.event === "outcome") return `Reported ${entry.outcome}`;
   if (entry.answered_by && entry.event === "answered") return `Answered by a ${entry.answered_by}`;
+  if (entry.event === "answered" && !asksForStep(entry)) return "Answered (status report)";
   return events[entry.event] || entry.event;
 }
 
@@ -138,7 +139,8 @@ function cause({ state }, entries) {
   const before = entries.slice(0, entries.indexOf(deciding));
   if (deciding.event === "deadline") {
     const ended = before.filter((entry) => entry.event === "ended" && entry.disposition === "accepted").pop();
-    if (state === "abandoned") return ": the call ended without a result";
+    if (state === "abandoned")
+      return `: the call ended${ended ? ` at ${clock(ended.at)}` : ""}, and no result followed`;
     if (state !== "unreachable") return before.length > 1 ? ": time ran out without a result" : ": no call arrived";
     const { call, status = "" } = ended || deciding;
     const isMachine = before.some(

@@ -40,12 +40,21 @@ function span(kind, from, to) {
 }
 
 /**
+ * A platform that gives whole seconds would seem early by a fraction, so within that second its receipt counts.
+ * @param {Entry} entry
+ * @returns {string | undefined}
+ */
+function occurrence({ occurred_at: occurred, received_at: received = "" }) {
+  return occurred === `${received.slice(0, 19)}.000Z` ? received : occurred;
+}
+
+/**
  * Gaps grow with their logarithm, so that milliseconds and minutes are both visible.
  * @param {Entry[]} entries
  * @returns {Axis}
  */
 function axisOf(entries) {
-  const texts = entries.flatMap((entry) => [entry.occurred_at, entry.received_at, entry.at, entry.last_repeat_at]);
+  const texts = entries.flatMap((entry) => [occurrence(entry), entry.received_at, entry.at, entry.last_repeat_at]);
   const times = [...new Set(texts.flatMap((text) => (text ? [Date.parse(text)] : [])))].sort((a, b) => a - b);
   let total = 0;
   const offsets = times.map((time, at) => (total += at ? Math.log1p((time - times[at - 1]) / 100) : 0));
@@ -83,7 +92,8 @@ function ruler(axis) {
 function track(entry, axis, deciding) {
   /** @param {string} time */
   const place = (time) => axis.get(Date.parse(time)) || 0;
-  const { at, received_at: received = at, occurred_at: occurred, last_repeat_at: repeated } = entry;
+  const { at, received_at: received = at, last_repeat_at: repeated } = entry;
+  const occurred = occurrence(entry);
   const decision = deciding && `${place(deciding.at)}%`;
   return svg(
     "svg",
@@ -149,7 +159,7 @@ function legend() {
       "p",
       {},
       `Times are in ${timeZone()}, and long gaps are shortened. The long line marks the decision.`,
-      " Select an event for its details.",
+      " Late means after the decision, as most calls end. Select an event for its details.",
     ),
   );
 }
@@ -198,5 +208,11 @@ export function timeline(entries, selected, toggle) {
       html("ol", {}, lane.map(row)),
     );
   });
-  return html("div", { class: "card timeline" }, ruler(axis), lanes, legend());
+  return html(
+    "div",
+    { class: `card timeline ${deciding ? deciding.state_after : "open"}` },
+    ruler(axis),
+    lanes,
+    legend(),
+  );
 }
