@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdatomic.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -69,4 +70,13 @@ int clinux_join(pthread_t thread, int64_t nanoseconds) {
     until.tv_sec += nanoseconds / 1000000000 + (until.tv_nsec + nanoseconds % 1000000000) / 1000000000;
     until.tv_nsec = (until.tv_nsec + nanoseconds % 1000000000) % 1000000000;
     return pthread_clockjoin_np(thread, NULL, CLOCK_MONOTONIC, &until);
+}
+
+void clinux_advise_heap(void) {
+    static uintptr_t advised;
+    uintptr_t end = (uintptr_t)sbrk(0);
+    if (end == advised) return;
+    uintptr_t start = advised & ~(uintptr_t)(getpagesize() - 1);
+    if (advised != 0 && start < end) (void)madvise((void *)start, end - start, MADV_HUGEPAGE);
+    advised = end;
 }

@@ -17,7 +17,15 @@ package enum Allocator {
             (M_TRIM_THRESHOLD, -1),
             // Nor is a large block unmapped, page by page: the lists of a merge may have a hundred megabytes.
             (M_MMAP_MAX, 0),
+            // The heap grows ahead of its use, so that `useHugePages` reaches memory before it is touched.
+            (M_TOP_PAD, 32 << 20),
         ]
         return settings.allSatisfy { mallopt($0.parameter, $0.value) == 1 }
     }
+
+    /// Asks for transparent huge pages for the heap's growth since the last call; for the loop's thread only.
+    ///
+    /// Look-ups all over a large heap miss the TLB, which costs a node a tenth of its processor time. A system whose huge
+    /// pages are set to `never` ignores this.
+    package static func useHugePages() { clinux_advise_heap() }
 }

@@ -52,3 +52,6 @@ int clinux_epoll_control(int epoll, int operation, int descriptor, uint32_t mask
 
 /// Waits for a thread to end, so many nanoseconds at most; 0 if it has, else the error's number.
 int clinux_join(pthread_t thread, int64_t nanoseconds);
+
+/// Applies MADV_HUGEPAGE to what the heap has grown by since the last call; not thread-safe.
+void clinux_advise_heap(void);

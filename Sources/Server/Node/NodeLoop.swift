@@ -148,6 +148,7 @@ final class NodeLoop {
             }
             if events.count == Poller.maxEvents { attendToConsensus() }
             turn()
+            Allocator.useHugePages()
             metrics.turned(nanoseconds: Clock.monotonic() - now.nanoseconds)
             if let ending { return ending }
         }
