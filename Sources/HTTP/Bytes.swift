@@ -47,6 +47,16 @@ func spells(_ bytes: [UInt8], _ range: Range<Int>, _ word: [UInt8]) -> Bool {
     return true
 }
 
+extension String {
+    /// As `utf8.contains(where:)`, whose indices make it several times slower.
+    @inlinable @inline(__always)
+    package func hasByte(where isWanted: (UInt8) -> Bool) -> Bool {
+        let bytes = utf8.span
+        for index in bytes.indices where isWanted(bytes[index]) { return true }
+        return false
+    }
+}
+
 extension Unicode.Scalar {
     /// Whether it steers a terminal, breaks a line or reorders the text around it.
     package var isControl: Bool {

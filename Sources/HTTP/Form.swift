@@ -15,37 +15,24 @@ package enum FormError: Error, Hashable, Sendable, CustomStringConvertible {
 package enum PercentDecoding {
     /// Decodes percent escapes strictly; for a path's segments.
     package static func decode(_ text: some Collection<UInt8>) throws(FormError) -> [UInt8] {
+        let text = Array(text)
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(text.count)
-        try append(Array(text)[...], plusIsSpace: false, into: &bytes)
+        var index = 0
+        while index < text.count {
+            let byte = text[index]
+            index += 1
+            bytes.append(byte == UInt8(ascii: "%") ? try escape(in: text.span, at: &index) : byte)
+        }
         return bytes
     }
 
-    // Of one type, since a generic one is not specialised across modules and this is hot.
-    static func append(
-        _ text: ArraySlice<UInt8>,
-        plusIsSpace: Bool,
-        into bytes: inout [UInt8]
-    ) throws(FormError) {
-        var high: UInt8?
-        var digitsDue = 0
-        for byte in text {
-            if digitsDue > 0 {
-                guard let digit = byte.hexValue else { throw .badEscape }
-                if let first = high {
-                    bytes.append(first << 4 | digit)
-                    high = nil
-                } else {
-                    high = digit
-                }
-                digitsDue -= 1
-            } else if byte == UInt8(ascii: "%") {
-                digitsDue = 2
-            } else {
-                bytes.append(plusIsSpace && byte == UInt8(ascii: "+") ? .space : byte)
-            }
-        }
-        guard digitsDue == 0 else { throw .badEscape }
+    /// Takes the two digits behind a percent sign.
+    static func escape(in text: Span<UInt8>, at index: inout Int) throws(FormError) -> UInt8 {
+        guard index + 1 < text.count, let high = text[index].hexValue,
+            let low = text[index + 1].hexValue
+        else { throw .badEscape }
+        index += 2
+        return high << 4 | low
     }
 }
 
@@ -78,27 +65,41 @@ package struct Form: Sendable {
 
     /// Decodes pairs; empty ones (`&&`) are skipped, a name without `=` has an empty value.
     package init(_ text: [UInt8], maxPairs: Int = Form.maxPairs) throws(FormError) {
-        bytes.reserveCapacity(text.count)
+        guard !text.isEmpty else { return }
+        // Decoding never lengthens a text, so it is done in place.
+        var decoded = text
+        var length = 0
+        var output = decoded.mutableSpan
+        let input = text.span
         places.reserveCapacity(min(maxPairs, 24))
-        for pair in text.split(separator: UInt8(ascii: "&")) {
-            guard places.count < maxPairs else { throw .tooManyPairs(limit: maxPairs) }
-            let equals = pair.firstIndex(of: UInt8(ascii: "="))
-            let start = bytes.count
-            try PercentDecoding.append(
-                pair[..<(equals ?? pair.endIndex)],
-                plusIsSpace: true,
-                into: &bytes
-            )
-            let middle = bytes.count
-            if let equals {
-                try PercentDecoding.append(
-                    pair[equals...].dropFirst(),
-                    plusIsSpace: true,
-                    into: &bytes
-                )
+        var index = 0
+        while index < input.count {
+            guard input[index] != UInt8(ascii: "&") else {
+                index += 1
+                continue
             }
-            places.append(Place(name: start..<middle, value: middle..<bytes.count))
+            guard places.count < maxPairs else { throw .tooManyPairs(limit: maxPairs) }
+            let start = length
+            var middle: Int?
+            while index < input.count, input[index] != UInt8(ascii: "&") {
+                var byte = input[index]
+                index += 1
+                if byte == UInt8(ascii: "="), middle == nil {
+                    middle = length
+                    continue
+                }
+                if byte == UInt8(ascii: "+") {
+                    byte = .space
+                } else if byte == UInt8(ascii: "%") {
+                    byte = try PercentDecoding.escape(in: input, at: &index)
+                }
+                output[length] = byte
+                length += 1
+            }
+            let end = middle ?? length
+            places.append(Place(name: start..<end, value: end..<length))
         }
+        bytes = decoded
     }
 
     /// The pairs of a target's query; none without one.
@@ -148,12 +149,12 @@ package struct Form: Sendable {
         places.reduce(0) { $0 + (isNamed($1, name) ? 1 : 0) }
     }
 
+    @inline(__always)
     private func isNamed(_ place: Place, _ name: String) -> Bool {
         guard place.name.count == name.utf8.count else { return false }
-        var index = place.name.lowerBound
-        for byte in name.utf8 {
-            guard bytes[index] == byte else { return false }
-            index += 1
+        let (wanted, own) = (name.utf8.span, bytes.span)
+        for offset in wanted.indices where own[place.name.lowerBound + offset] != wanted[offset] {
+            return false
         }
         return true
     }

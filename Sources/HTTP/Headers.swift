@@ -34,6 +34,10 @@ package struct Headers: Sendable {
     }
 
     package mutating func append(_ name: String, _ value: String) {
+        if places.isEmpty {
+            bytes.reserveCapacity(128)
+            places.reserveCapacity(4)
+        }
         let start = UInt32(bytes.count)
         bytes.append(contentsOf: name.utf8)
         let middle = UInt32(bytes.count)
@@ -66,10 +70,9 @@ package struct Headers: Sendable {
         guard count("content-type") == 1, let value = firstBytes("content-type"),
             value.count >= type.utf8.count
         else { return false }
-        var rest = value
-        for byte in type.utf8 {
-            guard rest.removeFirst().lowercased == byte else { return false }
-        }
+        let (wanted, own) = (type.utf8.span, value.span)
+        for offset in wanted.indices where own[offset].lowercased != wanted[offset] { return false }
+        let rest = value.dropFirst(wanted.count)
         guard let next = rest.first(where: { !$0.isBlank }) else { return true }
         return next == UInt8(ascii: ";")
     }
@@ -78,12 +81,12 @@ package struct Headers: Sendable {
         String(decoding: bytes[Int(range.lowerBound)..<Int(range.upperBound)], as: UTF8.self)
     }
 
+    @inline(__always)
     private func isNamed(_ place: Place, lowercase name: String) -> Bool {
         guard place.name.count == name.utf8.count else { return false }
-        var index = Int(place.name.lowerBound)
-        for byte in name.utf8 {
-            guard bytes[index].lowercased == byte else { return false }
-            index += 1
+        let (wanted, own, start) = (name.utf8.span, bytes.span, Int(place.name.lowerBound))
+        for offset in wanted.indices where own[start + offset].lowercased != wanted[offset] {
+            return false
         }
         return true
     }

@@ -40,10 +40,16 @@ package struct Request: Sendable {
     }
 
     /// The target up to the question mark, escapes untouched.
-    package var path: Substring { target.prefix { $0 != "?" } }
+    package var path: Substring { target[..<(questionMark ?? target.endIndex)] }
     /// The target after the question mark; `nil` without one.
-    package var query: Substring? {
-        guard let mark = target.firstIndex(of: "?") else { return nil }
-        return target[target.index(after: mark)...]
+    package var query: Substring? { questionMark.map { target[target.utf8.index(after: $0)...] } }
+
+    /// Searches bytes: walking characters is many times slower.
+    private var questionMark: String.Index? {
+        let bytes = target.utf8.span
+        for offset in bytes.indices where bytes[offset] == UInt8(ascii: "?") {
+            return target.utf8.index(target.startIndex, offsetBy: offset)
+        }
+        return nil
     }
 }

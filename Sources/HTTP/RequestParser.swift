@@ -57,6 +57,7 @@ package struct RequestParser: Sendable {
 
     package init(limits: MessageLimits = MessageLimits()) { self.limits = limits }
 
+    @inline(__always)
     package var phase: Phase {
         switch state {
         case .start: bufferedByteCount == 0 && !skippedEmptyLine ? .idle : .head
@@ -67,6 +68,7 @@ package struct RequestParser: Sendable {
     }
 
     /// Bytes that were fed and not used yet.
+    @inline(__always)
     package var bufferedByteCount: Int { buffer.count - position }
 
     /// Bytes in memory: what is not used yet, and what is used up and not yet dropped, which at the
@@ -74,7 +76,10 @@ package struct RequestParser: Sendable {
     package var heldByteCount: Int { buffer.count }
 
     /// Takes in what came from the connection.
-    package mutating func feed(_ bytes: some Collection<UInt8>) {
+    package mutating func feed(_ bytes: some Collection<UInt8>) { feed(ArraySlice(bytes)) }
+
+    /// The same without a generic call, which is not specialised across modules.
+    package mutating func feed(_ bytes: ArraySlice<UInt8>) {
         switch state {
         case .closed, .failed: return
         default: break

@@ -63,8 +63,12 @@ package enum ResponseSerializer {
 
     /// A value may come from outside (a target, a key), so what would end its line is a space here.
     private static func append(value: some Collection<UInt8>, into bytes: inout [UInt8]) {
-        for byte in value {
-            bytes.append((byte < 0x20 && byte != .tab) || byte == 0x7f ? .space : byte)
+        let start = bytes.count
+        bytes.append(contentsOf: value)
+        var written = bytes.mutableSpan
+        for index in start..<written.count {
+            let byte = written[index]
+            if (byte < 0x20 && byte != .tab) || byte == 0x7f { written[index] = .space }
         }
     }
 

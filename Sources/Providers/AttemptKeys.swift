@@ -11,7 +11,9 @@ package struct AttemptKeys: Sendable {
 
     /// What stands for digits everywhere but where they arrive; equal digits of two attempts look different.
     package func digest(_ digits: [UInt8], of attempt: AttemptID) -> [UInt8] {
-        var text = Array(attempt.text.utf8)
+        var text: [UInt8] = []
+        text.reserveCapacity(attempt.text.utf8.count + 1 + digits.count)
+        text.append(contentsOf: attempt.text.utf8)
         text.append(0)
         text.append(contentsOf: digits)
         return key.authenticate(text)

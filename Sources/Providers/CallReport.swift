@@ -41,9 +41,7 @@ package struct CallReport: Sendable {
     }
 
     /// Checks the field that names the call.
-    static func call(_ value: (some Collection<UInt8>)?, field: String) throws(CallbackError)
-        -> String
-    {
+    static func call(_ value: ArraySlice<UInt8>?, field: String) throws(CallbackError) -> String {
         guard let value else { throw .malformed(field: field, detail: "missing") }
         guard CallID.isValid(value) else {
             throw .malformed(field: field, detail: "must be \(CallID.form)")

@@ -32,6 +32,8 @@ package final class Mailbox<Message: Sendable>: Sendable {
         var count: UInt64 = 0
         _ = unsafe read(event.descriptor.number, &count, 8)
         queue.withLock { queue in
+            // Copying is slow, since this type is not specialised across modules.
+            guard !messages.isEmpty else { return swap(&queue, &messages) }
             messages.append(contentsOf: queue)
             queue.removeAll(keepingCapacity: true)
         }

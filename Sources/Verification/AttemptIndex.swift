@@ -1,32 +1,22 @@
 /// Where attempts in memory are in the slab, by ID.
 ///
-/// Split into shards so that growing never rehashes more than a sliver of it at once. Only looked up,
-/// so the order of hashing shows nowhere.
+/// It keeps only hashes, and the slab has the IDs: a dictionary would hash and compare each ID again as it grows.
 struct AttemptIndex: Sendable {
-    private static let shardCount = 1024
-    /// Up to so many attempts are in a single shard.
-    private static let maxUnsplit = 1024
-    private var shards: [[AttemptID: Int]] = [[:]]
+    private var slots = SettledIndex()
 
-    subscript(id: AttemptID) -> Int? { shards[shard(of: id)][id] }
-
-    /// Puts an attempt in; one that is forgotten, but was still held, may have had the ID.
-    mutating func set(_ id: AttemptID, at position: Int) {
-        shards[shard(of: id)][id] = position
-        guard shards.count == 1, shards[0].count > AttemptIndex.maxUnsplit else { return }
-        let all = shards[0]
-        shards = [[AttemptID: Int]](repeating: [:], count: AttemptIndex.shardCount)
-        for (id, position) in all { set(id, at: position) }
+    func position(of id: AttemptID, _ hash: UInt64, in slab: borrowing AttemptSlab) -> Int? {
+        var found: Int?
+        slots.forEachResident(hash) { if slab[$0].id == id { found = $0 } }
+        return found
     }
 
-    mutating func remove(_ id: AttemptID) { shards[shard(of: id)][id] = nil }
+    mutating func insert(_ hash: UInt64, at position: Int) {
+        slots.insertResident(hash, at: position)
+    }
 
-    /// FNV-1a, 32 bits.
-    private func shard(of id: AttemptID) -> Int {
-        guard shards.count > 1 else { return 0 }
-        var hash: UInt32 = 2_166_136_261
-        for byte in id.text.utf8 { hash = (hash ^ UInt32(byte)) &* 16_777_619 }
-        return Int(hash ^ (hash >> 16)) & (shards.count - 1)
+    /// Does nothing if the attempt at that position is not in the index.
+    mutating func remove(_ hash: UInt64, at position: Int) {
+        _ = slots.removeResident(hash, at: position)
     }
 }
 
@@ -69,12 +59,12 @@ struct AttemptSlab: Sendable {
     var count: Int { end - free.count }
 
     subscript(position: Int) -> AttemptRecord {
-        _read { yield records[position] }
-        _modify { yield &records[position] }
+        @inline(__always) _read { yield records[position] }
+        @inline(__always) _modify { yield &records[position] }
     }
 
     /// - Returns: the record's position.
-    mutating func append(_ record: AttemptRecord) -> Int {
+    mutating func append(_ record: consuming AttemptRecord) -> Int {
         if let position = free.popLast() {
             self[position] = record
             residences[position] = Residence()

@@ -1,22 +1,22 @@
 extension AttemptRecord {
     /// The answer that a callback got when it was first received, the same for ever.
     func answer(toCallback position: Int) -> Answer {
-        let line = callbacks[position]
+        let lines = callbacks.span
         let prompt: Prompt =
-            switch line.check {
+            switch lines[position].check {
             case nil, .right, .locked, .keyPress, .fraud: .first
             case .wrong, .duplicate: .retry
             case .incomplete: .incomplete
             }
         var answer = answer(
-            line.reply,
-            to: line.call,
+            lines[position].reply,
+            to: lines[position].call,
             prompt: prompt,
-            index: line.index,
-            triesUsed: line.triesUsed,
+            index: lines[position].index,
+            triesUsed: lines[position].triesUsed,
             lines: position + 1
         )
-        if answer.state == .open { answer.publicOrigin = line.publicOrigin }
+        if answer.state == .open { answer.publicOrigin = lines[position].publicOrigin }
         return answer
     }
 
@@ -48,7 +48,10 @@ extension AttemptRecord {
         triesUsed: UInt8,
         lines: Int
     ) -> Answer {
-        let rules = flow.definition
+        if reply == .final || reply == .turnedAway || reply == .failed {
+            return terminalAnswer(reply, to: call)
+        }
+        var rules: FlowDefinition { flow.definition }
         var answer = Answer(
             attempt: id,
             state: .open,
@@ -58,8 +61,7 @@ extension AttemptRecord {
         )
         answer.variables = variables
         switch reply {
-        case .final, .turnedAway, .failed: return terminalAnswer(reply, to: call)
-        case .nothing: break
+        case .nothing, .final, .turnedAway, .failed: break
         case .hangup: answer.next = .hangup
         case .gather, .speak:
             answer.next = .gather(

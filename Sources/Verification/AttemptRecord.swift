@@ -83,6 +83,8 @@ struct AttemptRecord: Sendable {
     var isFraud = false
     var language: String?
     var variables: [Variable] = []
+    /// Has the record passed by address; otherwise each call of a nonmutating method copies it (Swift 6.3).
+    private var place: (any Sendable)?
 
     init(_ open: OpenAttempt, ordinal: UInt64, flow: FlowReference, at moment: Moment) {
         id = open.attempt

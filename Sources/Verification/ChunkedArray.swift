@@ -6,11 +6,18 @@ struct ChunkedArray<Element: Sendable>: Sendable {
     private(set) var count = 0
 
     subscript(position: Int) -> Element {
-        _read { yield chunks[position >> Self.chunkBits][position & (Self.chunkSize - 1)] }
+        @inline(__always)
+        _read {
+            // A span lends the element, which an array would copy.
+            let chunk = chunks[position >> Self.chunkBits]
+            let elements = chunk.span
+            yield elements[position & (Self.chunkSize - 1)]
+        }
+        @inline(__always)
         _modify { yield &chunks[position >> Self.chunkBits][position & (Self.chunkSize - 1)] }
     }
 
-    mutating func append(_ element: Element) {
+    mutating func append(_ element: consuming Element) {
         if count.isMultiple(of: Self.chunkSize) {
             chunks.append([])
             chunks[chunks.count - 1].reserveCapacity(Self.chunkSize)

@@ -83,6 +83,11 @@ package struct Admission: Hashable, Sendable {
 package struct FlowDigest: Hashable, Sendable {
     package var bytes: [UInt8]
     package init(bytes: [UInt8]) { self.bytes = bytes }
+
+    /// It is a hash already, so its start will do.
+    package func hash(into hasher: inout Hasher) {
+        hasher.combine(bytes.prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) })
+    }
 }
 
 package enum FlowKind: UInt8, Hashable, Sendable {

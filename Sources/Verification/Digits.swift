@@ -9,7 +9,9 @@ package struct DigitsShape: RawRepresentable, Hashable, Sendable {
     }
 
     /// - Returns: `nil` unless there are 1 to 32 keys.
-    package init?(of keys: some Collection<UInt8>) {
+    package init?(of keys: String.UTF8View) { self.init(of: Array(keys)) }
+
+    package init?(of keys: [UInt8]) {
         guard keys.count <= 32 else { return nil }
         let isNumeric = keys.allSatisfy { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
         self.init(rawValue: UInt8(keys.count) | (isNumeric ? 0 : 64))

@@ -69,7 +69,9 @@ package struct AttemptHash: Hashable, Sendable {
         self.bits = bits
     }
 
-    package func callAsFunction(_ id: AttemptID) -> UInt64 { callAsFunction(id.text.utf8) }
+    package func callAsFunction(_ id: AttemptID) -> UInt64 { callAsFunction(id.text.utf8.span) }
+
+    package func callAsFunction(_ bytes: ArraySlice<UInt8>) -> UInt64 { callAsFunction(bytes.span) }
 
     /// What the list of records says of an encoded one, beside where it lies.
     package func listing(
@@ -81,20 +83,19 @@ package struct AttemptHash: Hashable, Sendable {
     }
 
     /// Of an ID's UTF-8: words of eight bytes, folded by multiplication.
-    package func callAsFunction(_ bytes: some Sequence<UInt8>) -> UInt64 {
+    func callAsFunction(_ bytes: Span<UInt8>) -> UInt64 {
         var hash = key ^ 0x9e37_79b9_7f4a_7c15
-        var word: UInt64 = 0
-        var count: UInt64 = 0
-        for byte in bytes {
-            word = word << 8 | UInt64(byte)
-            count &+= 1
-            if count & 7 == 0 {
-                hash = Self.fold(hash ^ word, 0xa076_1d64_78bd_642f ^ key)
-                word = 0
-            }
+        var rest = bytes
+        while rest.count >= 8 {
+            var word: UInt64 = 0
+            for index in 0..<8 { word = word << 8 | UInt64(rest[index]) }
+            hash = Self.fold(hash ^ word, 0xa076_1d64_78bd_642f ^ key)
+            rest = rest.extracting(droppingFirst: 8)
         }
+        var word: UInt64 = 0
+        for index in rest.indices { word = word << 8 | UInt64(rest[index]) }
         hash = Self.fold(hash ^ word, 0xe703_7ed1_a0b4_28db)
-        hash = Self.fold(hash ^ count, 0x8ebc_6af0_9c88_c6e3 ^ key)
+        hash = Self.fold(hash ^ UInt64(bytes.count), 0x8ebc_6af0_9c88_c6e3 ^ key)
         return bits < 64 ? hash & ((1 << UInt64(bits)) - 1) : hash
     }
 

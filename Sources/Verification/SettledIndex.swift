@@ -55,13 +55,14 @@ struct SettledIndex: Sendable {
     }
 
     /// Calls `body` with the words of all slots that have the hash.
+    @inline(__always)
     func forEach(_ hash: UInt64, _ body: (UInt64) -> Void) {
-        let shard = shard(hash)
-        let capacity = shards[shard].count
+        let slots = shards[shard(hash)]
+        let capacity = slots.count
         guard capacity > 0 else { return }
         var at = Self.home(hash, capacity)
-        while shards[shard][at].word != 0 {
-            if shards[shard][at].hash == hash { body(shards[shard][at].word) }
+        while slots[at].word != 0 {
+            if slots[at].hash == hash { body(slots[at].word) }
             at = at + 1 == capacity ? 0 : at + 1
         }
     }

@@ -39,14 +39,17 @@ package enum Presence: Hashable, Sendable {
 extension StateMachine {
     // MARK: Looking up
 
+    /// Where an attempt is in memory; it may be forgotten.
+    func position(of id: AttemptID) -> Int? { positions.position(of: id, hash(id), in: attempts) }
+
     /// Where an attempt stands in memory, for a change; `nil` if there is none with this ID.
     mutating func find(_ id: AttemptID) -> Int? {
-        if let position = positions[id] { return use(position) }
+        if let position = position(of: id) { return use(position) }
         guard !settled.isEmpty else { return nil }
         let hash = self.hash(id)
         if settled.hasUnloaded(hash) {
             loadNow(hash)
-            guard let position = positions[id] else { return nil }
+            guard let position = position(of: id) else { return nil }
             return use(position)
         }
         return nil
@@ -66,7 +69,7 @@ extension StateMachine {
 
     /// Shows an attempt as the state has it.
     func look<Result>(_ id: AttemptID, _ body: (AttemptRecord) -> Result) -> Result? {
-        guard let position = positions[id] else {
+        guard let position = position(of: id) else {
             guard !settled.isEmpty else { return nil }
             let hash = self.hash(id)
             guard settled.hasUnloaded(hash) else { return nil }
@@ -118,7 +121,7 @@ extension StateMachine {
         reading read: (RecordPlace) -> [UInt8],
         remembering known: inout CanonicalRecords
     ) -> AttemptView? {
-        if positions[id] != nil { return attempt(id) }
+        if position(of: id) != nil { return attempt(id) }
         return peek(
             id,
             hash(id),
@@ -132,7 +135,7 @@ extension StateMachine {
         _ id: AttemptID,
         reading read: (RecordPlace) -> [UInt8]
     ) -> [TimelineEntry]? {
-        if positions[id] != nil { return timeline(id) }
+        if position(of: id) != nil { return timeline(id) }
         return peek(id, hash(id), { decode(read($0)) }, { $0.timeline })
     }
 
@@ -167,7 +170,7 @@ extension StateMachine {
 
     /// Whether an attempt can be asked for; counts as a use of it.
     package mutating func presence(of id: AttemptID) -> Presence {
-        if let position = positions[id] {
+        if let position = position(of: id) {
             attempts.residences[position].isReferenced = true
             return retention.isForgotten(attempts[position]) ? .absent : .resident
         }
@@ -177,7 +180,7 @@ extension StateMachine {
 
     /// The records to be loaded before an attempt is asked for.
     package func unloaded(_ id: AttemptID, into places: inout [RecordPlace]) {
-        guard !settled.isEmpty, positions[id] == nil else { return }
+        guard !settled.isEmpty, position(of: id) == nil else { return }
         unloaded(hash(id), into: &places)
     }
 
@@ -241,7 +244,7 @@ extension StateMachine {
         guard hash(record.id) == place.hash else { throw .invalid(field: "attempt") }
         // A forgotten one may have a successor by the same name. Two that are not forgotten are two states
         // in one, after something changed the state behind its back.
-        if !retention.isForgotten(record), let other = positions[record.id],
+        if !retention.isForgotten(record), let other = position(of: record.id),
             !retention.isForgotten(attempts[other])
         {
             throw .invalid(field: "attempt")
@@ -266,14 +269,15 @@ extension StateMachine {
     }
 
     /// Puts a record in memory, in the place of a forgotten one if there is one.
-    mutating func insert(_ record: AttemptRecord) -> Int {
-        let old = positions[record.id]
-        let position = attempts.append(record)
-        positions.set(record.id, at: position)
-        if let old {
-            invariant(retention.isForgotten(attempts[old]), "\(record.id) is held twice")
+    mutating func insert(_ record: consuming AttemptRecord) -> Int {
+        let hash = self.hash(record.id)
+        if let old = positions.position(of: record.id, hash, in: attempts) {
+            invariant(retention.isForgotten(attempts[old]), "\(attempts[old].id) is held twice")
             attempts.residences[old].isDetached = true
+            positions.remove(hash, at: old)
         }
+        let position = attempts.append(record)
+        positions.insert(hash, at: position)
         return position
     }
 
@@ -373,7 +377,7 @@ extension StateMachine {
         let hash = self.hash(id)
         uncache(position)
         let isGone = paging.durable.isForgotten(attempts[position])
-        if !residence.isDetached, positions[id] == position { positions.remove(id) }
+        positions.remove(hash, at: position)
         let isKnown =
             isGone
             ? settled.removeResident(hash, at: position)

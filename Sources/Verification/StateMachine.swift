@@ -284,7 +284,7 @@ package struct StateMachine: ~Copyable {
         willChange(position)
         deadlines.set(attempts[position].deadline, of: position)
         counters.open()
-        digest.fold { attempts[position].fold(into: &$0) }
+        digest.fold(attempts[position])
         return .opened(isNew: true, attempts[position].openedView)
     }
 
@@ -328,7 +328,7 @@ package struct StateMachine: ~Copyable {
             }
             let newDeadline = attempts[position].deadline
             if newDeadline != deadline { deadlines.set(newDeadline, of: position) }
-            digest.fold { attempts[position].fold(into: &$0) }
+            digest.fold(attempts[position])
             return .decided(decision)
         }
     }
@@ -345,7 +345,7 @@ package struct StateMachine: ~Copyable {
             willChange(position)
             attempts[position].countRepeats(item, of: line)
             counters.count(.repeated, by: UInt64(item.count))
-            digest.fold { attempts[position].fold(into: &$0) }
+            digest.fold(attempts[position])
         }
     }
 

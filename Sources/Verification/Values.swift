@@ -46,10 +46,13 @@ public struct EntryIndex: Hashable, Comparable, Sendable {
 public struct AttemptID: Hashable, Comparable, Sendable, CustomStringConvertible {
     package let text: String
     /// - Returns: `nil` if the text is not an attempt ID.
-    package init?(_ text: some StringProtocol) {
-        guard Token.isValid(text.utf8), text != ".", text != ".." else { return nil }
-        self.text = String(text)
+    package init?(_ text: String) {
+        guard Token.isValid(text: text), text.utf8.count > 2 || text != "." && text != ".." else {
+            return nil
+        }
+        self.text = text
     }
+    package init?(_ text: Substring) { self.init(String(text)) }
     /// By their texts.
     public static func < (a: AttemptID, b: AttemptID) -> Bool { a.text < b.text }
     /// As log lines and traces show it.
@@ -67,6 +70,13 @@ package enum Token {
         }
         return length > 0
     }
+    /// The same for a string, several times faster.
+    package static func isValid(text: String) -> Bool {
+        let bytes = text.utf8.span
+        guard (1...maxLength).contains(bytes.count) else { return false }
+        for index in bytes.indices where !isTokenByte(bytes[index]) { return false }
+        return true
+    }
     @inlinable package static func isTokenByte(_ byte: UInt8) -> Bool {
         switch byte {
         case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
@@ -82,13 +92,19 @@ package enum Token {
 package enum CallID {
     package static let form = "1 to 256 visible ASCII characters"
 
-    package static func isValid(_ bytes: some Collection<UInt8>) -> Bool {
+    package static func isValid(_ bytes: ArraySlice<UInt8>) -> Bool {
         (1...256).contains(bytes.count) && bytes.allSatisfy { (0x21...0x7e).contains($0) }
     }
 
+    package static func isValid(_ text: String.UTF8View) -> Bool { isValid(ArraySlice(text)) }
+
     /// As a part of a callback key, in which a slash separates the parts.
     static func escaped(_ call: String) -> String {
-        guard call.utf8.contains(where: { $0 == UInt8(ascii: "/") || $0 == UInt8(ascii: "%") })
+        let bytes = call.utf8.span
+        guard
+            bytes.indices.contains(where: {
+                bytes[$0] == UInt8(ascii: "/") || bytes[$0] == UInt8(ascii: "%")
+            })
         else { return call }
         return call.map { $0 == "/" ? "%2F" : $0 == "%" ? "%25" : String($0) }.joined()
     }

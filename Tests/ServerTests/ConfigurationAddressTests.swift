@@ -118,6 +118,24 @@ struct ConfigurationAddressTests {
         #expect(TargetAllowList([]).refusal(of: "https://a.example/") != nil)
     }
 
+    @Test(
+        "the shortcut for plain targets allows nothing that the parser refuses",
+        arguments: ["https://a.example/", "https://a.example/ivr", "http://[::1]:81/x.y/"]
+    )
+    func shortcut(prefix: String) throws {
+        let pieces = ["", "a", "/", ".", "?", "=", "%2f", "#", "\\", ";", "@", " ", "é"]
+        let shouted = prefix.replacing("http", with: "HTTP")
+        var allowed = 0
+        for number in 0..<13 * 13 * 13 * 13 {
+            let rest = [1, 13, 169, 2197].map { pieces[number / $0 % 13] }.joined()
+            // Another spelling of the scheme takes the parser's path.
+            let expected = try allows(prefix, url: shouted + rest)
+            #expect(try allows(prefix, url: prefix + rest) == expected, "\(rest)")
+            if expected { allowed += 1 }
+        }
+        #expect(allowed > 100)
+    }
+
     @Test("a target of more than 2048 bytes is refused")
     func tooLong() throws {
         let url = "https://a.example/" + String(repeating: "a", count: 2048 - 18)

@@ -161,6 +161,10 @@ struct JSONScanner {
         let quote = current
         let opening = line
         position += 1
+        if let plain = plainString(until: quote) {
+            position += plain.utf8.count + 1
+            return plain
+        }
         var unescaped: [UInt8] = []
         // The bytes from here on are not in `unescaped` yet.
         var start = position
@@ -185,6 +189,20 @@ struct JSONScanner {
         position += 1
         if dialect == .json5 { try limitCombiningMarks(in: string) }
         return string
+    }
+
+    /// The rest of a string that is all printable ASCII without escapes, as nearly all are.
+    private func plainString(until quote: UInt8?) -> String? {
+        let bytes = text.span
+        var end = position
+        while end < bytes.count, bytes[end] != quote {
+            guard (0x20..<0x7f).contains(bytes[end]), bytes[end] != 0x5c else { return nil }
+            end += 1
+        }
+        guard end < bytes.count,
+            let content = try? UTF8Span(validating: bytes.extracting(position..<end))
+        else { return nil }
+        return String(copying: content)
     }
 
     private func unclosed(_ content: ArraySlice<UInt8>) -> String {

@@ -27,7 +27,7 @@ package struct JSONText: Sendable {
     private var containers: UInt64 = 0
     private var depth = 0
 
-    package init() { bytes.reserveCapacity(256) }
+    package init() { bytes.reserveCapacity(384) }
 
     package mutating func beginObject() { begin(UInt8(ascii: "{"), isObject: true) }
     package mutating func endObject() { end(UInt8(ascii: "}"), isObject: true) }
@@ -126,6 +126,10 @@ package struct JSONText: Sendable {
 
     private mutating func quote(_ text: String) {
         bytes.append(UInt8(ascii: "\""))
+        defer { bytes.append(UInt8(ascii: "\"")) }
+        guard text.hasByte(where: { $0 < 0x20 || $0 == 0x22 || $0 == 0x5c }) else {
+            return bytes.append(contentsOf: text.utf8)
+        }
         for byte in text.utf8 {
             switch byte {
             case UInt8(ascii: "\""), UInt8(ascii: "\\"): escape(byte)
@@ -142,7 +146,6 @@ package struct JSONText: Sendable {
             default: bytes.append(byte)
             }
         }
-        bytes.append(UInt8(ascii: "\""))
     }
 
     private mutating func escape(_ byte: UInt8) {

@@ -1,10 +1,11 @@
 /// Finds the encoding of a JSON text; Windows tools write UTF-16 and byte order marks.
 enum TextEncoding {
+    private static let mark: [UInt8] = [0xef, 0xbb, 0xbf]
+
     /// The text as UTF-8 without a byte order mark; bytes that were UTF-8 already are not validated.
     ///
     /// - Returns: `nil` for broken UTF-16 or UTF-32.
     static func utf8(_ bytes: [UInt8]) -> [UInt8]? {
-        let mark: [UInt8] = [0xef, 0xbb, 0xbf]
         guard bytes.prefix(4).contains(0) else {
             return bytes.starts(with: mark) ? Array(bytes.dropFirst(3)) : bytes
         }

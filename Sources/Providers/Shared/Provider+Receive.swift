@@ -38,9 +38,9 @@ private struct CallbackReader {
 
     /// The operator has marked the fallback URL, since not every platform says that it is using one.
     private var isMarkedFallback: Bool {
-        request.query?.utf8.split(separator: UInt8(ascii: "&")).contains {
-            $0.elementsEqual("fallback=1".utf8)
-        } == true
+        let mark = "fallback=1".utf8
+        guard let query = request.query?.utf8, query.count >= mark.count else { return false }
+        return query.split(separator: UInt8(ascii: "&")).contains { $0.elementsEqual(mark) }
     }
 
     /// The origin that the platform has called; `Host` only chooses among the configured ones.

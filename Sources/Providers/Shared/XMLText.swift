@@ -25,7 +25,9 @@ struct XMLText {
         start(name, attributes)
         write(">")
         content(&self)
-        write("</\(name)>")
+        write("</")
+        write(name)
+        write(">")
     }
 
     mutating func element(_ name: String, _ attributes: Attributes = [:], text: String) {
@@ -34,6 +36,7 @@ struct XMLText {
 
     /// What XML 1.0 has no place for becomes a space.
     mutating func escape(_ text: String) {
+        guard text.hasByte(where: XMLText.mayNeedEscape) else { return write(text) }
         for scalar in text.unicodeScalars {
             switch scalar {
             case "&": write("&amp;")
@@ -46,6 +49,13 @@ struct XMLText {
                 // Every scalar of a string has an encoding.
                 if let encoded = UTF8.encode(scalar) { bytes.append(contentsOf: encoded) }
             }
+        }
+    }
+
+    private static func mayNeedEscape(_ byte: UInt8) -> Bool {
+        switch Unicode.Scalar(byte) {
+        case "&", "<", ">", "\"", "'": true
+        default: byte < 0x20 || byte >= 0x80
         }
     }
 
@@ -69,7 +79,8 @@ struct XMLText {
     }
 
     private mutating func start(_ name: String, _ attributes: Attributes) {
-        write("<\(name)")
+        write("<")
+        write(name)
         for case (let name, let value?) in attributes {
             write(" \(name)=\"")
             escape(value)

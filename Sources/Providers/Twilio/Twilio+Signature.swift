@@ -120,7 +120,9 @@ package enum TwilioSignature {
     static func signedForm(of request: Request) throws(CallbackError) -> (
         form: Form, tail: [UInt8]
     )? {
-        var tail = Array(request.target.utf8)
+        var tail: [UInt8] = []
+        tail.reserveCapacity(request.target.utf8.count + request.body.count)
+        tail.append(contentsOf: request.target.utf8)
         guard request.method != .get else {
             guard request.body.isEmpty else { throw .unauthenticated(.bodyNotCovered) }
             return (try StepQuery.parse(request.query), tail)

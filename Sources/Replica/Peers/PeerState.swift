@@ -55,6 +55,7 @@ package struct PeerState: Hashable, Sendable {
         marks.append(mark)
     }
 
+    @inline(__always)
     func isReachable(at now: Instant) -> Bool {
         guard isConnected, let lastHeardAt else { return false }
         return lastHeardAt.advanced(by: PeerState.reachableWithin) > now

@@ -144,8 +144,10 @@ extension ReplicaNode {
             if room != .none { withReserve += 1 }
         }
         if members.isVoter(node) { count(diskRoom) }
-        for peer in peers.all where peer.isVoter && peer.isReachable(at: now) {
-            count(peer.status?.room ?? .enough)
+        // In place: this runs for every request.
+        let all = peers.all
+        for at in all.indices where all[at].isVoter && all[at].isReachable(at: now) {
+            count(all[at].status?.room ?? .enough)
         }
         if reached < members.quorum || withRoom >= members.quorum { return .enough }
         return withReserve >= members.quorum ? .reserve : .none

@@ -159,12 +159,12 @@ package struct BodyReader {
     /// The body's targets, and the flow's for the states it does not name; sorted by state.
     private func targets(_ own: [Target], else configured: [Target]) throws(Problem) -> [Target] {
         for target in own {
-            let field = "targets.\(target.state.name)"
+            var field: String { "targets.\(target.state.name)" }
             guard target.url.utf8.count <= BodyLimits.urlLength else {
                 throw .invalid(field: field, "must have at most 2048 bytes")
             }
             // Nothing but visible ASCII: the URL goes into headers and documents of platforms.
-            guard target.url.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
+            guard !target.url.hasByte(where: { !(0x21...0x7e).contains($0) }) else {
                 throw .invalid(
                     field: field,
                     "must be an ASCII URL; percent-encode other characters"

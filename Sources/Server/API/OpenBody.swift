@@ -27,14 +27,14 @@ struct OpenBody {
         )
         flow = try object.string("flow")
         // Before any lookup hashes it.
-        if let flow, !Token.isValid(flow.utf8) {
+        if let flow, !Token.isValid(text: flow) {
             throw .invalid(field: "flow", "no such flow is known")
         }
         subject = try object.string("subject")
         expiresIn = try object.integer("expires_in", expected: "whole seconds, from 10 to 86400")
         challenge = try object.object("challenge", members: ["digits", "generate", "max_tries"])
             .map(Challenge.init)
-        targets = try object.object("targets", members: Targets.states.map(\.name))
+        targets = try object.object("targets", members: Targets.names)
             .map(Targets.init)
         call = try object.string("call")
         proof = try object.flag("proof")
@@ -68,6 +68,7 @@ struct OpenBody {
 
     struct Targets {
         static let states = AttemptState.allCases.filter(\.isTerminal)
+        static let names = states.map(\.name)
 
         /// Sorted by state.
         var list: [Target] = []

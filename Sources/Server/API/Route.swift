@@ -400,17 +400,17 @@ extension Route {
         _ path: Substring,
         _ rest: inout Substring
     ) -> RouteMatch {
-        let provider = nextSegment(of: &rest)
-        guard !provider.isEmpty, Token.isValid(provider.utf8) else { return .unknown }
+        let provider = String(nextSegment(of: &rest))
+        guard Token.isValid(text: provider) else { return .unknown }
         guard !rest.isEmpty || path.hasSuffixSlash else {
             return method == .get || method == .post
-                ? .route(.inboundCallback(provider: String(provider)))
+                ? .route(.inboundCallback(provider: provider))
                 : .wrongMethod(allow: "GET, POST")
         }
         let encoded = nextSegment(of: &rest)
         guard rest.isEmpty, encoded.isEmpty || !path.hasSuffixSlash else { return .unknown }
         guard method == .get || method == .post else { return .wrongMethod(allow: "GET, POST") }
-        return attempt(encoded) { .platformCallback(provider: String(provider), $0) }
+        return attempt(encoded) { .platformCallback(provider: provider, $0) }
     }
 
     private static func fixed(

@@ -11,6 +11,8 @@ package struct TargetAllowList: Hashable, Sendable {
         package var origin: WebOrigin
         /// Begins with a slash.
         package var path: String
+        /// The prefix in its usual spelling.
+        private var bytes: [UInt8]
 
         /// - Returns: `nil` if the text is no URL, or has a query or a fragment.
         package init?(_ text: String) {
@@ -19,8 +21,33 @@ package struct TargetAllowList: Hashable, Sendable {
             }
             origin = parts.origin
             path = parts.path
+            bytes = Array("\(origin)\(path)".utf8)
         }
         package var description: String { "\(origin)\(path)" }
+
+        /// Whether the URL is this prefix as it is spelt here, followed by nothing that needs parsing.
+        ///
+        /// Nearly all targets are, and parsing one costs more than the rest of its request.
+        func plainlyCovers(_ url: String) -> Bool {
+            let text = url.utf8.span
+            guard (bytes.count...TargetURL.maxBytes).contains(text.count) else { return false }
+            for index in bytes.indices where text[index] != bytes[index] { return false }
+            var last = text[bytes.count - 1]
+            let slash = UInt8(ascii: "/")
+            guard last == slash || text.count == bytes.count || text[bytes.count] == slash else {
+                return false
+            }
+            for index in bytes.count..<text.count {
+                let byte = text[index]
+                switch Unicode.Scalar(byte) {
+                case "a"..."z", "A"..."Z", "0"..."9", "-", "_", "?", "=", "&": break
+                case "/", ".": guard last != slash else { return false }
+                default: return false
+                }
+                last = byte
+            }
+            return true
+        }
 
         func covers(_ url: TargetURL) -> Bool {
             guard url.origin == origin, url.path.hasPrefix(path) else { return false }
@@ -34,6 +61,7 @@ package struct TargetAllowList: Hashable, Sendable {
 
     /// Why calls may not be redirected to a URL; `nil` if they may.
     package func refusal(of text: String) -> String? {
+        if prefixes.contains(where: { $0.plainlyCovers(text) }) { return nil }
         guard let url = TargetURL(text) else { return "is not a plain http or https URL" }
         guard prefixes.contains(where: { $0.covers(url) }) else {
             return "is not under any of the allowed targets"

@@ -57,7 +57,7 @@ extension StateMachine {
     package func isUnloaded(_ key: RecordKey) -> Bool {
         guard paging.reader == nil else { return false }
         if case .attempt(let id) = key {
-            return positions[id] == nil && settled.hasUnloaded(hash(id))
+            return position(of: id) == nil && settled.hasUnloaded(hash(id))
         }
         return index.hasUnloaded(recordHash(of: key))
     }
@@ -93,7 +93,7 @@ extension StateMachine {
         // Only an open attempt changes its subject's count, and those are always in memory.
         guard let text = names.judgedAttempt,
             let id = AttemptID(String(decoding: text, as: UTF8.self)),
-            let position = positions[id], attempts[position].state == .open,
+            let position = position(of: id), attempts[position].state == .open,
             !attempts[position].subject.isEmpty
         else { return }
         index.unloaded(hash(IndexKey.subject(attempts[position].subject)), into: &places)
