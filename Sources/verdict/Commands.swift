@@ -10,6 +10,7 @@ package enum Commands {
             BenchCommand.command, SimulateCommand.command, ChaosCommand.command,
             RegionCommand.command, InspectCommand.command, BackupCommand.command,
             RestoreCommand.command, CompletionCommand.command, FeedCommand.command,
+            CompareCommand.command,
         ]
         + [CallCommand.command, DemoCommand.command, InitCommand.command]
         + CertificateCommands.all + WebhookCommands.all

@@ -41,7 +41,7 @@ extension RegionReport {
             ? "<i style=\"background:\(RegionPicture.plain)\"></i>plain forwarding" : ""
     }
 
-    private static let style = """
+    static let style = """
         :root { color-scheme: light; --ink: #1c2733; --soft: #5b6b7b; --line: #d9e0e6; }
         body { font: 15px/1.5 system-ui, "Liberation Sans", "DejaVu Sans", sans-serif;
           color: var(--ink); max-width: 1240px; margin: 1.5rem auto; padding: 0 1.25rem; }

@@ -52,7 +52,7 @@ final class RelayedCluster {
     }
 
     /// A base port below the ephemeral range whose HTTP and peer ports are all unused.
-    private static func freeBasePort(nodes: Int) throws(CommandFailure) -> Int {
+    static func freeBasePort(nodes: Int) throws(CommandFailure) -> Int {
         for _ in 0..<200 {
             let base = Int.random(in: 1024...3000) * 10
             let ports = (1...nodes).flatMap {
@@ -124,4 +124,4 @@ final class RelayedCluster {
     }
 }
 
-private func loopback(_ port: Int) -> HostPort { HostPort(host: "127.0.0.1", port: UInt16(port)) }
+func loopback(_ port: Int) -> HostPort { HostPort(host: "127.0.0.1", port: UInt16(port)) }
