@@ -5,6 +5,9 @@ private import COpenSSL
     /// Length of a hash, in bytes.
     package static let byteCount = 32
 
+    /// Fetched once: OpenSSL 3 would look it up by name for every hash.
+    private nonisolated(unsafe) static let algorithm = unsafe EVP_MD_fetch(nil, "SHA256", nil)
+
     private let context: OpaquePointer
 
     /// Begins an incremental hash.
@@ -13,7 +16,7 @@ private import COpenSSL
             fatalError("OpenSSL: no memory for a SHA-256 context")
         }
         unsafe self.context = context
-        invariant(unsafe EVP_DigestInit_ex2(context, EVP_sha256(), nil) == 1, "SHA-256 init")
+        invariant(unsafe EVP_DigestInit_ex2(context, SHA256.algorithm, nil) == 1, "SHA-256 init")
     }
 
     deinit { unsafe EVP_MD_CTX_free(context) }
@@ -49,14 +52,15 @@ private import COpenSSL
     package static func hash(of bytes: RawSpan) -> [UInt8] {
         unsafe bytes.withUnsafeBytes { input in
             unsafe [UInt8](unsafeUninitializedCapacity: byteCount) { buffer, count in
-                // `SHA256` of OpenSSL, not this type: it works on the stack and fetches nothing.
-                let input = unsafe input.assumingMemoryBound(to: UInt8.self)
-                let hash = unsafe COpenSSL.SHA256(
+                let ok = unsafe EVP_Digest(
                     input.baseAddress,
                     input.count,
-                    buffer.baseAddress
+                    buffer.baseAddress,
+                    nil,
+                    algorithm,
+                    nil
                 )
-                invariant(unsafe hash != nil, "SHA-256 of \(input.count) bytes")
+                invariant(ok == 1, "SHA-256 of \(input.count) bytes")
                 count = byteCount
             }
         }
