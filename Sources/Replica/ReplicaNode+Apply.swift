@@ -84,6 +84,8 @@ extension ReplicaNode {
             let isRepeat = intake.meets(callback)
             noteIntake(callback, result, at: entry.index)
             if isRepeat { result.becomeRepeat() }
+        case .cosigner(let cosigner):
+            if let sequence = notary.applied(cosigner) { proposer.finish(sequence) }
         case .open, .defineFlow, .tick, .feedOrigin, .unlock, .webhook: break
         }
         // A state that is not to be trusted answers nobody: who waits is answered by its deadline.

@@ -88,6 +88,7 @@ package struct ReplicaNode: ~Copyable {
     var nextIntakeReadAt: Instant
     var placement: Placement
     var activation: Activation
+    var notary: Notary
     var backups: [Backup] = []
     package var counters = ReplicaCounters()
     /// As in `RaftNode`: without it each call of a method that does not change the node copies all of it.
@@ -163,6 +164,7 @@ package struct ReplicaNode: ~Copyable {
             isFounder: log.lastIndex == .zero
                 && registry.map { $0.origin == .fresh || !$0.durable.isFormed } ?? true
         )
+        self.notary = Notary(node: configuration.raft.node, cluster: configuration.journal.cluster)
         self.lastTurnAt = now
         self.nextHousekeepingAt = now
         self.nextNotesAt = now.advanced(by: ReplicaNode.notesInterval)
@@ -218,6 +220,7 @@ package struct ReplicaNode: ~Copyable {
         proposeTickIfDue(at: now, wall: wall)
         proposeSettingsIfDue()
         proposeFeedSetupIfDue()
+        driveNotary(at: now, wall: wall)
         drainIntake(at: now)
         askForIntake(at: now)
         sendRequests(at: now, wall: wall)

@@ -9,6 +9,7 @@ package enum Query: Sendable {
     case subject(String, at: LogTime)
     /// The attempt that a call belongs to: the first one that named it.
     case attemptOfCall(String)
+    case evidence(EvidenceQuery)
 }
 
 package struct FeedRange: Hashable, Sendable {
@@ -54,6 +55,7 @@ package enum QueryReply: Sendable {
     case attempts([AttemptView], next: SearchCursor?)
     case subject(SubjectView)
     case attemptOfCall(AttemptID?)
+    case evidence(EvidenceReply)
     /// The cluster has not activated level 2.
     case needsUpgrade
     case unavailable(Unavailability)
@@ -63,4 +65,6 @@ package enum QueryReply: Sendable {
 enum Scan {
     case done(QueryReply)
     case needs(RecordKey)
+    /// It waits for a signed checkpoint of at least this many outcomes.
+    case needsCheckpoint(UInt64)
 }

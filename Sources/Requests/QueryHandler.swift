@@ -10,6 +10,7 @@ package struct QueryHandler {
     private enum Work {
         case feed(FeedScan)
         case attempts(AttemptScan)
+        case evidence(EvidenceScan)
         case single
     }
 
@@ -22,6 +23,7 @@ package struct QueryHandler {
     /// Whether the state is known to be up to date.
     private var isCurrent = false
     private var hasTriedRead = false
+    private var awaitsSignatures = false
 
     /// With `isCurrent` no ReadIndex is made: for a reader that was up to date and has waited at this node since.
     package init(
@@ -49,13 +51,26 @@ package struct QueryHandler {
         switch query {
         case .attempts, .subject:
             guard isCurrent else { return mayRead ? read(&replica, now) : .unavailable(.undecided) }
-        case .feed:
+        case .evidence(.checkpoint) where mayRead && !replica.isWithoutQuorum(at: now):
+            return read(&replica, now)
+        case .feed, .evidence:
             guard replica.machine.feed.origin != nil else {
                 return mayRead ? read(&replica, now) : .unavailable(.undecided)
             }
         case .attemptOfCall: break
         }
-        switch scan(replica.machine) {
+        awaitsSignatures = false
+        switch scan(replica) {
+        case .needsCheckpoint(let size):
+            awaitsSignatures = true
+            let maxHold = deadline?.timeLeft(at: now)
+            return replica.awaitCheckpoint(
+                covering: size,
+                context: context,
+                maxHold: maxHold,
+                at: now
+            )
+                ? nil : .unavailable(.overloaded)
         case .needs(let key):
             return replica.makeAvailable(
                 key,
@@ -67,7 +82,11 @@ package struct QueryHandler {
         case .done(let reply) where isCurrent || isFinal(reply): return reply
         case .done(let reply):
             // A part of the feed is still true, so it need not wait for a quorum that is known to be lost.
-            if case .feed = reply, !mayRead || replica.isWithoutQuorum(at: now) { return reply }
+            switch reply {
+            case .feed, .evidence(.checkpoint), .evidence(.keys):
+                if !mayRead || replica.isWithoutQuorum(at: now) { return reply }
+            default: break
+            }
             return mayRead ? read(&replica, now) : .unavailable(.undecided)
         }
     }
@@ -80,7 +99,8 @@ package struct QueryHandler {
         -> QueryReply?
     {
         switch event {
-        case .loaded(isReady: false): return .unavailable(.recordUnread)
+        case .loaded(isReady: false):
+            return .unavailable(awaitsSignatures ? .undecided : .recordUnread)
         case .loaded: break
         case .read(let isReady):
             isCurrent = isReady
@@ -95,6 +115,7 @@ package struct QueryHandler {
         case .feed(let range): work = .feed(FeedScan(range))
         case .attempts(let filter, let cursor, let limit):
             work = .attempts(AttemptScan(filter, cursor: cursor, limit: limit))
+        case .evidence(let query): work = .evidence(EvidenceScan(query))
         case .subject, .attemptOfCall: break
         }
     }
@@ -107,6 +128,12 @@ package struct QueryHandler {
         let limit = [maxHold, deadline?.timeLeft(at: now)].compactMap { $0 }.min()
         replica.beginRead(context: context, maxHold: limit, at: now)
         return nil
+    }
+
+    private mutating func scan(_ replica: borrowing ReplicaNode) -> Scan {
+        guard case .evidence(var scan) = work else { return self.scan(replica.machine) }
+        defer { work = .evidence(scan) }
+        return scan.run(replica, isCurrent: isCurrent)
     }
 
     private mutating func scan(_ machine: borrowing StateMachine) -> Scan {
@@ -123,7 +150,7 @@ package struct QueryHandler {
         case (_, .attemptOfCall(let call)):
             if machine.isUnloaded(.call(call)) { return .needs(.call(call)) }
             return .done(.attemptOfCall(machine.attemptIDs(ofCall: call).first))
-        case (.single, .feed), (.single, .attempts):
+        case (_, .feed), (_, .attempts), (_, .evidence):
             fatalError("invariant broken: a query without its scan")
         }
     }
@@ -133,6 +160,9 @@ package struct QueryHandler {
         switch (reply, query) {
         case (.feed(let items, _), .feed(let range)):
             range.before != nil || !range.isDescending && items.count == range.limit
+        case (.evidence(.file), _), (.evidence(.consistency), _),
+            (.evidence(.obstacle(.noOwnKeys)), _):
+            true
         case (.forgotten, _), (.attemptOfCall(.some), _), (.unavailable, _): true
         default: false
         }

@@ -293,7 +293,7 @@ extension Command {
         case .open(let open): open.attempt
         case .callback(let callback): callback.attempt
         case .defineFlow, .repeats, .tick, .readmit, .checkDigest, .settings, .feedOrigin, .unlock,
-            .webhook:
+            .webhook, .cosigner:
             nil
         }
     }

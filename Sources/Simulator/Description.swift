@@ -58,6 +58,8 @@ func describe(_ message: PeerMessage) -> String {
     case .roundTrips: "round trips"
     case .activationWanted(let level): "activate level \(level)"
     case .details: "details"
+    case .cosignRequest(let size): "cosign \(size) outcomes"
+    case .cosignature: "cosignature"
     case .transferWanted(let target, _): "transfer leadership to \(target)"
     case .members(let tags, let isFormed): "members \(tags.count), formed: \(isFormed)"
     }
@@ -132,6 +134,7 @@ extension World {
             case .settings(let settings): "\(settings)"
             case .readmit(let readmission): "let node \(readmission.node) in"
             case .feedOrigin: "feed origin"
+            case .cosigner(let cosigner): "keys of node \(cosigner.node)"
             case .unlock(let unlock): "unlock \(unlock.subject)"
             case .webhook(let command): "webhook \(command.name): \(command.action)"
             case .checkDigest(let mark): "digest of \(mark?.index.number ?? 0)"

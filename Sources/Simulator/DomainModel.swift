@@ -128,7 +128,7 @@ struct DomainModel {
                 webhookStarts[command.name] = UInt64(decisions.count)
             }
             return .noted
-        case .repeats, .tick, .readmit, .checkDigest, .feedOrigin, nil: return .noted
+        case .repeats, .tick, .readmit, .checkDigest, .feedOrigin, .cosigner, nil: return .noted
         }
     }
 

@@ -17,6 +17,7 @@ struct OutcomePlan: Sendable {
     private(set) var endpoints: [Endpoint] = []
     /// Most attempts have one of these.
     private(set) var sharedSubjects: [String] = []
+    private(set) var hasEvidence = false
 
     init() {}
 
@@ -44,6 +45,7 @@ struct OutcomePlan: Sendable {
                 )
             )
         }
+        hasEvidence = random.chance(percent: 50)
     }
 
     func shareSubjects(of attempts: inout [AttemptPlan]) {

@@ -188,11 +188,11 @@ extension World {
         )
     }
 
-    /// Readmissions and the feed's origin belong to the old cluster: in their entries time passes, and that is all.
+    /// Readmissions, the feed's origin and keys belong to the old cluster: in their entries time passes, and that is all.
     private static func inAnotherCluster(_ committed: Entry) -> Entry {
         guard committed.kind == .command else { return committed }
         switch try? Command(decoding: committed.payload) {
-        case .readmit?, .feedOrigin?: break
+        case .readmit?, .feedOrigin?, .cosigner?: break
         default: return committed
         }
         var entry = committed

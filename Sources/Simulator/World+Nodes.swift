@@ -84,6 +84,9 @@ extension World {
             return
         }
         let process = Process(replica: replica, run: host.run)
+        if plan.outcomes.hasEvidence {
+            process.replica.useEvidenceKeys(EvidenceKeys(simulated: host.id))
+        }
         process.dispatchers = makeDispatchers()
         host.process = process
         if process.replica.condition != .rebuilding { host.rebuildBegan = nil }

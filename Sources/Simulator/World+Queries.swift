@@ -50,6 +50,11 @@ extension World {
         checkWebhookCursors(host, process)
         consume(host, process)
         begin(randomQuery(), host, process)
+        if plan.outcomes.hasEvidence, let decided = checker.model.decisions.last {
+            let earlier = clients.random.pick(checker.model.decisions)
+            let attempt = clients.random.pick([decided, earlier]).attempt
+            begin(.evidence(.file(attempt, flows: nil)), host, process)
+        }
     }
 
     private func consume(_ host: Host, _ process: Process) {
@@ -150,6 +155,8 @@ extension World {
         let current = QueryOracle(model: checker.model, first: first, last: applied)
         switch (reply, pending.query) {
         case (.unavailable, _): return nil
+        case (.evidence(.file(let file)), _): return local.check(file, voters: hosts.map(\.id))
+        case (.evidence, _): return nil
         case (.feed(let items, let next), .feed(let range)):
             return local.check(items, next: next, for: range)
         case (.forgotten(let oldest), .feed(let range)):

@@ -83,6 +83,8 @@ struct AttemptRecord: Sendable {
     var isFraud = false
     var language: String?
     var variables: [Variable] = []
+    /// Its outcome's place in the feed; outlasts the retention time.
+    var feedSequence: UInt64?
     /// Has the record passed by address; otherwise each call of a nonmutating method copies it (Swift 6.3).
     private var place: (any Sendable)?
 

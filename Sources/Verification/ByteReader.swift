@@ -87,7 +87,11 @@ struct ByteReader {
     }
 
     mutating func counted() throws(CommandDecodeError) -> ArraySlice<UInt8> {
-        let count = try count(ofAtLeast: 1)
+        try slice(try count(ofAtLeast: 1))
+    }
+
+    mutating func slice(_ count: Int) throws(CommandDecodeError) -> ArraySlice<UInt8> {
+        guard count <= remaining else { throw .truncated }
         defer { position += count }
         return bytes[position..<position + count]
     }

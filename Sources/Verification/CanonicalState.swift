@@ -171,6 +171,8 @@ extension StateMachine {
             feed.encode(into: &bytes)
             bytes.append(varint: UInt64(webhooks.count))
             for webhook in webhooks { webhook.encode(into: &bytes) }
+            bytes.append(varint: UInt64(cosigners.count))
+            for cosigner in cosigners { cosigner.encode(into: &bytes) }
         }
         guard isForManifest else { return }
         var digest: [UInt8] = []
@@ -232,6 +234,9 @@ extension StateMachine {
             feed = try Feed(from: &reader)
             for _ in 0..<(try reader.count(ofAtLeast: 9)) {
                 webhooks.append(try WebhookState(from: &reader))
+            }
+            for _ in 0..<(try reader.count(ofAtLeast: 3)) {
+                cosigners.append(try Cosigner(from: &reader))
             }
         }
         digest = try StateDigest(saved: Array(try reader.counted()))

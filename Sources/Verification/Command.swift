@@ -19,6 +19,8 @@ package enum Command: Hashable, Sendable {
     case feedOrigin(UInt64)
     case unlock(Unlock)
     case webhook(WebhookCommand)
+    /// Replaces a node's public keys for cosignatures.
+    case cosigner(Cosigner)
 
     /// The lowest level that has this command, and its format version.
     package var level: FeatureLevel {
@@ -27,7 +29,7 @@ package enum Command: Hashable, Sendable {
         case .callback(let callback): callback.level
         case .defineFlow(let flow): flow.level
         case .repeats, .tick, .settings, .readmit, .checkDigest: .one
-        case .feedOrigin, .unlock, .webhook: .two
+        case .feedOrigin, .unlock, .webhook, .cosigner: .two
         }
     }
 }

@@ -21,6 +21,7 @@ extension Command {
         case feedOrigin = 10
         case unlock = 11
         case webhook = 12
+        case cosigner = 13
     }
 
     /// Appends the command's bytes.
@@ -73,6 +74,9 @@ extension Command {
         case .webhook(let command):
             bytes.append(Kind.webhook.rawValue)
             command.encode(into: &bytes)
+        case .cosigner(let cosigner):
+            bytes.append(Kind.cosigner.rawValue)
+            cosigner.encode(into: &bytes)
         }
     }
 
@@ -118,6 +122,7 @@ extension Command {
                 Unlock(subject: try reader.text("subject"), request: try reader.request())
             )
         case .webhook: self = .webhook(try WebhookCommand(from: &reader))
+        case .cosigner: self = .cosigner(try Cosigner(from: &reader))
         case nil: throw .unknownCommand(kind)
         }
         guard version == level else { throw .unsupportedVersion(version.number) }
@@ -181,11 +186,13 @@ extension Command {
 
     /// What an encoded command has to be in a log with which another cluster goes on.
     ///
-    /// A directory that was let in, and the feed's origin, belong to the cluster that the log comes from. In their place
-    /// stands a tick, which has the same effect on the rest of the state and on its digest.
+    /// A directory that was let in, the feed's origin and the nodes' keys belong to the cluster that the log comes from. In
+    /// their place stands a tick, which has the same effect on the rest of the state and on its digest.
     package static func forgettingAdmission(_ bytes: [UInt8]) -> [UInt8] {
-        let isOrigin = bytes.starts(with: [FeatureLevel.two.number, Kind.feedOrigin.rawValue])
-        guard isOrigin || readmission(in: bytes) != nil else { return bytes }
+        let isOwn = [Kind.feedOrigin, .cosigner].contains {
+            bytes.starts(with: [FeatureLevel.two.number, $0.rawValue])
+        }
+        guard isOwn || readmission(in: bytes) != nil else { return bytes }
         var tick: [UInt8] = []
         Command.tick.encode(into: &tick)
         return tick

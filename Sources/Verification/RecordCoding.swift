@@ -27,6 +27,7 @@ extension AttemptRecord {
         bytes.append(optionalText: namedCall)
         bytes.append(orZero: codeShape)
         bytes.append(isFraud ? 1 : 0)
+        bytes.append(optional: feedSequence) { $0.append(varint: $1) }
         if !isCompact {
             salt.encode(into: &bytes)
             bytes.append(previousOfSubject == nil ? 0 : 1)
@@ -135,6 +136,7 @@ extension AttemptRecord {
             namedCall = try reader.optionalText("call")
             codeShape = try reader.rawOrZero("code shape")
             isFraud = try reader.flag("fraud")
+            feedSequence = try reader.flag("feed sequence") ? try reader.varint() : nil
             if !isCompact {
                 salt = try Salt(from: &reader)
                 previousOfSubject = try reader.flag("previous attempt") ? try reader.attempt() : nil

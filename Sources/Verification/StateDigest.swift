@@ -144,10 +144,7 @@ package struct StateDigest: Sendable {
 extension ByteReader {
     /// So many bytes, without a length before them.
     mutating func bytes(_ count: Int) throws(CommandDecodeError) -> [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(count)
-        for _ in 0..<count { bytes.append(try byte()) }
-        return bytes
+        Array(try slice(count))
     }
 }
 

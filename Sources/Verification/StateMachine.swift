@@ -30,6 +30,8 @@ package struct StateMachine: ~Copyable {
     package internal(set) var feed = Feed()
     /// In the order of their registration.
     package internal(set) var webhooks: [WebhookState] = []
+    /// The nodes that have published keys, in the order of publication.
+    package internal(set) var cosigners: [Cosigner] = []
     /// Collects the attempts that entries decide, unless it is `nil`; no part of the replicated state.
     package var newlyDecided: [AttemptID]?
 
@@ -99,6 +101,9 @@ package struct StateMachine: ~Copyable {
             applied = .noted
         case .webhook(let command):
             apply(command)
+            applied = .noted
+        case .cosigner(let cosigner):
+            apply(cosigner)
             applied = .noted
         case .checkDigest(let mark):
             check(mark, at: index)

@@ -78,9 +78,10 @@ package struct StateSum: ~Copyable {
 }
 
 extension StateMachine {
-    /// The state goes on in another cluster, which has its own directories and its own feed origin.
+    /// The state goes on in another cluster, which has its own directories, feed origin and keys.
     package mutating func forgetAdmissions() {
         readmissions = []
         feed.origin = nil
+        cosigners = []
     }
 }

@@ -92,7 +92,11 @@ struct LocalCluster {
         // First, and never over another CA: the directory may belong to a real cluster.
         try authority.files(in: directory).create()
         try write(
-            secrets.document(providers: trial.settings, lines: secretLines),
+            secrets.document(
+                nodes: Array(1...count),
+                providers: trial.settings,
+                lines: secretLines
+            ),
             to: secretsFile,
             mode: 0o600
         )

@@ -109,6 +109,8 @@ extension ReplicaNode {
                 activation.peerRequested()
             }
         case .details(let details): peers.received(details, from: peer)
+        case .cosignRequest(let size): notary.received(requestFor: size, from: peer)
+        case .cosignature(let signature): notary.received(signature, from: peer, machine)
         case .transferWanted(let target, let term):
             // A delayed request must not move a later leader.
             if term == raft.currentTerm { _ = transferLeadership(to: target, at: now) }

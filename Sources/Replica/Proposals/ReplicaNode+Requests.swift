@@ -125,7 +125,7 @@ extension Command {
             case .readmit(let readmission): readmission.request
             case .unlock(let unlock): unlock.request
             case .webhook(let command): command.request
-            case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin: nil
+            case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin, .cosigner: nil
             }
         }
         set {
@@ -146,7 +146,7 @@ extension Command {
             case .webhook(var command):
                 command.request = newValue
                 self = .webhook(command)
-            case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin:
+            case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin, .cosigner:
                 fatalError("invariant broken: nobody waits for \(self)")
             }
         }

@@ -44,6 +44,13 @@ extension ReplicaNode {
         return .loading
     }
 
+    /// Reads a record that no client waits for; it stays in memory for the next iteration.
+    mutating func prefetch(_ key: RecordKey) {
+        placesToLoad.removeAll(keepingCapacity: true)
+        machine.unloaded(key, into: &placesToLoad)
+        for place in placesToLoad where !loads.isUnderWay(place) { load(place) }
+    }
+
     private mutating func enqueue(_ waiter: LoadTable.Waiter) {
         placesToLoad.removeAll(keepingCapacity: true)
         machine.unloaded(waiter.key, into: &placesToLoad)

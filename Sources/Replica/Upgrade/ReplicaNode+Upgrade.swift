@@ -28,7 +28,9 @@ extension ReplicaNode {
     /// A new cluster is about to activate its level; clients that waited for it should find that done.
     package func isActivating(at now: Instant) -> Bool {
         activation.isFounder
-            && (isFullyUpgraded ? awaitsFeedOrigin : upgradeBlockers(at: now).isEmpty)
+            && (isFullyUpgraded
+                ? awaitsFeedOrigin || !notary.isPublished(in: machine)
+                : upgradeBlockers(at: now).isEmpty)
     }
 
     private func upgradeBlockers(at now: Instant) -> [UpgradeBlocker] {

@@ -86,6 +86,8 @@ extension PeerMessage {
         static let activationWanted: UInt8 = 25
         static let details: UInt8 = 26
         static let transferWanted: UInt8 = 27
+        static let cosignRequest: UInt8 = 28
+        static let cosignature: UInt8 = 29
     }
 
     func encode(into out: inout [UInt8]) {
@@ -136,6 +138,12 @@ extension PeerMessage {
             out.append(Tag.transferWanted)
             out.append(littleEndian: target.number)
             out.append(littleEndian: term.number)
+        case .cosignRequest(let size):
+            out.append(Tag.cosignRequest)
+            out.append(littleEndian: size)
+        case .cosignature(let signature):
+            out.append(Tag.cosignature)
+            out.append(block: signature)
         }
     }
 
@@ -167,6 +175,8 @@ extension PeerMessage {
         case Tag.transferWanted:
             let target = NodeID(try reader.uint32())
             self = .transferWanted(to: target, term: Term(try reader.uint64()))
+        case Tag.cosignRequest: self = .cosignRequest(size: try reader.uint64())
+        case Tag.cosignature: self = .cosignature(try reader.block(limit: 76, field: "cosignature"))
         default: throw .invalid(field: "message type")
         }
     }

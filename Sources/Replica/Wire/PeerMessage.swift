@@ -26,6 +26,10 @@ package enum PeerMessage: Hashable, Sendable {
     case details(NodeDetails)
     /// Asks the leader of a term to transfer leadership; sent only to a node that has announced level 2.
     case transferWanted(to: NodeID, term: Term)
+    /// Asks for a cosignature of the feed's tree at this size; needs level 2.
+    case cosignRequest(size: UInt64)
+    /// The reply: the key's ID, the time and the signature.
+    case cosignature([UInt8])
     /// What one node fetches from another.
     case pull(PullMessage)
 }

@@ -26,6 +26,8 @@ extension Problem.Kind {
     static let stateNeeded = Self("state-needed", 409, "This node's state is needed")
     static let upgradeNotFinished = Self("upgrade-not-finished", 409, "The upgrade is not finished")
     static let upgradeRefused = Self("upgrade-refused", 409, "Not every node supports the level")
+    static let notDecided = Self("not-decided", 409, "The attempt has no outcome yet")
+    static let noEvidence = Self("no-evidence", 409, "There is no evidence")
     static let tooLarge = Self("too-large", 413, "The request is too large")
     static let unsupportedType = Self("unsupported-type", 415, "Unsupported content type")
     static let mismatched = Self("mismatched", 422, "The key was used with another meaning")
@@ -64,7 +66,7 @@ extension Problem.Kind {
         tooManyCallbacks, tooManyBytes, overloaded, noQuorum, undecidedInTime, stopping,
         diskStalled, quarantined, notAdmitted, flowNotReady, tooManyAttempts, tooManyFlows,
         diskFull, intakeFull, unknownBackup, noBackupNow, notHandedOver, stateNeeded, malformed,
-        upgradeNotFinished, upgradeRefused, noSigningKey, subjectLocked,
+        upgradeNotFinished, upgradeRefused, noSigningKey, subjectLocked, notDecided, noEvidence,
     ]
 }
 

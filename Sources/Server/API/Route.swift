@@ -13,6 +13,10 @@ package enum Route: Hashable, Sendable {
     /// The same at a fixed URL; its call names the attempt.
     case inboundCallback(provider: String)
     case timeline(AttemptID)
+    case evidence(AttemptID)
+    case checkpoint
+    case checkpointKeys
+    case consistency
     case feed
     case findAttempts
     /// The subject is as the path has it, still percent-encoded.
@@ -60,6 +64,10 @@ package enum Route: Hashable, Sendable {
         case .callback: .callback
         case .platformCallback: .platformCallback
         case .timeline: .timeline
+        case .evidence: .evidence
+        case .checkpoint: .checkpoint
+        case .checkpointKeys: .checkpointKeys
+        case .consistency: .consistency
         case .feed: .feed
         case .findAttempts: .findAttempts
         case .showSubject: .showSubject
@@ -95,6 +103,7 @@ package enum Route: Hashable, Sendable {
 package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case openAttempt, showAttempt, callback, platformCallback, timeline
     case inboundCallback, feed, findAttempts, showSubject, unlockSubject
+    case evidence, checkpoint, checkpointKeys, consistency
     case webhooks, replayWebhook, pauseWebhook, resumeWebhook, discardDeadLetters
     case cluster, handOver, readmit, rebuild, finishUpgrade, proofKeys
     case beginBackup, showBackup, endBackup, backupFile, backupLog
@@ -108,6 +117,10 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .callback: "callback"
         case .platformCallback: "platform_callback"
         case .timeline: "timeline"
+        case .evidence: "evidence"
+        case .checkpoint: "checkpoint"
+        case .checkpointKeys: "checkpoint_keys"
+        case .consistency: "consistency"
         case .feed: "feed"
         case .findAttempts: "find_attempts"
         case .showSubject: "show_subject"
@@ -149,7 +162,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .platformCallback, .inboundCallback: ["GET", "POST"]
         case .showAttempt, .timeline, .cluster, .showBackup, .backupFile, .backupLog, .livez,
             .readyz, .routez, .metrics, .proofKeys, .feed, .findAttempts, .showSubject, .webhooks,
-            .console, .consoleFile:
+            .console, .consoleFile, .evidence, .checkpoint, .checkpointKeys, .consistency:
             ["GET"]
         }
     }
@@ -161,6 +174,10 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .callback: "/v1/attempts/{attempt}/callbacks"
         case .platformCallback: "/v1/callbacks/{provider}/{attempt}"
         case .timeline: "/v1/attempts/{attempt}/timeline"
+        case .evidence: "/v1/attempts/{attempt}/evidence"
+        case .checkpoint: "/v1/checkpoint"
+        case .checkpointKeys: "/v1/checkpoint/keys"
+        case .consistency: "/v1/checkpoint/consistency"
         case .feed: "/v1/feed"
         case .findAttempts: "/v1/attempts"
         case .showSubject: "/v1/subjects/{subject}"
@@ -196,14 +213,15 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .openAttempt: [.open]
         // The body's event says which.
         case .callback: [.report, .decide]
-        case .showAttempt, .timeline, .cluster, .feed, .findAttempts, .showSubject, .webhooks:
+        case .showAttempt, .timeline, .cluster, .feed, .findAttempts, .showSubject, .webhooks,
+            .evidence, .checkpoint, .consistency:
             [.read]
         case .handOver, .readmit, .rebuild, .beginBackup, .showBackup, .endBackup, .backupFile,
             .backupLog, .finishUpgrade, .unlockSubject, .replayWebhook, .pauseWebhook,
             .resumeWebhook, .discardDeadLetters:
             [.operate]
         case .platformCallback, .inboundCallback, .livez, .readyz, .routez, .metrics, .proofKeys,
-            .console, .consoleFile:
+            .console, .consoleFile, .checkpointKeys:
             []
         }
     }
@@ -211,7 +229,8 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     /// Whether a request may limit how long it is held.
     var takesHoldLimit: Bool {
         switch self {
-        case .openAttempt, .callback, .showAttempt, .timeline, .feed, .findAttempts, .showSubject:
+        case .openAttempt, .callback, .showAttempt, .timeline, .feed, .findAttempts, .showSubject,
+            .evidence, .checkpoint, .consistency:
             true
         default: false
         }
@@ -295,6 +314,13 @@ extension Route {
             case "readmit": return fixed(.readmit, method, .post)
             case "rebuild": return fixed(.rebuild, method, .post)
             case "upgrade": return fixed(.finishUpgrade, method, .post)
+            default: return .unknown
+            }
+        case "checkpoint" where !path.hasSuffixSlash:
+            switch rest {
+            case "": return fixed(.checkpoint, method, .get)
+            case "keys": return fixed(.checkpointKeys, method, .get)
+            case "consistency": return fixed(.consistency, method, .get)
             default: return .unknown
             }
         case "feed" where rest.isEmpty && !path.hasSuffixSlash: return fixed(.feed, method, .get)
@@ -391,6 +417,9 @@ extension Route {
         case "timeline":
             guard method == .get else { return .wrongMethod(allow: "GET") }
             return attempt(encoded) { .timeline($0) }
+        case "evidence":
+            guard method == .get else { return .wrongMethod(allow: "GET") }
+            return attempt(encoded) { .evidence($0) }
         default: return .unknown
         }
     }

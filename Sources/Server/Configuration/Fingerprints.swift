@@ -63,7 +63,8 @@ extension Secrets {
         }
         for section in sections {
             guard case .object(let members) = section.value else { continue }
-            for member in members {
+            // Each node has keys of its own.
+            for member in members where section.name != "evidence" || member.name != "node_keys" {
                 values["secrets.\(section.name).\(member.name)"] = member.value.canonical
             }
         }

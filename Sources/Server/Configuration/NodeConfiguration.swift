@@ -163,7 +163,14 @@ extension NodeConfiguration {
         let unsigned = secrets.signingKeys.isEmpty ? flows.filter(\.hasProof) : []
         let now = WallTime(milliseconds: Clock.wallMilliseconds())
         let clients = secrets.clients.flatMap { $0.warnings(flows: flows.map(\.name), at: now) }
-        return warnings.map(\.description) + clients.map { "\(secretsFile): \($0)" }
+        let isPartial = !secrets.evidence.isEmpty && secrets.evidence.keys(for: self) == nil
+        let evidence =
+            isPartial
+            ? [
+                "evidence: needs cluster_keys and node_keys.\(node.number); until then this node signs nothing"
+            ]
+            : []
+        return warnings.map(\.description) + (clients + evidence).map { "\(secretsFile): \($0)" }
             + unsigned.map {
                 "\(source): flows.\($0.name).proof: needs signing_keys in \(secretsFile); "
                     + "until then this flow cannot open attempts"

@@ -30,6 +30,7 @@ extension Secrets {
         for seed in seeds { seen.note(seed.text, at: seed.path) }
         signingKeys = seeds.compactMap { SecretText.keyBytes($0.text) }.map { Secret(bytes: $0) }
 
+        evidence = EvidenceSeeds(fields.object("evidence"), &seen)
         providers = Secrets.readProviders(fields.object("providers"), &seen)
         webhooks = Secrets.readWebhooks(fields.object("webhooks"), &seen)
         fields.close()

@@ -9,6 +9,7 @@ package struct Secrets: Sendable, CustomStringConvertible, CustomReflectable {
     package var digestKey: Secret
     /// Ed25519 seeds for proofs; the first one signs for new attempts.
     package var signingKeys: [Secret]
+    var evidence: EvidenceSeeds
     /// The platforms whose secrets are configured, by name.
     package var providers: [String: any Provider] = [:]
     /// By endpoint name.

@@ -1,4 +1,3 @@
-import Digest
 import HTTP
 import Raft
 import Replica
@@ -14,9 +13,7 @@ extension NodeLoop {
 
     /// Set whenever a query of the feed has been answered from the state.
     private var feedOrigin: String {
-        let number = replica.machine.feed.origin ?? 0
-        let bytes = (0..<8).map { UInt8(truncatingIfNeeded: number >> UInt64(56 - 8 * $0)) }
-        return "verdict/\(configuration.cluster)/\(Hex.string(bytes))"
+        replica.machine.feed.originText(cluster: configuration.cluster)
     }
 
     func serveFeed(_ request: Request, _ exchange: Exchange) throws(Problem) {

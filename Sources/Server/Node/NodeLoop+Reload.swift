@@ -1,4 +1,5 @@
 import Providers
+import Replica
 
 /// `SIGHUP`: the secrets and the certificates are each replaced whole or not at all.
 extension NodeLoop {
@@ -88,6 +89,7 @@ extension NodeLoop {
             secrets = fresh
             authorizer = Authorizer(fresh)
             signer = ProofSigner(issuer: configuration.cluster, seeds: fresh.signingKeys)
+            replica.useEvidenceKeys(fresh.evidence.keys(for: configuration))
             log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
             return true
         } catch {

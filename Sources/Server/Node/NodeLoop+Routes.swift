@@ -60,6 +60,11 @@ extension NodeLoop {
             case .platformCallback(let name, let attempt):
                 try servePlatform(name, attempt, request, exchange)
             case .inboundCallback(let name): try serveInbound(name, request, exchange)
+            case .evidence(let attempt):
+                serveEvidence(.file(attempt, flows: exchange.client?.flows), exchange)
+            case .checkpoint: serveEvidence(.checkpoint, exchange)
+            case .checkpointKeys: serveEvidence(.keys, exchange)
+            case .consistency: serveEvidence(try EvidenceQuery(consistency: request), exchange)
             case .feed: try serveFeed(request, exchange)
             case .findAttempts: try findAttempts(request, exchange)
             case .showSubject(let subject): try showSubject(subject, exchange)

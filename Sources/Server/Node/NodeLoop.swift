@@ -79,6 +79,7 @@ final class NodeLoop {
         self.mailbox = mailbox
         self.disk = disk
         let incarnation = replica.configuration.incarnation
+        replica.useEvidenceKeys(secrets.evidence.keys(for: configuration))
         self.replica = replica
         self.now = now
         self.wall = WallTime(milliseconds: Clock.wallMilliseconds())

@@ -23,13 +23,22 @@ package struct Salt: Hashable, Sendable {
 }
 
 extension AttemptRecord {
-    /// Binds a feed item to the subject, the variables and the timeline so far; call it at the decision.
-    ///
-    /// Published leaves depend on this encoding, so it must never change. It leaves out repeat counts, which change
-    /// later, and everything derived from digits.
+    /// Binds a feed item to the subject, the variables and the timeline up to the decision.
     var commitment: [UInt8] {
         // Without a salt the hash would reveal the subject.
         guard level > .one else { return [UInt8](repeating: 0, count: SHA256.byteCount) }
+        return SHA256.hash(of: committedBytes)
+    }
+
+    /// What the commitment hashes; `ProvedTimeline` decodes it.
+    ///
+    /// Published leaves depend on this encoding, so it must never change. It leaves out repeat counts, which change
+    /// later, and everything derived from digits.
+    var committedBytes: [UInt8] {
+        // A deadline passes before its entry's callback is recorded.
+        let count =
+            verdict?.callback.map { $0 + 1 }
+            ?? callbacks.count { line in verdict.map { line.index < $0.moment.index } ?? true }
         var bytes: [UInt8] = []
         bytes.reserveCapacity(128 + 192 * callbacks.count)
         salt.encode(into: &bytes)
@@ -37,10 +46,10 @@ extension AttemptRecord {
         bytes.append(variables)
         bytes.append(optionalText: verifiedCall)
         bytes.append(committed: opened, origin)
-        bytes.append(varint: UInt64(callbacks.count))
+        bytes.append(varint: UInt64(count))
         let lines = callbacks.span
-        for at in lines.indices { lines[at].commit(into: &bytes) }
-        return SHA256.hash(of: bytes)
+        for at in 0..<count { lines[at].commit(into: &bytes) }
+        return bytes
     }
 }
 

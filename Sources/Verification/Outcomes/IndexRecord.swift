@@ -40,7 +40,9 @@ struct IndexRecord: Sendable {
         switch kind {
         case .subject: _ = try SubjectRecord(from: &reader)
         case .call: _ = try CallAttempts(from: &reader)
-        case .feedPage: while reader.remaining > 0 { _ = try FeedEntry(from: &reader) }
+        case .feedPage:
+            _ = try FeedPageHead(from: &reader)
+            while reader.remaining > 0 { _ = try FeedEntry(from: &reader) }
         }
         guard reader.remaining == 0 else { throw .trailingBytes(reader.remaining) }
     }

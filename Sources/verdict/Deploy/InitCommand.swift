@@ -113,7 +113,7 @@ private struct DeploymentPlan {
                 NewFile(path: "\(own)/ca.pem", text: authority.identity.certificate.pem),
                 NewFile(
                     path: "\(own)/secrets.json5",
-                    text: secrets.document(providers: nil),
+                    text: secrets.document(nodes: [node.number], providers: nil),
                     isSecret: true
                 ),
                 NewFile(path: "\(own)/verdict.json5", text: configuration(of: node)),
