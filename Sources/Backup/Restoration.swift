@@ -158,6 +158,7 @@ package struct Restoration: Sendable {
                 if entry.kind == .command {
                     entry.payload = Command.forgettingAdmission(entry.payload)
                 }
+                if entry.kind == .configuration { (entry.kind, entry.payload) = (.noop, []) }
                 guard let entries = batch.add(entry, limit: Self.writeCost) else { return }
                 try writer.write(entries, &disk)
             }

@@ -61,6 +61,8 @@ package struct DirectoryIdentity: Hashable, Sendable {
     package var level: UInt8 = 1
     /// All members, sorted by number, as far as they have been met.
     package var members: [MemberRecord]
+    /// The newest membership that is known to be committed; `nil` while the founding list stands.
+    package var membership: Membership?
 
     package init(
         cluster: String,
@@ -98,8 +100,8 @@ package struct DirectoryIdentity: Hashable, Sendable {
 extension DirectoryIdentity {
     /// Whether others may count on this directory as one of just these members.
     ///
-    /// They do as soon as it has met them all, since each forms the cluster when it hears so. From then on the list
-    /// stays as it is: majorities of two lists need not have a node in common, and what one of them decided the other
+    /// They do as soon as it has met them all, since each forms the cluster when it hears so. From then on only the
+    /// log changes the list: majorities of two lists need not have a node in common, and what one of them decided the other
     /// would not know.
     package var hasSettledMembers: Bool {
         isFormed || wasFormed || members.count > 1 && members.allSatisfy(\.isMet)
@@ -108,6 +110,20 @@ extension DirectoryIdentity {
     /// Makes the list that of these nodes, in order of their numbers.
     package mutating func expect(_ nodes: [NodeID]) {
         members = nodes.map { self[member: $0] ?? .unmet($0) }
+    }
+
+    /// Makes the list that of a committed membership.
+    package mutating func adopt(_ new: Membership) {
+        membership = new
+        level = max(level, 2)
+        members = new.members.map { member in
+            let directory = DirectoryID(
+                high: UInt64(member.directory >> 64),
+                low: UInt64(truncatingIfNeeded: member.directory)
+            )
+            return self[member: member.node]
+                ?? MemberRecord(node: member.node, directory: directory, admittedAt: member.addedAt)
+        }
     }
 
     /// Refuses to be the directory of another node, of another cluster, or of one with other members.
@@ -123,7 +139,7 @@ extension DirectoryIdentity {
             throw .otherNode(file: file, found: node, expected: configuration.node)
         }
         let found = members.map(\.node)
-        guard found == expected || !hasSettledMembers else {
+        guard found == expected || !hasSettledMembers || membership != nil else {
             throw .otherMembers(file: file, found: found, expected: expected)
         }
     }

@@ -139,6 +139,10 @@ package struct IdentityFile: Sendable {
             bytes.append(littleEndian: member.promisedEntry.term.number)
             bytes.append(littleEndian: member.promisedEntry.index.number)
         }
+        if let membership = identity.membership?.encoded {
+            bytes.append(littleEndian: UInt32(membership.count))
+            bytes.append(contentsOf: membership)
+        }
         bytes.append(zeroes: Self.slotSize - 4 - bytes.count)
         bytes.append(littleEndian: CRC32C.checksum(of: bytes, in: 0..<bytes.count))
         return bytes
@@ -200,6 +204,11 @@ package struct IdentityFile: Sendable {
             )
             identity.members.append(record)
         }
+        let end = Self.membersAt + count * Self.memberSize
+        guard end < checked.upperBound - 4, bytes.uint32(at: end) > 0 else { return }
+        let encoded = bytes[(end + 4)...].prefix(Int(bytes.uint32(at: end)))
+        guard let membership = Membership(decoding: Array(encoded)) else { return nil }
+        identity.membership = membership
     }
 }
 
@@ -250,7 +259,8 @@ extension IdentityFile {
     ///
     /// `members` are sorted; `fresh` is a number that was just drawn, for a directory that has none of its own; `place`
     /// tells this directory from a copy of it, 0 if it is not known; `hasLog` says that a log was found in it, and
-    /// `level` is the feature level of what was found.
+    /// `level` is the feature level of what was found. `membership`, if the cluster has changed its members, takes the
+    /// place of `members`; `isSoleVoter` then says that no other node votes or may be about to.
     ///
     /// - Returns: the file, how the directory came to be what it is, and what was damaged.
     /// - Throws: `JournalError` if it is another node's, another cluster's or one's with other members, or the disk fails.
@@ -262,7 +272,9 @@ extension IdentityFile {
         place: UInt64,
         run: UInt64,
         hasLog: Bool,
-        level: UInt8 = 1
+        level: UInt8 = 1,
+        membership: Membership? = nil,
+        isSoleVoter: Bool? = nil
     ) throws(JournalError) -> (file: IdentityFile, origin: DirectoryOrigin, damage: String?) {
         let found = try load(from: &disk)
         var file: IdentityFile
@@ -295,9 +307,9 @@ extension IdentityFile {
             file = IdentityFile(new)
         }
         file.identity.level = max(level, found.file?.identity.level ?? 1)
-        file.identity.expect(members)
+        if let membership { file.identity.adopt(membership) } else { file.identity.expect(members) }
         // Alone, there is nobody who could know better.
-        if members == [configuration.node] {
+        if isSoleVoter ?? (members == [configuration.node]) {
             file.identity.isFormed = true
             file.identity.repairingThrough = nil
             file.identity.restoredThrough = nil

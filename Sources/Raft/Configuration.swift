@@ -1,6 +1,7 @@
 /// Settings of a `RaftNode` that do not change while it runs.
 package struct RaftConfiguration: Sendable {
     package var node: NodeID
+    /// The newest one that is known to be committed at start-up.
     package var membership: Membership
     /// An election starts after a silence drawn at random from one to two of these.
     package var electionTimeout: Duration = .milliseconds(1000)

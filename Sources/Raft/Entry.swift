@@ -29,7 +29,7 @@ package struct Entry: Hashable, Sendable {
         case noop = 0
         /// A payload of the state machine.
         case command = 1
-        /// A membership; reserved for membership changes.
+        /// A `Membership`, which takes effect when it is appended.
         case configuration = 2
         /// Raises the cluster's feature level to the payload's one byte.
         ///
@@ -119,20 +119,4 @@ package struct LogWrite: Hashable, Sendable {
         self.entries = entries
         self.hardState = hardState
     }
-}
-
-/// Who takes part.
-///
-/// Voters and learners are kept sorted, so that no order depends on hashing.
-package struct Membership: Hashable, Sendable {
-    package private(set) var voters: [NodeID]
-    package private(set) var learners: [NodeID]
-
-    package init(voters: [NodeID], learners: [NodeID] = []) {
-        self.voters = voters.sorted()
-        self.learners = learners.sorted()
-    }
-    /// The smallest number of voters that is a majority.
-    package var quorum: Int { voters.count / 2 + 1 }
-    package func isVoter(_ node: NodeID) -> Bool { voters.contains(node) }
 }

@@ -10,7 +10,9 @@ package struct Progress {
     }
 
     package let node: NodeID
-    package let isVoter: Bool
+    package internal(set) var isVoter = false
+    /// False while its removal is pending; it is never sent that entry, with which its longer log could block elections.
+    var isMember = true
     package internal(set) var state = State.probe
     /// The next entry to send.
     package internal(set) var nextIndex = LogIndex(1)
@@ -54,9 +56,8 @@ package struct Progress {
     /// A voter whose disk and whose word count.
     package var counts: Bool { isVoter && repair == 0 }
 
-    init(node: NodeID, isVoter: Bool, at now: Instant) {
+    init(node: NodeID, at now: Instant) {
         self.node = node
-        self.isVoter = isVoter
         self.lastReply = now
     }
 

@@ -102,6 +102,7 @@ extension RaftNode {
         }
     }
 
+    /// Any peer is answered, by a learner too: the asker's log may have a newer membership (§4.1).
     mutating func receivedPreVote(
         _ request: VoteRequest,
         from peer: Int,
@@ -109,10 +110,6 @@ extension RaftNode {
         at now: Instant,
         into actions: inout [Action]
     ) {
-        guard peers[peer].isVoter, isVoter else {
-            droppedMessages += 1
-            return
-        }
         let grant =
             term > currentTerm && isUpToDate(request) && !hasLiveLeader(at: now)
             && !isDiskStuck && mayVote
@@ -156,10 +153,6 @@ extension RaftNode {
         at now: Instant,
         into actions: inout [Action]
     ) {
-        guard peers[peer].isVoter, isVoter else {
-            droppedMessages += 1
-            return
-        }
         let candidate = peerIDs[peer]
         if term > currentTerm {
             // Not even the term is taken over while a leader lives.

@@ -7,15 +7,11 @@ extension RaftNode {
         into actions: inout [Action]
     ) {
         let sender = peerIDs[peer]
-        guard term >= currentTerm, peers[peer].isVoter else {
-            if peers[peer].isVoter {
-                // The reply carries the current term, in which the old term's round could confirm a read.
-                var stale = append
-                stale.readRound = 0
-                reject(stale, hint: .zero, from: sender, into: &actions)
-            } else {
-                droppedMessages += 1
-            }
+        guard term >= currentTerm else {
+            // The reply carries the current term, in which the old term's round could confirm a read.
+            var stale = append
+            stale.readRound = 0
+            reject(stale, hint: .zero, from: sender, into: &actions)
             return
         }
         if term == currentTerm {
@@ -49,7 +45,7 @@ extension RaftNode {
             return
         }
         let entries = entriesWithRoom(append.entries)
-        guard take(entries, from: sender) else {
+        guard take(entries, from: sender, at: now) else {
             droppedMessages += 1
             return
         }
@@ -102,7 +98,7 @@ extension RaftNode {
     /// old one that overtook, or was overtaken by, its successors.
     ///
     /// - Returns: false if their time runs back behind the log's: no correct leader sends that.
-    private mutating func take(_ entries: [Entry], from sender: NodeID) -> Bool {
+    private mutating func take(_ entries: [Entry], from sender: NodeID, at now: Instant) -> Bool {
         var known = 0
         while known < entries.count, log.term(at: entries[known].index) == entries[known].term {
             known += 1
@@ -121,8 +117,12 @@ extension RaftNode {
             )
             log.truncate(after: first.index.previous)
             writes.truncate(after: first.index.previous)
+            noteTruncated(after: first.index.previous, at: now)
         }
         for position in known..<entries.count { log.append(entries[position]) }
+        for position in known..<entries.count where entries[position].kind == .configuration {
+            noteAppended(entries[position], at: now)
+        }
         writes.append(contentsOf: known == 0 ? entries : Array(entries[known...]))
         return true
     }

@@ -1,6 +1,8 @@
 extension RaftNode {
     /// Whether followers may infer commits while this node leads.
-    var allowsInference: Bool { configuration.commitInference && isPairQuorum }
+    var allowsInference: Bool {
+        configuration.commitInference && isPairQuorum && !isMembershipPending
+    }
 
     /// A follower and its leader are a quorum, and there is somebody else to be spared.
     private var isPairQuorum: Bool { membership.voters.count == 3 }

@@ -9,6 +9,7 @@ extension RaftNode {
         endTransfer(succeeded: false, into: &actions)
         officeSince = now
         hasQuorum = true
+        hasAllowedInference = false
         heartbeatDeadline = now.advanced(nanoseconds: heartbeatNanoseconds)
         let next = lastIndex.next
         for peer in peers.indices {
@@ -29,7 +30,7 @@ extension RaftNode {
         }
         clock = LogClock(after: log.lastTime, at: now)
         // No wall clock takes part: the entry is as old as the one before it.
-        appendAsLeader(kind: .noop, payload: [], time: log.lastTime)
+        appendAsLeader(kind: .noop, payload: [], time: log.lastTime, at: now)
     }
 
     /// Takes payloads into the log, all or none.
@@ -52,7 +53,9 @@ extension RaftNode {
         let time = clock.stamp(wall: wall, at: now)
         invariant(time >= log.lastTime, "time \(time) after \(log.lastTime)")
         writes.reserve(payloads.count)
-        for payload in payloads { appendAsLeader(kind: kind, payload: payload, time: time) }
+        for payload in payloads {
+            appendAsLeader(kind: kind, payload: payload, time: time, at: now)
+        }
         finish(at: now, into: &actions)
         return nil
     }
@@ -79,7 +82,12 @@ extension RaftNode {
     /// With less room than this, in bytes, nothing is proposed: a small entry takes about as much.
     package static let leastRoom = 1024
 
-    private mutating func appendAsLeader(kind: Entry.Kind, payload: [UInt8], time: Timestamp) {
+    private mutating func appendAsLeader(
+        kind: Entry.Kind,
+        payload: [UInt8],
+        time: Timestamp,
+        at now: Instant
+    ) {
         let entry = Entry(
             id: EntryID(term: currentTerm, index: lastIndex.next),
             time: time,
@@ -89,6 +97,7 @@ extension RaftNode {
         log.append(entry)
         writes.append(entry)
         uncommittedBytes += entry.cost
+        if kind == .configuration { noteAppended(entry, at: now) }
     }
 
     /// Ends each call of a leader: counts, then sends what became possible.

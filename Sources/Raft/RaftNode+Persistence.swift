@@ -70,7 +70,8 @@ extension Message {
             var time = Timestamp.zero
             for entry in append.entries {
                 guard entry.index == last.index.next, entry.term >= last.term,
-                    entry.term > .zero, entry.time >= time
+                    entry.term > .zero, entry.time >= time,
+                    entry.kind != .configuration || entry.membership != nil
                 else { return false }
                 last = entry.id
                 time = entry.time

@@ -43,7 +43,7 @@ extension RaftNode {
         }
         swap(&reads.waiting, &reads.confirming)
         // A follower may have told its client of any entry of this log, as far as it goes now.
-        reads.index = allowsInference ? lastIndex : commitIndex
+        reads.index = allowsInference || hasAllowedInference ? lastIndex : commitIndex
         beginRound(into: &actions)
         reads.round = readRound
     }

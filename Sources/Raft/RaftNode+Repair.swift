@@ -45,15 +45,18 @@ extension RaftNode {
         membership.quorum == membership.voters.count
     }
 
+    /// Corruption can take a log back to a time of two voters, so the exceptions for two need a membership that never changed.
+    private var votesInRepair: Bool { needsEveryVoter && membership.index == .zero && isRepairing }
+
     /// May give its vote, which it has not forgotten.
-    var mayVote: Bool { !isSilent || needsEveryVoter && isRepairing && !isBarred }
+    var mayVote: Bool { !isSilent || votesInRepair && !isBarred }
 
     /// Whether a candidate's log lacks nothing that may be committed, as far as this node has to see to that (§3.6.1).
     ///
     /// Where every voter is needed, one in repair has not: only whoever is whole campaigns, and what is not on a whole
     /// disk was never committed, though the log here may end in it.
     func isUpToDate(_ request: VoteRequest) -> Bool {
-        needsEveryVoter && isRepairing || request.lastEntry >= log.lastID
+        votesInRepair || request.lastEntry >= log.lastID
     }
 
     /// May stand for election.
@@ -165,7 +168,7 @@ extension RaftNode {
     mutating func endRepairIfWhole(at now: Instant, into actions: inout [Action]) {
         guard !isBarred, let target = repair.target, let leader,
             target <= min(matched, durableIndex), target >= repair.through,
-            log.term(at: target) == currentTerm
+            commitIndex >= repair.through, log.term(at: target) == currentTerm
         else { return }
         actions.append(.repaired(through: target))
         isRepairing = false

@@ -2,6 +2,7 @@ extension RaftNode {
     /// Sends a member what it lacks, as far as flow control lets it, or else the commit index if
     /// that moved.
     mutating func replicate(to peer: Int, at now: Instant, into actions: inout [Action]) {
+        guard peers[peer].isMember else { return }
         if peers[peer].state == .probe {
             if !peers[peer].probeSent, !peers[peer].isFull { probe(peer, into: &actions) }
             return
@@ -85,6 +86,7 @@ extension RaftNode {
         to peer: Int,
         into actions: inout [Action]
     ) {
+        guard peers[peer].isMember else { return }
         let previous = peers[peer].nextIndex.previous
         guard let term = log.term(at: previous) else {
             invariant(false, "\(peerIDs[peer]) was sent \(previous), the log ends at \(lastIndex)")
@@ -92,13 +94,15 @@ extension RaftNode {
         }
         peers[peer].sentCommit = commitIndex
         peers[peer].sentDurable = durableIndex
+        let mayInfer = allowsInference && peers[peer].isVoter
+        if mayInfer { hasAllowedInference = true }
         send(
             .appendEntries(
                 AppendEntries(
                     previous: EntryID(term: term, index: previous),
                     leaderCommit: commitIndex,
                     leaderDurable: durableIndex,
-                    allowsInference: allowsInference,
+                    allowsInference: mayInfer,
                     readRound: readRound,
                     entries: entries,
                     repair: peers[peer].repair

@@ -5,8 +5,12 @@
 /// *Consensus: Bridging Theory and Practice*, 2014; section numbers in this module are its).
 package struct RaftNode: ~Copyable {
     package let configuration: RaftConfiguration
-    /// The cluster's members; `configuration.membership` is read only at start-up.
-    package let membership: Membership
+    /// The newest configuration in the log, committed or not, unless a newer one is known to be committed.
+    package internal(set) var membership: Membership
+    /// The newest one that is known to be committed; it starts as `configuration.membership`.
+    package internal(set) var committedMembership: Membership
+    /// Grows whenever either changes.
+    package internal(set) var membershipVersion: UInt64 = 0
     package internal(set) var role: Role
     package internal(set) var currentTerm: Term
     package internal(set) var votedFor: NodeID?
@@ -85,9 +89,11 @@ package struct RaftNode: ~Copyable {
     package var hasHeirs: Bool {
         peers.count { $0.counts } >= membership.quorum
     }
-    var peers: [Progress]
-    let peerIDs: [NodeID]
-    let isVoter: Bool
+    var peers: [Progress] = []
+    var peerIDs: [NodeID] = []
+    var isVoter: Bool
+    /// Followers may have inferred commits in this leader's term, whatever the membership is by now.
+    var hasAllowedInference = false
     var heartbeatDeadline: Instant
     var officeSince: Instant
     var clock: LogClock
@@ -123,6 +129,7 @@ package struct RaftNode: ~Copyable {
         let members = configuration.membership
         self.configuration = configuration
         membership = members
+        committedMembership = members
         isVoter = members.isVoter(configuration.node)
         // In local variables: the optimizer of Swift 6.3 destroys properties that were never set if one
         // of them is changed in a branch before all are.
@@ -149,16 +156,19 @@ package struct RaftNode: ~Copyable {
         invariant(electionTimeout > 0, "no election time-out")
         invariant(heartbeat > 0, "no heartbeat interval")
         timing = ElectionTiming(electionTimeout: electionTimeout, heartbeat: heartbeat)
-        peers = (members.voters + members.learners).filter { $0 != configuration.node }
-            .map { Progress(node: $0, isVoter: members.isVoter($0), at: now) }
-        peerIDs = peers.map(\.node)
         leaderHeard = now
         heartbeatDeadline = now
         officeSince = now
         clock = LogClock(after: .zero, at: now)
         electionDeadline = now
+        membershipChanged(at: now)
+        for entry in recovered.tail where entry.kind == .configuration {
+            noteAppended(entry, at: now)
+        }
+        noteCommitIndex()
+        announcedRole.role = role
         // Alone, there is nobody to wait for.
-        if members.quorum > 1 { resetElectionDeadline(at: now) }
+        if membership.quorum > 1 { resetElectionDeadline(at: now) }
     }
 
     /// Whether an entry is known to be committed, with this term.
@@ -364,5 +374,6 @@ package struct RaftNode: ~Copyable {
             }
         }
         commitIndex = index
+        noteCommitIndex()
     }
 }

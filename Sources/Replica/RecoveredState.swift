@@ -25,6 +25,8 @@ struct RecoveredState: ~Copyable {
     var hasDiffered = false
     /// An operator wanted another one before this start, which has none yet.
     var isGivenUp = false
+    /// That of the checkpoint, or of a committed entry after it.
+    var membership: Membership?
     var journal: LogJournal
     var machine: StateMachine
 }
@@ -161,12 +163,16 @@ extension RecoveredState {
         let known =
             configuration.isAlone && store.manifest == nil
             ? try StateStore.entrySetAside(on: &disk) : nil
+        var membership = try? store.manifest.flatMap {
+            Membership(decoding: try $0.state().membership)
+        }
         let recovered = try LogJournal.recover(
             from: &disk,
             configuration: journal,
             after: checkpoint,
             through: known
         ) { entry in
+            if entry.kind == .configuration { membership = entry.membership ?? membership }
             guard stateFault == nil,
                 !configuration.state.isMuch(bytes: bytes, attempts: machine.dirtyCount)
             else { return }
@@ -201,6 +207,7 @@ extension RecoveredState {
             damage: logDamage,
             stateFault: stateFault,
             stateDamage: stateDamage,
+            membership: membership,
             journal: recovered.takeJournal(),
             machine: machine
         )

@@ -48,8 +48,8 @@ package struct ReplicaConfiguration: Sendable {
 
     /// Whether the state as of an entry is sooner fetched from others than made from the log.
     func isLong(_ index: LogIndex) -> Bool { index.number >= snapshotLag }
-    /// There are no others.
-    var isAlone: Bool { raft.membership.voters.count < 2 }
+    /// No other node votes, as far as is known at start-up.
+    var isAlone: Bool { raft.membership.voters == [raft.node] }
 
     /// Settings of the state store: when checkpoints are made and what stays in memory.
     package struct StateSettings: Sendable {

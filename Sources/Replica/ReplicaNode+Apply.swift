@@ -138,6 +138,7 @@ extension StateMachine {
 
     /// Applies an entry that carries no command.
     package mutating func applyControl(_ entry: Entry, at index: EntryIndex, time: LogTime) {
+        if entry.kind == .configuration { membership = entry.payload }
         guard let level = entry.activatedLevel else { return applyNothing(at: index, time: time) }
         activate(level, at: index, time: time)
     }

@@ -110,7 +110,11 @@ package struct ReplicaNode: ~Copyable {
         at now: Instant
     ) throws(JournalError) {
         try RestoreMark.check(&disk)
-        try MemberRegistry.check(&disk, configuration)
+        var configuration = configuration
+        let seeds = configuration.raft.membership.nodes
+        if let known = try MemberRegistry.check(&disk, configuration) {
+            configuration.raft.membership = known
+        }
         let foundIntake = try ReplicaNode.recoverIntake(from: &disk, configuration)
         output.notices += foundIntake.notices
         var intake = foundIntake.intake
@@ -119,13 +123,18 @@ package struct ReplicaNode: ~Copyable {
         for damage in start.damage { output.notices.append(.logDamaged(damage)) }
         if let reason = start.setAside { output.notices.append(.checkpointSetAside(reason)) }
         let log = start.log
+        if let logged = start.membership, logged.index > configuration.raft.membership.index {
+            configuration.raft.membership = logged
+        }
         var registry: MemberRegistry?
         if let identity = configuration.identity {
             let opened = try MemberRegistry.open(
                 on: &disk,
                 configuration,
                 identity,
+                seeds: seeds,
                 hasLog: log.lastIndex > .zero || log.hardState.currentTerm > .zero,
+                isSoleVoter: configuration.isSoleVoter(with: log.tail),
                 level: max(start.machine.level, ReplicaNode.highestActivation(in: log.tail) ?? .one)
             )
             registry = opened.registry
@@ -158,7 +167,7 @@ package struct ReplicaNode: ~Copyable {
         self.intakeReadings = intake.unread.map(IntakeReading.init)
         self.proposer = Proposer(configuration, at: now)
         self.reads = ReadTable(incarnation: configuration.incarnation)
-        self.peers = PeerSet(configuration.raft, at: now)
+        self.peers = PeerSet(raft, at: now)
         self.placement = Placement(policy: PlacementPolicy(configuration.placement ?? .init()))
         self.activation = Activation(
             isFounder: log.lastIndex == .zero
@@ -170,6 +179,7 @@ package struct ReplicaNode: ~Copyable {
         self.nextNotesAt = now.advanced(by: ReplicaNode.notesInterval)
         self.comparison = WantedComparison(wantedSince: now, wantedUntil: now, holdsUntil: now)
         self.nextDigestAt = configuration.digestInterval.map { now.advanced(by: $0) } ?? now
+        self.registry?.adopt(raft.committedMembership)
         noteMismatch(isFromLogAlone: start.isFromLogAlone, at: now)
         let skipped = start.stateFault == nil ? nil : store.manifest?.entry.index
         raft.applied(through: max(appliedIndex, skipped ?? .zero))
@@ -336,8 +346,9 @@ package struct ReplicaNode: ~Copyable {
 
     /// Carries out what the core asked for.
     mutating func settle(at now: Instant) {
-        guard !actions.isEmpty else { return refreshRoom() }
-        var doMembersChange = false
+        var doMembersChange = peers.version != raft.membershipVersion
+        guard !actions.isEmpty || doMembersChange else { return refreshRoom() }
+        if doMembersChange { followMembership() }
         var i = 0
         while i < actions.count {
             switch actions[i] {

@@ -6,11 +6,11 @@ private import Reactor
 private import Replica
 private import Verification
 
-/// Runs a node until it is told to stop.
+/// Runs a node until it is told to stop; one that `joins` founds no cluster, and waits to be added to one.
 ///
 /// - Returns: the process's exit status: 0 after an orderly stop, 1 if the node could not go on,
 ///   2 for a bad configuration.
-package func serve(configurationAt path: String) -> Int32 {
+package func serve(configurationAt path: String, joins: Bool = false) -> Int32 {
     guard HMACKey.passesSelfTest() else {
         writeToStandardError(
             "OpenSSL failed the HMAC self-test, so correct codes would be rejected; upgrade libcrypto\n"
@@ -59,7 +59,7 @@ package func serve(configurationAt path: String) -> Int32 {
     var history = MetricsHistory()
     do {
         while true {
-            let ending = try run(configuration, &secrets, tls, &history, log)
+            let ending = try run(configuration, joins: joins, &secrets, tls, &history, log)
             if let status = ending.exitStatus { return status }
         }
     } catch {
@@ -88,6 +88,7 @@ private func advice(on error: any Error, _ configuration: NodeConfiguration) -> 
 
 private func run(
     _ configuration: NodeConfiguration,
+    joins: Bool,
     _ secrets: inout Secrets,
     _ tls: NodeTLS,
     _ history: inout MetricsHistory,
@@ -117,7 +118,12 @@ private func run(
     let now = Instant(nanoseconds: Clock.monotonic())
     let replica = try ReplicaNode(
         recovering: &patient,
-        configuration: replicaConfiguration(configuration, secrets, place: directory.place),
+        configuration: replicaConfiguration(
+            configuration,
+            secrets,
+            joins: joins,
+            place: directory.place
+        ),
         at: now
     )
     // It has files of the state open, which would keep their room when they are removed.
@@ -240,11 +246,14 @@ private func hasKey(
 private func replicaConfiguration(
     _ configuration: NodeConfiguration,
     _ secrets: Secrets,
+    joins: Bool,
     place: UInt64
 ) -> ReplicaConfiguration {
     var raft = RaftConfiguration(
         node: configuration.node,
-        membership: Membership(voters: configuration.peers.map(\.node)),
+        membership: Membership(
+            configuration.peers.map { Member($0, isVoter: !joins || $0.node != configuration.node) }
+        ),
         seed: randomNumber()
     )
     raft.electionTimeout = configuration.timers.electionTimeout

@@ -34,15 +34,15 @@ extension ClusterChecker {
         }
         leaders[term] = node
         let own = replica.node
-        var voters = 1
+        var voters = [node]
         for voter in records.indices where voter != node {
             let vote = Vote(node: voter, term: term)
-            if votes[vote] == own || formerVotes[vote] == own { voters += 1 }
+            if votes[vote] == own || formerVotes[vote] == own { voters.append(voter) }
         }
-        if voters < quorum {
+        if !isMajority(voters, for: records[node].log.last, inLogOf: node) {
             fail(
                 "elected by a majority",
-                "n\(node + 1) leads term \(term) with \(voters) votes",
+                "n\(node + 1) leads term \(term) with \(voters.count) votes",
                 at: now
             )
         }
@@ -106,16 +106,16 @@ extension ClusterChecker {
     /// An entry is committed for the first time anywhere.
     mutating func commitFirst(_ id: EntryID, by node: Int, at now: UInt64) {
         // What was on a disk that is gone was promised all the same, and counted.
-        var holders = 0
+        var holders: [Int] = []
         for node in records.indices {
             let hasLost =
                 records[node].lost.term(at: id.index) == id.term && id.index > .zero
-            if hasLost || records[node].holds(id) { holders += 1 }
+            if hasLost || records[node].holds(id) { holders.append(node) }
         }
-        if holders < quorum {
+        if !isMajority(holders, for: id.index, inLogOf: node) {
             fail(
                 "durable majority",
-                "n\(node + 1) commits \(id), which is on \(holders) disks",
+                "n\(node + 1) commits \(id), which is on \(holders.count) disks",
                 at: now
             )
         }
@@ -135,6 +135,7 @@ extension ClusterChecker {
         do { command = try facts.command.get() } catch {
             fail("no entry from nowhere", "\(id) does not decode: \(error)", at: now)
         }
+        if let membership = facts.entry.membership { members.committed = membership }
         if facts.entry.kind == .activation {
             if !mayActivate {
                 fail("rollback", "\(id) activates a level that nobody asked for", at: now)

@@ -64,7 +64,10 @@ extension ClusterChecker {
         case .preVote, .requestVote: claim = "campaigns"
         case .preVoteReply(let reply), .requestVoteReply(let reply):
             // Of two, the whole one has all that was ever committed, and cannot lead without the other's vote.
-            claim = reply.granted && records.count != 2 ? "votes" : nil
+            claim =
+                reply.granted
+                    && (members.founding.voters.count != 2 || members.committed.voters.count != 2)
+                ? "votes" : nil
         case .appendEntriesReply(let reply):
             if case .accepted = reply.result, reply.repair == 0 {
                 claim = "acknowledges"
@@ -90,13 +93,13 @@ extension ClusterChecker {
         var index = last.next
         while index.number <= UInt64(committed.count) {
             let id = committed[Int(index.number) - 1].id
-            let holders = records.filter { $0.holds(id) }.count
-            if holders < quorum {
+            let holders = records.indices.filter { records[$0].holds(id) }
+            if !holders.contains(where: { isMajority(holders, for: index, inLogOf: $0) }) {
                 fail(
                     "repair ends in time",
                     """
                     n\(node + 1) takes part again with a log through \(last), though \(id) is committed \
-                    and on \(holders) disks
+                    and on \(holders.count) disks
                     """,
                     at: now
                 )

@@ -30,6 +30,7 @@ extension ClusterChecker {
                     fail("log matching", "n\(node + 1): \(problem)", at: now)
                 }
                 if isFirst {
+                    observeConfiguration(entry, by: node, commit: replica.raft.commitIndex, at: now)
                     observeProposal(entry.id, node, replica.appliedIndex, at: now)
                     if replica.knowsAllClocks { observeLag(entry.id, node, at: now) }
                 }

@@ -33,7 +33,7 @@ struct ClusterChecker {
     var canonical = CanonicalRecords()
     /// What is remembered in `canonical` is checked against the disks.
     var comparesAfresh = false
-    let quorum: Int
+    var members: MembershipBook
     /// The latest that each node's clock has shown, and what has passed since, as of a virtual time.
     var latestTimes: [UInt64]
     /// The same for the earliest, from when they are seen first.
@@ -53,11 +53,13 @@ struct ClusterChecker {
         var term: Term
     }
 
-    init(nodes: Int, attempts: [AttemptPlan], limits: VerificationLimits) {
+    init(nodes: Int, founders: Int, attempts: [AttemptPlan], limits: VerificationLimits) {
         reference = ReferenceState(limits: limits)
         model = DomainModel(attempts)
         records = [NodeRecord](repeating: NodeRecord(), count: nodes)
-        quorum = nodes / 2 + 1
+        members = MembershipBook(
+            founding: Membership(voters: (1...founders).map { NodeID(UInt32($0)) })
+        )
         latestTimes = [UInt64](repeating: 0, count: nodes)
         earliestTimes = [UInt64](repeating: .max / 2, count: nodes)
     }
@@ -103,6 +105,7 @@ struct ClusterChecker {
         if replica.raft.commitIndex != records[node].commit {
             observeCommit(node, replica.raft.commitIndex, at: now)
         }
+        observeMembership(node, replica.raft.membership, at: now)
         // Between two entries a state is that of neither.
         if replica.appliedIndex != records[node].applied, !replica.machine.isBetweenEntries {
             observeApplied(node, &replica, at: now)

@@ -11,7 +11,8 @@ extension WorldPlan {
             isOrdered ? "ordered" : "loss \(loss) dup \(duplication) reorder \(reordering) ppm"
         let kinds = faultKinds.map(\.rawValue).joined(separator: " ")
         return """
-            \(nodes) nodes, \(network)\(isEncoded ? ", encoded" : ""), election time-out \
+            \(nodes) nodes\(members.map { " of which \($0.founders) found the cluster" } ?? ""), \
+            \(network)\(isEncoded ? ", encoded" : ""), election time-out \
             \(electionTimeout / WorldPlan.millisecond) ms, \(attempts.count) attempts, \
             \(faults.count) faults of: \(kinds)\(story.map { "; story \($0)" } ?? "")\(kept)
             """
@@ -60,6 +61,8 @@ func describe(_ message: PeerMessage) -> String {
     case .details: "details"
     case .cosignRequest(let size): "cosign \(size) outcomes"
     case .cosignature: "cosignature"
+    case .membership(let membership): "membership of \(membership.index)"
+    case .stopForRemoval: "stop for removal"
     case .transferWanted(let target, _): "transfer leadership to \(target)"
     case .members(let tags, let isFormed): "members \(tags.count), formed: \(isFormed)"
     }

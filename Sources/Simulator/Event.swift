@@ -48,6 +48,7 @@ enum Event {
     case unlock(attempt: Int)
     indirect case webhookEnded(node: Int, run: Int, WebhookResult)
     case operateWebhooks
+    case operateMembers
 
     /// The node whose process must run for this to have an effect, and wait for if it is paused.
     var process: Int? {

@@ -94,6 +94,7 @@ final class Host {
     var hasLost = false
     /// Its directory was emptied or is an older copy, and it does not count again yet.
     var isOut = false
+    var standing = Standing.member
     /// Its identity was looked at since.
     var wasMet = true
     /// The process that ran last on the directory before this one.

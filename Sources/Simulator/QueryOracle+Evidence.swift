@@ -16,9 +16,9 @@ extension EvidenceKeys {
 
 extension QueryOracle {
     /// An evidence file must verify, and prove the model's outcome.
-    func check(_ file: EvidenceFile, voters: [NodeID]) -> String? {
+    func check(_ file: EvidenceFile, nodes: [NodeID], quorum: Int?) -> String? {
         let origin = file.checkpoint.head.origin
-        let keys = voters.flatMap { node in
+        let keys = nodes.flatMap { node in
             let own = EvidenceKeys(simulated: node)
             return own.cluster.map { VerifierKey(.log, name: origin, $0.publicKey.bytes) }
                 + Cosigner(
@@ -29,7 +29,8 @@ extension QueryOracle {
                 .verifierKeys(cluster: "simulated")
         }
         do {
-            let trusted = try TrustedKeys(parsing: keys.flatMap { "\($0)\n".utf8 })
+            var trusted = try TrustedKeys(parsing: keys.flatMap { "\($0)\n".utf8 })
+            trusted.quorum = quorum
             let leaf = try EvidenceFile(parsing: file.bytes).verify(with: trusted).leaf
             let proved = DomainModel.Decided(
                 attempt: leaf.attempt,

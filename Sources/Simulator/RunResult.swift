@@ -59,6 +59,7 @@ package struct RunStatistics: Hashable, Sendable {
     package var turnedAway: UInt64 = 0
     /// Clusters that began at level 1 and were upgraded.
     package var upgrades: UInt64 = 0
+    package var memberChanges: UInt64 = 0
     /// Queries that were answered, opens refused for a locked subject, and requests sent to webhook endpoints.
     package var queries: UInt64 = 0
     package var lockedOpens: UInt64 = 0

@@ -20,7 +20,9 @@ extension World {
     func serve(_ number: UInt64) {
         guard var request = requests[number] else { return }
         let host = hosts[request.node]
-        guard let process = host.process else { return answer(number, .noConnection) }
+        guard let process = host.process, host.standing == .member else {
+            return answer(number, .noConnection)
+        }
         guard !host.isPaused else { return host.inbox.append(.request(number)) }
         request.arrivedAt = now
         request.floor = oracle.acknowledgedIndex

@@ -190,6 +190,9 @@ extension World {
 
     /// Readmissions, the feed's origin and keys belong to the old cluster: in their entries time passes, and that is all.
     private static func inAnotherCluster(_ committed: Entry) -> Entry {
+        if committed.kind == .configuration {
+            return Entry(id: committed.id, time: committed.time, kind: .noop, payload: [])
+        }
         guard committed.kind == .command else { return committed }
         switch try? Command(decoding: committed.payload) {
         case .readmit?, .feedOrigin?, .cosigner?: break
@@ -238,8 +241,8 @@ extension World {
     /// Once more when all is well: then nothing keeps it from being finished.
     func takeLastBackup() {
         guard plan.faultKinds.contains(.backup) else { return }
-        beginBackup(lastBackup, at: Int(options.seed % UInt64(hosts.count)), -1)
-        let isHindered = hosts.contains { host in
+        beginBackup(lastBackup, at: serving(Int(options.seed % UInt64(hosts.count))), -1)
+        let isHindered = members.contains { host in
             guard let process = host.process else { return true }
             return process.replica.backupsUnderWay > 0 || !process.replica.journal.holes.isEmpty
         }
@@ -261,7 +264,7 @@ extension World {
                 at: now
             )
         }
-        for host in hosts {
+        for host in members {
             guard let backups = host.process.map({ $0.replica.backupsUnderWay }), backups > 0
             else { continue }
             checker.fail(

@@ -17,7 +17,7 @@ extension World {
             first = wrong
         }
         for step in hosts.indices {
-            let host = hosts[(first + step) % hosts.count]
+            let host = hosts[serving((first + step) % hosts.count)]
             guard let process = host.process, !host.isPaused else { continue }
             let id = random.next()
             let refusal = process.replica.beginBackup(id, at: instant)

@@ -30,8 +30,8 @@ extension World {
         }.count
         // Where a state is wrong those who are right have to be a majority.
         let isAnyWrong = hosts.contains { isOther($0) && $0.isCorrupt }
-        guard lost < (hosts.count - 1) / 2, !host.isOut,
-            !isAnyWrong || speechless(but: host) < (hosts.count - 1) / 2,
+        guard lost < tolerance, !host.isOut, host.standing == .member,
+            !isAnyWrong || speechless(but: host) < tolerance,
             !hosts.contains(where: {
                 checker.records[$0.number].isRotten || $0.disk.isStateDamaged
             })
@@ -171,7 +171,7 @@ extension World {
                 "n\(host.number + 1) lets \(node) in at \(index), which was in already",
                 at: now
             )
-        case .excluded, .repairing, .damaged: break
+        case .excluded, .repairing, .damaged, .membership, .stopForRemoval: break
         }
     }
 
@@ -220,7 +220,9 @@ extension World {
                 at: instant
             )
             checker.observe(node, &process.replica, at: now)
-            if !hosts[node].isOut, !hosts[peer].isOut, refusal.kind != .other {
+            if !hosts[node].isOut, !hosts[peer].isOut, refusal.kind != .other,
+                refusal.kind != .removed || ![.leaving, .removed].contains(hosts[node].standing)
+            {
                 checker.fail(
                     "directories",
                     "n\(peer + 1) refuses n\(node + 1), which nothing happened to: \(refusal)",
@@ -251,7 +253,7 @@ extension World {
         else { return }
         // Who has no state cannot say who is right.
         let lost = hosts.filter { $0 !== host && ($0.isOut || isMending($0)) }.count
-        guard lost < (hosts.count - 1) / 2 else { return }
+        guard lost < tolerance, host.standing == .member else { return }
         let applied = process.replica.appliedIndex.number
         let marked = process.replica.machine.digest.marks.last?.index.number ?? 0
         // What was compared already stays as it was.

@@ -58,7 +58,7 @@ extension World {
             // More than a few failed reads count as damage to the log, and this may be its last good copy.
             let repairing = hosts.count { $0 !== host && isMending($0) }
             if fault.amount > 3, repairing >= max(1, mostDamagedLogs) { break }
-            if !isAnyWrong || speechless(but: host) < max(1, (hosts.count - 1) / 2) {
+            if !isAnyWrong || speechless(but: host) < max(1, tolerance) {
                 host.disk.failingReads = Int(fault.amount)
             }
         case .bitRot:
@@ -223,7 +223,7 @@ extension World {
 
     /// So many logs can be damaged at a time and mended again: the others are a majority, or in a cluster of two the
     /// one disk that has all that was ever committed.
-    private var mostDamagedLogs: Int { hosts.count == 2 ? 1 : (hosts.count - 1) / 2 }
+    private var mostDamagedLogs: Int { hosts.count == 2 ? 1 : tolerance }
 
     /// Nodes that cannot say whose state is right, or say what is wrong.
     func speechless(but host: Host) -> Int {
@@ -264,7 +264,7 @@ extension World {
         let damaged = hosts.count { $0.disk.isStateDamaged }
         let leavesNoTrace =
             plan.keepsLog && plan.retentions.isEmpty && host.directories.chance(percent: 50)
-        guard damaged < (hosts.count - 1) / 2, !host.disk.isStateDamaged,
+        guard damaged < tolerance, !host.disk.isStateDamaged,
             host.process?.replica.isServing == true,
             !hosts.contains(where: { other in
                 other.isCorrupt || other.isOut || isMending(other)

@@ -41,7 +41,7 @@ extension World {
             !plan.attempts[attempt].isOpened && !plan.attempts[attempt].posts.isEmpty
         }
         for attempt in unknown.prefix(8) {
-            for node in hosts.indices { ask(attempt, node, at: last) }
+            for host in members { ask(attempt, host.number, at: last) }
         }
         lastQuestionsUntil = last + plan.requestHold + WorldPlan.second
     }
@@ -119,8 +119,9 @@ extension World {
         }
         if unanswered > 0 { return "\(unanswered) posts were never answered" }
         let newest = checker.committed.count
+        if let change = memberOperator.change { return "\(change) is not done" }
         var leaders = 0
-        for host in hosts {
+        for host in members {
             if host.isOut { return "n\(host.number + 1) does not count again" }
             if host.isCorrupt { return "n\(host.number + 1)'s state is wrong" }
             guard let process = host.process else { return "n\(host.number + 1) is down" }
@@ -199,7 +200,7 @@ extension World {
 
     private func finish() {
         let committed = checker.committedRequests()
-        for host in hosts {
+        for host in members {
             guard let process = host.process else { continue }
             let missing = oracle.missing(
                 in: { id in

@@ -11,7 +11,7 @@ extension World {
         let lost = hosts.filter {
             checker.records[$0.number].isRotten || $0.isOut || isMending($0)
         }.count
-        guard lost < (hosts.count - 1) / 2, !checker.records[host.number].isRotten, !host.isOut,
+        guard lost < tolerance, !checker.records[host.number].isRotten, !host.isOut,
             !hosts.contains(where: { $0.isCorrupt || $0.disk.isStateDamaged }),
             let what = host.disk.loseLogPage(&host.directories)
         else { return }

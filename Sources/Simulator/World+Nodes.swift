@@ -9,7 +9,7 @@ extension World {
     private func configuration(of host: Host) -> ReplicaConfiguration {
         var raft = RaftConfiguration(
             node: host.id,
-            membership: Membership(voters: hosts.map(\.id)),
+            membership: foundingMembership(of: host),
             seed: host.random.next()
         )
         raft.electionTimeout = .nanoseconds(Int64(plan.electionTimeout))
@@ -62,12 +62,13 @@ extension World {
     /// The process starts on what its disk has.
     func restart(_ node: Int, run: Int) {
         let host = hosts[node]
-        guard host.process == nil, host.run == run else { return }
+        guard host.process == nil, host.run == run, host.standing != .spare else { return }
+        guard host.standing != .removed || !isHealing else { return }
         host.run += 1
         statistics.restarts += 1
         let configuration = configuration(of: host)
         compareCheckpoint(host, configuration)
-        startWithOtherMembers(host, configuration)
+        if plan.members == nil { startWithOtherMembers(host, configuration) }
         let checkpoint = checkpointOnDisk(of: host, configuration)
         // Enough for an identity and a file of the intake. A CHECKPOINT that no try can read is damage, which is for other
         // faults to do, and for one node at a time.
@@ -323,7 +324,8 @@ extension World {
         } else {
             host.termWhenStalled = term
         }
-        guard hosts.count > 1, host.isHung || host.isLogHung, host[.log].isStalled,
+        guard plan.members == nil, hosts.count > 1, host.isHung || host.isLogHung,
+            host[.log].isStalled,
             process.replica.raft.role == .leader,
             // Its own vote would hang, too: those who count have to be enough to elect another one.
             process.replica.raft.hasQuorum, process.replica.raft.hasHeirs

@@ -8,14 +8,16 @@ internal import Verification
 extension World {
     /// Whether so many nodes have a state that they could agree on one: without that a state is handed on unseen.
     private var hasMajorityWithState: Bool {
+        let membership = checker.members.committed
         let others = hosts.filter { host in
+            guard membership.isVoter(host.id) else { return false }
             // Who is not let in yet says nothing.
             guard !host.isOut else { return false }
             guard let process = host.process else { return true }
             let condition = process.replica.condition
             return condition != .rebuilding && condition != .quarantined
         }
-        return others.count > hosts.count / 2
+        return others.count >= membership.quorum
     }
 
     func note(_ notice: Notice, _ host: Host) {

@@ -45,7 +45,8 @@ extension World {
 
     /// In the end of a world in which leadership moves, it is where it is best, or nearly.
     func checkPlacement() {
-        guard plan.placement != nil, let healedAt, now - healedAt > 60 * WorldPlan.second,
+        guard plan.placement != nil, plan.members == nil, let healedAt,
+            now - healedAt > 60 * WorldPlan.second,
             hosts.allSatisfy({ $0.process != nil }),
             let leader = hosts.first(where: { $0.process?.replica.raft.role == .leader }),
             let process = leader.process,

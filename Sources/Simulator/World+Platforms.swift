@@ -9,7 +9,7 @@ extension World {
     /// A platform sends a post of the plan, to the planned node or, when it comes again, to any.
     func post(_ attempt: Int, _ post: Int, tries: Int) {
         let planned = plan.attempts[attempt].posts[post]
-        let node = tries == 0 ? planned.node : platforms[attempt].below(hosts.count)
+        let node = serving(tries == 0 ? planned.node : platforms[attempt].below(hosts.count))
         let number = nextRequest
         nextRequest += 1
         requests[number] = Request(

@@ -44,7 +44,7 @@ extension World {
         queue.schedule(.query(node: node), at: now + pause)
         if now + World.deliveryTime <= plan.endsAt { clients.due = checker.model.decisions.count }
         let host = hosts[node]
-        guard let process = host.process, !host.isPaused, !host.isCorrupt,
+        guard let process = host.process, !host.isPaused, !host.isCorrupt, host.standing == .member,
             checker.model.level > .one
         else { return }
         checkWebhookCursors(host, process)
@@ -155,7 +155,8 @@ extension World {
         let current = QueryOracle(model: checker.model, first: first, last: applied)
         switch (reply, pending.query) {
         case (.unavailable, _): return nil
-        case (.evidence(.file(let file)), _): return local.check(file, voters: hosts.map(\.id))
+        case (.evidence(.file(let file)), _):
+            return local.check(file, nodes: hosts.map(\.id), quorum: plan.members == nil ? nil : 1)
         case (.evidence, _): return nil
         case (.feed(let items, let next), .feed(let range)):
             return local.check(items, next: next, for: range)
@@ -181,7 +182,7 @@ extension World {
     /// In the end every node has given the whole feed to its consumer, and the webhooks have caught up.
     func checkOutcomesArrived() {
         guard let healedAt, healedAt + World.deliveryTime <= now, clients.due > 0 else { return }
-        for host in hosts {
+        for host in members {
             if clients.cursors[host.number] < clients.due {
                 checker.fail(
                     "outcomes",
@@ -221,6 +222,6 @@ extension World {
     func unlock(_ attempt: Int) {
         let request = RequestID(node: 0, incarnation: 0, sequence: 0)
         let unlock = Unlock(subject: plan.attempts[attempt].subject, request: request)
-        operate(.unlock(unlock), at: clients.random.pick(hosts))
+        operate(.unlock(unlock), at: clients.random.pick(members))
     }
 }

@@ -9,7 +9,7 @@ extension World {
         guard plan.keepsLog, let healedAt, now > healedAt + 60 * WorldPlan.second else { return }
         let mark = checker.model.kept.marks.details
         guard let first = checker.committed.first(where: { $0.time >= mark }) else { return }
-        for host in hosts {
+        for host in members {
             guard let process = host.process else { continue }
             do throws(JournalError) {
                 try compareLog(

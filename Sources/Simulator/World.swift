@@ -16,6 +16,7 @@ package final class World {
     var oracle: DomainOracle
     var clients: QueryClients
     var receivers: Receivers
+    var memberOperator: MemberOperator
     var trace: Trace
     var statistics = RunStatistics()
     var isHealing = false
@@ -73,12 +74,14 @@ package final class World {
         network = Network(nodes: plan.nodes, seed: options.seed)
         checker = ClusterChecker(
             nodes: plan.nodes,
+            founders: plan.members?.founders ?? plan.nodes,
             attempts: plan.attempts,
             limits: plan.outcomes.limits
         )
         clients = QueryClients(seed: options.seed, nodes: plan.nodes)
         receivers = Receivers(seed: options.seed, endpoints: plan.outcomes.endpoints.count)
         oracle = DomainOracle(attempts: plan.attempts.count)
+        memberOperator = MemberOperator(seed: options.seed)
         trace = Trace(since: since, print: print)
         platforms = plan.attempts.map { SeededRandom(seed: $0.seed, stream: "platform") }
         checker.comparesAfresh = options.seed % 16 == 0
@@ -99,6 +102,10 @@ package final class World {
             queue.schedule(.fault(number), at: fault.at)
         }
         schedulePosts(of: 0..<plan.restAttempts, from: 0, until: .max)
+        if let members = plan.members {
+            for host in hosts.dropFirst(members.founders) { host.standing = .spare }
+            queue.schedule(.operateMembers, at: 5 * WorldPlan.second)
+        }
         for host in hosts { queue.schedule(.restart(node: host.number, run: 0), at: 0) }
         scheduleUpgrade()
         for host in hosts { queue.schedule(.query(node: host.number), at: WorldPlan.second) }
@@ -202,6 +209,7 @@ package final class World {
         case .unlock(let attempt): unlock(attempt)
         case .webhookEnded(let node, let run, let result): webhookEnded(node, run: run, result)
         case .operateWebhooks: operateWebhooks()
+        case .operateMembers: operateMembers()
         }
     }
 }

@@ -11,6 +11,8 @@ package struct WorldPlan: Sendable {
     static let millisecond: UInt64 = 1_000_000
 
     package private(set) var nodes: Int
+    /// `nil` if the members never change.
+    private(set) var members: MembershipPlan?
     /// Milliseconds are virtual.
     package private(set) var chaosEnds: UInt64
     package private(set) var endsAt: UInt64
@@ -177,6 +179,9 @@ package struct WorldPlan: Sendable {
         drawWrongClock(seed)
         drawPace(seed)
         upgrade = UpgradePlan(seed: seed, nodes: nodes, until: chaosEnds, mayRestart: story == nil)
+        if story == nil, upgrade.first == .current {
+            members = MembershipPlan(seed: seed, nodes: nodes)
+        }
         attempts = WorkloadPlan.draw(options, nodes: nodes, until: chaosEnds, hasTime: forgets)
         drawStateSettings(options.seed)
         restAttempts = attempts.count

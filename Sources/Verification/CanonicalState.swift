@@ -173,6 +173,7 @@ extension StateMachine {
             for webhook in webhooks { webhook.encode(into: &bytes) }
             bytes.append(varint: UInt64(cosigners.count))
             for cosigner in cosigners { cosigner.encode(into: &bytes) }
+            bytes.append(counted: membership)
         }
         guard isForManifest else { return }
         var digest: [UInt8] = []
@@ -238,6 +239,7 @@ extension StateMachine {
             for _ in 0..<(try reader.count(ofAtLeast: 3)) {
                 cosigners.append(try Cosigner(from: &reader))
             }
+            membership = Array(try reader.counted())
         }
         digest = try StateDigest(saved: Array(try reader.counted()))
         switch try reader.byte() {

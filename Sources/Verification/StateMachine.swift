@@ -32,6 +32,8 @@ package struct StateMachine: ~Copyable {
     package internal(set) var webhooks: [WebhookState] = []
     /// The nodes that have published keys, in the order of publication.
     package internal(set) var cosigners: [Cosigner] = []
+    /// The payload of the newest configuration entry, for checkpoints to carry; no part of the digest.
+    package var membership: [UInt8] = []
     /// Collects the attempts that entries decide, unless it is `nil`; no part of the replicated state.
     package var newlyDecided: [AttemptID]?
 

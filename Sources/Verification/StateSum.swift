@@ -78,10 +78,11 @@ package struct StateSum: ~Copyable {
 }
 
 extension StateMachine {
-    /// The state goes on in another cluster, which has its own directories, feed origin and keys.
+    /// The state goes on in another cluster, which has its own members, directories, feed origin and keys.
     package mutating func forgetAdmissions() {
         readmissions = []
         feed.origin = nil
         cosigners = []
+        membership = []
     }
 }

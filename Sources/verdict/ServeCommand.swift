@@ -9,9 +9,18 @@ enum ServeCommand {
             Runs until SIGTERM. On SIGTERM the node transfers leadership, drains its requests and exits.
             SIGHUP reloads the secrets file, the certificates and peer_tls.
             """,
-        options: [.init(name: "--config", value: "FILE", help: "the node's configuration")]
+        options: [
+            .init(name: "--config", value: "FILE", help: "the node's configuration"),
+            .init(
+                name: "--join",
+                help: "wait for verdict member add instead of founding a cluster"
+            ),
+        ]
     ) { arguments throws(CommandFailure) in
-        let status = serve(configurationAt: try arguments.required("--config"))
+        let status = serve(
+            configurationAt: try arguments.required("--config"),
+            joins: arguments.has("--join")
+        )
         // A node's exit status is its own; it need not be one of ours.
         exit(status)
     }

@@ -225,14 +225,18 @@ extension ReplicaNode {
         return candidates.first { candidate in
             if machine.digest.isCompared(candidate) { return false }
             var count = machine.digest.mark(at: candidate.index) == candidate ? 1 : 0
-            for peer in peers.all where peer.marks.contains(candidate) { count += 1 }
+            for peer in peers.all where peer.isVoter && peer.marks.contains(candidate) {
+                count += 1
+            }
             return count >= quorum
         }
     }
 
     private var allHaveNewestMark: Bool {
         guard let newest = machine.digest.marks.last else { return false }
-        return peers.all.allSatisfy { $0.marks.contains { $0.index == newest.index } }
+        return peers.all.allSatisfy {
+            !$0.isVoter || $0.marks.contains { $0.index == newest.index }
+        }
     }
 
     /// Whether no digest of the newest mark comes to a majority, whatever those say who are there and have not spoken.

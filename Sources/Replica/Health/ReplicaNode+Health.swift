@@ -32,12 +32,13 @@ extension ReplicaNode {
     @inline(__always)
     package var isRetired: Bool { health.isRetired }
 
-    var isAlone: Bool { raft.membership.voters.count < 2 }
+    var isAlone: Bool { raft.membership.voters.count < 2 && raft.membership.isVoter(node) }
     var isShortOfEvidence: Bool { !isAlone && store.keptEntry?.index ?? .zero > appliedIndex }
 
     func healthFacts(at now: Instant) -> StateHealth.Facts {
         var facts = StateHealth.Facts(members: raft.membership)
         let voters = peers.voters(at: now)
+        facts.isLearner = !raft.membership.isVoter(node)
         facts.voters = voters.map(\.condition)
         if let manifest = store.manifest {
             facts.checkpoint = manifest.isGivenUp ? .abandoned : .usable

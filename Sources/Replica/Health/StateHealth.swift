@@ -39,10 +39,11 @@ package struct StateHealth {
         package var acceptsCorruptSource = true
         /// A serving voter has a different state hash.
         package var hasDisagreeingVoter = false
+        package var isLearner = false
 
         package init(members: Membership) { self.members = members }
 
-        var isAlone: Bool { members.voters.count < 2 }
+        var isAlone: Bool { members.voters.count < 2 && !isLearner }
         var serving: Int { voters.count(where: \.serves) }
     }
 

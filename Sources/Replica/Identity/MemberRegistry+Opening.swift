@@ -2,25 +2,22 @@ internal import Journal
 internal import Raft
 internal import Verification
 
-extension ReplicaConfiguration {
-    fileprivate var members: [NodeID] {
-        (raft.membership.voters + raft.membership.learners).sorted()
-    }
-}
-
 extension MemberRegistry {
     /// Refuses a directory of another cluster, or of one with other members.
+    ///
+    /// - Returns: the membership that has replaced the founding list, if the directory knows of one.
     static func check(
         _ disk: inout some Disk,
         _ configuration: ReplicaConfiguration
-    ) throws(JournalError) {
-        guard configuration.identity != nil else { return }
+    ) throws(JournalError) -> Membership? {
+        guard configuration.identity != nil else { return nil }
         try IdentityFile.check(
             &disk,
             configuration.journal,
-            members: configuration.members,
+            members: configuration.raft.membership.nodes,
             supportedLevel: configuration.release.level.number
         )
+        return try IdentityFile.load(from: &disk).file?.identity.membership
     }
 
     /// Opens the directory's identity for this process, with what there is to say of it.
@@ -28,19 +25,24 @@ extension MemberRegistry {
         on disk: inout some Disk,
         _ configuration: ReplicaConfiguration,
         _ directory: IdentityConfiguration,
+        seeds: [NodeID],
         hasLog: Bool,
+        isSoleVoter: Bool,
         level: FeatureLevel
     ) throws(JournalError) -> (registry: MemberRegistry, notices: [Notice]) {
-        let members = configuration.members
+        let membership = configuration.raft.membership
+        let isChanged = membership.index > .zero && membership[configuration.raft.node] != nil
         let opened = try IdentityFile.open(
             on: &disk,
             configuration: configuration.journal,
-            members: members,
+            members: seeds,
             fresh: directory.fresh,
             place: directory.place,
             run: configuration.incarnation,
             hasLog: hasLog,
-            level: level.number
+            level: level.number,
+            membership: isChanged ? membership : nil,
+            isSoleVoter: isSoleVoter
         )
         let identity = opened.file.identity
         var notices: [Notice] = [
@@ -57,7 +59,7 @@ extension MemberRegistry {
         let registry = MemberRegistry(
             file: opened.file,
             origin: opened.origin,
-            members: members,
+            mayForm: membership.index == .zero && membership.isVoter(configuration.raft.node),
             fresh: directory.fresh
         )
         return (registry, notices)

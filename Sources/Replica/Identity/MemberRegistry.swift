@@ -12,7 +12,10 @@ final class MemberRegistry {
     private(set) var file: IdentityFile
     let origin: DirectoryOrigin
     /// Sorted; each has its record in the table, met or not.
-    private let members: [NodeID]
+    private var members: [NodeID] { file.identity.members.map(\.node) }
+    /// False for a node that joins a cluster, or knows of a membership change.
+    private var mayForm: Bool
+    private(set) var isRemoved = false
     /// For when this directory turns out to have lost its promises: its new name.
     private let fresh: DirectoryID
 
@@ -38,10 +41,10 @@ final class MemberRegistry {
     /// Entries of this node's log that let directories in, and are not applied yet.
     private var coming: [ComingAdmission] = []
 
-    init(file: IdentityFile, origin: DirectoryOrigin, members: [NodeID], fresh: DirectoryID) {
+    init(file: IdentityFile, origin: DirectoryOrigin, mayForm: Bool, fresh: DirectoryID) {
         self.file = file
         self.origin = origin
-        self.members = members
+        self.mayForm = mayForm
         self.fresh = fresh
         durable = file.identity
     }
@@ -54,7 +57,7 @@ final class MemberRegistry {
 
     /// Whether this node may take part, by what its disk has.
     var participation: Participation {
-        guard durable.isFormed, identity.isFormed else { return .barred }
+        guard durable.isFormed, identity.isFormed, !isRemoved else { return .barred }
         if let own = identity[member: node], successor(of: own) != nil { return .barred }
         return identity.repairingThrough.map { .repairing(through: $0) } ?? .full
     }
@@ -80,7 +83,11 @@ final class MemberRegistry {
         isCommitted: Bool
     ) -> IdentityRefusal? {
         let others = greeting.members.map(\.node)
-        guard others == members else {
+        let (own, theirs) = (
+            identity.membership?.index ?? .zero, greeting.membership?.index ?? .zero
+        )
+        // A peer that lags learns the membership from this node's greeting, but cannot vouch for an unformed node.
+        guard theirs == own ? others == members : theirs < own && identity.isFormed else {
             return .otherMembers(peer, found: others, known: members)
         }
         learn(greeting.members, isFormed: greeting.isFormed, from: peer)
@@ -136,7 +143,7 @@ final class MemberRegistry {
         }
         knocks[peer] = nil
         // Whoever said that this node is not in was behind.
-        if greeting.isFormed, identity.isFormed { exclusion = nil }
+        if greeting.isFormed, identity.isFormed, !isRemoved { exclusion = nil }
         meet(&record, greeting, run)
         return nil
     }
@@ -183,11 +190,36 @@ final class MemberRegistry {
         if identity.isFormed { file.identity.wasFormed = true }
         file.identity.isFormed = false
         file.identity.repairingThrough = nil
+        let members = members
         file.identity.members = [
             MemberRecord(node: node, directory: directory, admittedAt: .zero)
         ]
         file.identity.expect(members)
         needsWrite = true
+    }
+
+    // MARK: Membership
+
+    /// Whether a peer's word on the membership may be taken: a formed directory believes only its own cluster.
+    func trusts(_ greeting: PeerIdentity) -> Bool {
+        greeting.isFormed
+            && (!identity.isFormed
+                || greeting.members.contains { member($0.node)?.directory == $0.directory })
+    }
+
+    /// Follows a committed membership; nothing more is stored in the log until that is durable.
+    func adopt(_ membership: Membership) {
+        guard membership.index > identity.membership?.index ?? .zero else { return }
+        mayForm = false
+        if membership.removed.contains(node) { return removed() }
+        guard membership[node] != nil else { return }
+        file.identity.adopt(membership)
+        needsWrite = true
+    }
+
+    func removed() {
+        isRemoved = true
+        exclusion = IdentityRefusal.removed(node).description
     }
 
     // MARK: Who stands for whom
@@ -289,6 +321,8 @@ final class MemberRegistry {
         return isNews
     }
 
+    var isReadmissionPending: Bool { !coming.isEmpty }
+
     /// What entries through this one said is known by now.
     func applied(through index: LogIndex) { coming.removeAll { $0.tag.admittedAt <= index } }
 
@@ -301,7 +335,9 @@ final class MemberRegistry {
     /// Only then may any of them promise anything: from then on every member knows every other's
     /// directory, so that no emptied one is ever taken for new.
     private func formIfAgreed() {
-        guard !identity.isFormed, !durable.isFormed, exclusion == nil, !needsWrite else { return }
+        guard !identity.isFormed, !durable.isFormed, exclusion == nil, !needsWrite, mayForm else {
+            return
+        }
         let tags = tags
         guard members.allSatisfy({ $0 == node || heard[$0] == tags }) else { return }
         file.identity.isFormed = true
@@ -359,8 +395,11 @@ final class MemberRegistry {
         needsWrite = true
     }
 
-    /// A level was required and is not durable yet: nothing of that level may be stored.
-    var isFencePending: Bool { file.identity.level > durable.level }
+    /// A level or a membership is not durable yet: nothing that builds on it may be stored.
+    var isFencePending: Bool {
+        file.identity.level > durable.level
+            || file.identity.membership?.index != durable.membership?.index
+    }
 
     // MARK: Disk
 
@@ -383,9 +422,9 @@ final class MemberRegistry {
         guard let written = underWay else { return false }
         underWay = nil
         isWriting = false
-        let before = (tags, durable.isFormed)
+        let before = (tags, durable.isFormed, durable.membership?.index)
         durable = written
-        return before != (tags, durable.isFormed)
+        return before != (tags, durable.isFormed, durable.membership?.index)
     }
 }
 

@@ -19,6 +19,8 @@ package struct PeerIdentity: Hashable, Sendable {
     package var members: [MemberTag]
     /// Tells the key that its digests are made with from others.
     package var digestKeyMark: UInt64
+    /// The committed membership on its disk; `nil` while the founding list stands.
+    package var membership: Membership?
 
     package init(
         directory: DirectoryID,
@@ -77,6 +79,8 @@ package enum RefusalKind: UInt8, Hashable, Sendable, CaseIterable {
     case notMember = 1
     /// It once promised more than it has.
     case lostPromises = 2
+    /// It is no longer a member, and has to stop.
+    case removed = 3
 }
 
 /// Why a peer is not let in; in words that say what happened and what to do.
@@ -97,6 +101,9 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
     case excluded(String)
     /// Its configuration names other members.
     case otherMembers(NodeID, found: [NodeID], known: [NodeID])
+    /// It has not been added, as far as this node knows.
+    case notAMember(NodeID)
+    case removed(NodeID)
     /// It said nothing of its directory.
     case noIdentity(NodeID)
     /// Its digests are made with another key: what one takes for the right digits is wrong to the other.
@@ -145,6 +152,10 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
             node \(node.number) has nodes \(found.listed) for peers, and the node that refuses it \
             \(known.listed): give all nodes the same list
             """
+        case .notAMember(let node):
+            "node \(node.number) is not a member; add it with verdict member add"
+        case .removed(let node):
+            "node \(node.number) was removed from the cluster; a new node needs a new number"
         case .excluded(let reason): reason
         case .otherRestore(let node, let found, let restored):
             """
@@ -166,8 +177,9 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .olderCopy, .brokenPromise: .lostPromises
         case .otherDirectory, .otherRestore: .notMember
+        case .removed: .removed
         case .beingReplaced, .secondProcess, .replaced, .excluded, .noIdentity, .otherDigestKey,
-            .otherMembers:
+            .otherMembers, .notAMember:
             .other
         }
     }

@@ -32,6 +32,10 @@ package enum IdentityNotice: Hashable, Sendable {
     case repaired(through: LogIndex)
     /// From this entry on a directory stands for a node.
     case readmitted(NodeID, DirectoryID, at: LogIndex)
+    /// The newest membership has changed, or has been committed.
+    case membership(Membership, isCommitted: Bool)
+    /// The leader asks this node to stop, so that it can remove it.
+    case stopForRemoval
 }
 
 extension ReplicaNode {
@@ -88,7 +92,7 @@ extension ReplicaNode {
     package var greeting: PeerIdentity? {
         guard let registry else { return nil }
         let last = raft.lastIndex
-        return PeerIdentity(
+        var greeting = PeerIdentity(
             directory: registry.identity.directory,
             starts: registry.identity.starts,
             term: raft.currentTerm,
@@ -98,9 +102,11 @@ extension ReplicaNode {
             members: registry.tags,
             digestKeyMark: digestKeyMark
         )
+        greeting.membership = registry.durable.membership
+        return greeting
     }
 
-    private var digestKeyMark: UInt64 { configuration.identity?.digestKeyMark ?? 0 }
+    var digestKeyMark: UInt64 { configuration.identity?.digestKeyMark ?? 0 }
 
     /// Judges a peer by its greeting, before any message of it is taken.
     ///
@@ -116,7 +122,16 @@ extension ReplicaNode {
         isRunning: Bool,
         at now: Instant
     ) -> IdentityRefusal? {
-        guard registry != nil, peers[peer] != nil else { return nil }
+        guard registry != nil else { return nil }
+        if let greeting, let membership = greeting.membership,
+            greeting.digestKeyMark == digestKeyMark, registry?.trusts(greeting) == true
+        {
+            learn(committed: membership, at: now)
+        }
+        guard peers[peer] != nil else {
+            return raft.committedMembership.removed.contains(peer)
+                ? .removed(peer) : .notAMember(peer)
+        }
         let refusal: IdentityRefusal?
         if let greeting {
             // Before anything is learned of it: nodes of different keys never form a cluster.
@@ -147,6 +162,7 @@ extension ReplicaNode {
         at now: Instant
     ) {
         guard kind != .other, registry != nil else { return }
+        if kind == .removed { registry?.removed() }
         registry?.refused(reason, voidsPromises: kind == .lostPromises)
         membersChanged(at: now)
     }
@@ -267,6 +283,9 @@ extension ReplicaNode {
 
     mutating func sendMembers(to peer: NodeID) {
         guard let registry else { return }
+        if let membership = registry.durable.membership {
+            output.send(.membership(membership), to: peer)
+        }
         output.send(.members(registry.tags, isFormed: registry.durable.isFormed), to: peer)
     }
 }

@@ -9,16 +9,27 @@ struct PeerSet {
     private static let pacingPause = Duration.seconds(5)
 
     /// Sorted by node.
-    private(set) var all: [PeerState]
+    private(set) var all: [PeerState] = []
+    /// The core's `membershipVersion` that `all` follows.
+    private(set) var version: UInt64 = 0
     private var nextPingAt: Instant
     /// This node's condition as of the last round of pings.
     private var toldCondition: NodeCondition?
 
-    init(_ raft: RaftConfiguration, at now: Instant) {
-        let members = raft.membership
-        all = (members.voters + members.learners).filter { $0 != raft.node }.sorted()
-            .map { PeerState(node: $0, isVoter: members.isVoter($0)) }
+    init(_ raft: borrowing RaftNode, at now: Instant) {
         nextPingAt = now
+        follow(raft)
+    }
+
+    /// The peers are the committed members, and the newest membership says which of them vote.
+    mutating func follow(_ raft: borrowing RaftNode) {
+        let (own, newest) = (raft.id, raft.membership)
+        all = raft.committedMembership.nodes.filter { $0 != own }.map { node in
+            var peer = self[node] ?? PeerState(node: node)
+            peer.isVoter = newest.isVoter(node)
+            return peer
+        }
+        version = raft.membershipVersion
     }
 
     subscript(node: NodeID) -> PeerState? { index(of: node).map { all[$0] } }

@@ -4,7 +4,7 @@ import Verification
 /// What this node knows of a peer, for operators and for where to send.
 package struct PeerState: Hashable, Sendable {
     package var node: NodeID
-    let isVoter: Bool
+    var isVoter = false
     package var isConnected = false
     /// Smoothed round trip, in nanoseconds; `nil` until measured on this link.
     package var roundTrip: UInt64?

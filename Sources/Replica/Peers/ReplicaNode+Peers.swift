@@ -111,6 +111,11 @@ extension ReplicaNode {
         case .details(let details): peers.received(details, from: peer)
         case .cosignRequest(let size): notary.received(requestFor: size, from: peer)
         case .cosignature(let signature): notary.received(signature, from: peer, machine)
+        case .membership(let membership): learn(committed: membership, at: now)
+        case .stopForRemoval(let term):
+            if raft.leader == peer, term == raft.currentTerm {
+                output.notices.append(.identity(.stopForRemoval))
+            }
         case .transferWanted(let target, let term):
             // A delayed request must not move a later leader.
             if term == raft.currentTerm { _ = transferLeadership(to: target, at: now) }

@@ -108,9 +108,9 @@ extension ReplicaNode {
             placement.nextLookAt = now.advanced(by: ReplicaNode.lookInterval)
             followRoundTrips(at: now)
         }
-        guard raft.role == .leader, let settings = configuration.placement, settings.moves else {
-            return
-        }
+        guard raft.role == .leader, let settings = configuration.placement, settings.moves,
+            !raft.isMembershipPending
+        else { return }
         if moveToReach(at: now) { return }
         guard isTimeToLook else { return }
         defer { placement.committedAtLastLook = raft.commitIndex }

@@ -79,7 +79,13 @@ extension ReplicaNode {
             return proposer.forward(to: connectedLeader, at: now, &counters, into: &output)
         }
         let time = proposer.isIdle ? nil : agreedTime(at: now, wall: wall)
-        let batch = proposer.takeBatch(raft, isTimeKnown: time != nil, &counters, into: &output)
+        var batch = proposer.takeBatch(raft, isTimeKnown: time != nil, &counters, into: &output)
+        if raft.isMembershipPending {
+            // A readmission must not overlap a change of the voters. It becomes a tick, and its request is repeated.
+            batch = batch.map {
+                Command.readmission(in: $0) == nil ? $0 : Command.forgettingAdmission($0)
+            }
+        }
         guard let time, !batch.isEmpty else { return }
         let refusal = raft.propose(batch, wall: time, at: now, into: &actions)
         invariant(

@@ -27,6 +27,8 @@ extension [UInt8] {
         append(flag: identity.isRepairing)
         append(identity.members)
         append(littleEndian: identity.digestKeyMark)
+        // Level 1 refuses trailing bytes, but only a level-2 cluster changes its members.
+        if let membership = identity.membership { append(block: membership.encoded) }
     }
 }
 
@@ -54,7 +56,7 @@ extension ByteReader {
 
     mutating func identity() throws(WireError) -> PeerIdentity? {
         guard try bool() else { return nil }
-        return PeerIdentity(
+        var identity = PeerIdentity(
             directory: try directory(),
             starts: try uint64(),
             term: Term(try uint64()),
@@ -64,5 +66,15 @@ extension ByteReader {
             members: try members(),
             digestKeyMark: try uint64()
         )
+        if remaining > 0 { identity.membership = try membership() }
+        return identity
+    }
+
+    mutating func membership() throws(WireError) -> Membership {
+        let bytes = try block(limit: Membership.maxBytes, field: "membership")
+        guard let membership = Membership(decoding: bytes) else {
+            throw .invalid(field: "membership")
+        }
+        return membership
     }
 }

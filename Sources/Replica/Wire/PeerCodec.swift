@@ -18,6 +18,7 @@ extension PeerFrame {
                 out.append(littleEndian: hello.to.number)
                 out.append(littleEndian: hello.incarnation)
                 out.append(hello.identity)
+                if hello.isProbe { out.append(flag: true) }
             }
         case .helloReply(let reply):
             Frame.append(.helloReply, to: &out) { out in
@@ -41,15 +42,18 @@ extension PeerFrame {
         switch kind {
         case .hello:
             let cluster = try reader.block(limit: PeerFrame.maxTextLength, field: "cluster name")
-            self = .hello(
-                Hello(
-                    cluster: String(decoding: cluster, as: UTF8.self),
-                    from: NodeID(try reader.uint32()),
-                    to: NodeID(try reader.uint32()),
-                    incarnation: try reader.uint64(),
-                    identity: try reader.identity()
-                )
+            var hello = Hello(
+                cluster: String(decoding: cluster, as: UTF8.self),
+                from: NodeID(try reader.uint32()),
+                to: NodeID(try reader.uint32()),
+                incarnation: try reader.uint64(),
+                identity: try reader.identity()
             )
+            if hello.identity == nil, reader.remaining == 1 {
+                guard try reader.bool() else { throw .invalid(field: "trailing bytes") }
+                hello.isProbe = true
+            }
+            self = .hello(hello)
         case .helloReply:
             switch try reader.byte() {
             case 1:
@@ -88,6 +92,8 @@ extension PeerMessage {
         static let transferWanted: UInt8 = 27
         static let cosignRequest: UInt8 = 28
         static let cosignature: UInt8 = 29
+        static let membership: UInt8 = 30
+        static let stopForRemoval: UInt8 = 31
     }
 
     func encode(into out: inout [UInt8]) {
@@ -144,6 +150,12 @@ extension PeerMessage {
         case .cosignature(let signature):
             out.append(Tag.cosignature)
             out.append(block: signature)
+        case .membership(let membership):
+            out.append(Tag.membership)
+            out.append(block: membership.encoded)
+        case .stopForRemoval(let term):
+            out.append(Tag.stopForRemoval)
+            out.append(littleEndian: term.number)
         }
     }
 
@@ -177,6 +189,8 @@ extension PeerMessage {
             self = .transferWanted(to: target, term: Term(try reader.uint64()))
         case Tag.cosignRequest: self = .cosignRequest(size: try reader.uint64())
         case Tag.cosignature: self = .cosignature(try reader.block(limit: 76, field: "cosignature"))
+        case Tag.membership: self = .membership(try reader.membership())
+        case Tag.stopForRemoval: self = .stopForRemoval(term: Term(try reader.uint64()))
         default: throw .invalid(field: "message type")
         }
     }

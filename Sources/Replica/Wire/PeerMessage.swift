@@ -30,6 +30,10 @@ package enum PeerMessage: Hashable, Sendable {
     case cosignRequest(size: UInt64)
     /// The reply: the key's ID, the time and the signature.
     case cosignature([UInt8])
+    /// The sender's committed membership, whenever that has changed.
+    case membership(Membership)
+    /// The leader is about to remove the receiver, which should finish its requests and exit.
+    case stopForRemoval(term: Term)
     /// What one node fetches from another.
     case pull(PullMessage)
 }
@@ -147,6 +151,8 @@ package struct Hello: Hashable, Sendable {
     package var incarnation: UInt64
     /// Its data directory; `nil` only where nobody asks (in tests).
     package var identity: PeerIdentity?
+    /// The sender only asks who listens at this address; it gives no identity, and needs level 2.
+    package var isProbe = false
     package init(
         cluster: String,
         from: NodeID,

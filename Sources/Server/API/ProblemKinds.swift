@@ -28,6 +28,11 @@ extension Problem.Kind {
     static let upgradeRefused = Self("upgrade-refused", 409, "Not every node supports the level")
     static let notDecided = Self("not-decided", 409, "The attempt has no outcome yet")
     static let noEvidence = Self("no-evidence", 409, "There is no evidence")
+    static let unknownMember = Self("unknown-member", 404, "No such member")
+    static let memberRefused = Self("member-refused", 409, "The change of members is refused")
+    static let memberUnreachable = Self("member-unreachable", 409, "The node does not answer")
+    static let changePending = Self("change-pending", 409, "Another change is in progress")
+    static let notCaughtUp = Self("not-caught-up", 409, "The learner has not caught up")
     static let tooLarge = Self("too-large", 413, "The request is too large")
     static let unsupportedType = Self("unsupported-type", 415, "Unsupported content type")
     static let mismatched = Self("mismatched", 422, "The key was used with another meaning")
@@ -67,6 +72,7 @@ extension Problem.Kind {
         diskStalled, quarantined, notAdmitted, flowNotReady, tooManyAttempts, tooManyFlows,
         diskFull, intakeFull, unknownBackup, noBackupNow, notHandedOver, stateNeeded, malformed,
         upgradeNotFinished, upgradeRefused, noSigningKey, subjectLocked, notDecided, noEvidence,
+        unknownMember, memberRefused, memberUnreachable, changePending, notCaughtUp,
     ]
 }
 

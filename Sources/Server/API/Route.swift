@@ -28,6 +28,11 @@ package enum Route: Hashable, Sendable {
     case resumeWebhook(String)
     case discardDeadLetters(String)
     case cluster
+    case members
+    case addMember
+    case promoteMember(UInt32)
+    case moveMember(UInt32)
+    case removeMember(UInt32)
     case handOver
     /// Lets a node's data directory stand for it.
     case readmit
@@ -56,6 +61,14 @@ package enum Route: Hashable, Sendable {
     case consoleFile(String)
     case consoleRedirect
 
+    /// The node that the path names.
+    var member: UInt32? {
+        switch self {
+        case .promoteMember(let node), .moveMember(let node), .removeMember(let node): node
+        default: nil
+        }
+    }
+
     /// The row of the table, without what the path carries.
     package var kind: RouteKind {
         switch self {
@@ -79,6 +92,11 @@ package enum Route: Hashable, Sendable {
         case .resumeWebhook: .resumeWebhook
         case .discardDeadLetters: .discardDeadLetters
         case .cluster: .cluster
+        case .members: .members
+        case .addMember: .addMember
+        case .promoteMember: .promoteMember
+        case .moveMember: .moveMember
+        case .removeMember: .removeMember
         case .handOver: .handOver
         case .readmit: .readmit
         case .rebuild: .rebuild
@@ -106,6 +124,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case evidence, checkpoint, checkpointKeys, consistency
     case webhooks, replayWebhook, pauseWebhook, resumeWebhook, discardDeadLetters
     case cluster, handOver, readmit, rebuild, finishUpgrade, proofKeys
+    case members, addMember, promoteMember, moveMember, removeMember
     case beginBackup, showBackup, endBackup, backupFile, backupLog
     case livez, readyz, routez, metrics
     case console, consoleFile
@@ -132,6 +151,11 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .resumeWebhook: "resume_webhook"
         case .discardDeadLetters: "discard_dead_letters"
         case .cluster: "cluster"
+        case .members: "members"
+        case .addMember: "add_member"
+        case .promoteMember: "promote_member"
+        case .moveMember: "move_member"
+        case .removeMember: "remove_member"
         case .handOver: "hand_over"
         case .readmit: "readmit"
         case .rebuild: "rebuild"
@@ -156,13 +180,14 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         switch self {
         case .openAttempt: ["POST", "PUT"]
         case .callback, .handOver, .readmit, .rebuild, .finishUpgrade, .beginBackup, .unlockSubject,
-            .replayWebhook, .pauseWebhook, .resumeWebhook, .discardDeadLetters:
+            .replayWebhook, .pauseWebhook, .resumeWebhook, .discardDeadLetters, .addMember,
+            .promoteMember, .moveMember:
             ["POST"]
-        case .endBackup: ["DELETE"]
+        case .endBackup, .removeMember: ["DELETE"]
         case .platformCallback, .inboundCallback: ["GET", "POST"]
         case .showAttempt, .timeline, .cluster, .showBackup, .backupFile, .backupLog, .livez,
             .readyz, .routez, .metrics, .proofKeys, .feed, .findAttempts, .showSubject, .webhooks,
-            .console, .consoleFile, .evidence, .checkpoint, .checkpointKeys, .consistency:
+            .console, .consoleFile, .evidence, .checkpoint, .checkpointKeys, .consistency, .members:
             ["GET"]
         }
     }
@@ -189,6 +214,10 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .resumeWebhook: "/v1/webhooks/{name}/resume"
         case .discardDeadLetters: "/v1/webhooks/{name}/discard"
         case .cluster: "/v1/cluster"
+        case .members, .addMember: "/v1/cluster/members"
+        case .promoteMember: "/v1/cluster/members/{node}/promote"
+        case .moveMember: "/v1/cluster/members/{node}/address"
+        case .removeMember: "/v1/cluster/members/{node}"
         case .handOver: "/v1/cluster/leader"
         case .readmit: "/v1/cluster/readmit"
         case .rebuild: "/v1/cluster/rebuild"
@@ -214,11 +243,12 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         // The body's event says which.
         case .callback: [.report, .decide]
         case .showAttempt, .timeline, .cluster, .feed, .findAttempts, .showSubject, .webhooks,
-            .evidence, .checkpoint, .consistency:
+            .evidence, .checkpoint, .consistency, .members:
             [.read]
         case .handOver, .readmit, .rebuild, .beginBackup, .showBackup, .endBackup, .backupFile,
             .backupLog, .finishUpgrade, .unlockSubject, .replayWebhook, .pauseWebhook,
-            .resumeWebhook, .discardDeadLetters:
+            .resumeWebhook, .discardDeadLetters, .addMember, .promoteMember, .moveMember,
+            .removeMember:
             [.operate]
         case .platformCallback, .inboundCallback, .livez, .readyz, .routez, .metrics, .proofKeys,
             .console, .consoleFile, .checkpointKeys:
@@ -308,6 +338,7 @@ extension Route {
                 return path.hasSuffixSlash ? .unknown : fixed(.cluster, method, .get)
             }
             let leaf = nextSegment(of: &rest)
+            if leaf == "members", !path.hasSuffixSlash { return matchMember(method, &rest) }
             guard rest.isEmpty, !path.hasSuffixSlash else { return .unknown }
             switch leaf {
             case "leader": return fixed(.handOver, method, .post)
@@ -347,6 +378,22 @@ extension Route {
         }
         guard !file.utf8.contains(UInt8(ascii: "/")) else { return .unknown }
         return fixed(.consoleFile(String(file)), method, .get)
+    }
+
+    private static func matchMember(_ method: Request.Method, _ rest: inout Substring) -> RouteMatch
+    {
+        if rest.isEmpty {
+            guard method == .get || method == .post else { return .wrongMethod(allow: "GET, POST") }
+            return .route(method == .get ? .members : .addMember)
+        }
+        let number = nextSegment(of: &rest)
+        guard number.utf8.allSatisfy(\.isDigit), let node = UInt32(number) else { return .unknown }
+        switch rest {
+        case "": return fixed(.removeMember(node), method, .delete)
+        case "promote": return fixed(.promoteMember(node), method, .post)
+        case "address": return fixed(.moveMember(node), method, .post)
+        default: return .unknown
+        }
     }
 
     private static func matchWebhook(_ method: Request.Method, _ rest: inout Substring)

@@ -28,15 +28,15 @@ struct CallFailover {
     /// Longer than any pause between two requests of a live call that is held.
     private static let callMemory = Duration.seconds(30)
 
-    private var peers: [Peer]
-    private let quorum: Int
+    private var peers: [Peer] = []
+    private var quorum = 1
     private var hasCallsUntil = Instant(nanoseconds: 0)
 
-    init(_ configuration: NodeConfiguration) {
-        peers = configuration.peers.filter { $0.node != configuration.node }.map {
-            Peer(settings: $0)
+    /// Keeps what is known of the other members whose addresses have not changed.
+    mutating func follow(_ others: [NodeConfiguration.Peer], quorum: Int) {
+        peers = others.map { other in peers.first { $0.settings == other } ?? Peer(settings: other)
         }
-        quorum = configuration.peers.count / 2 + 1
+        self.quorum = quorum
     }
 
     mutating func noteCall(at now: Instant) {

@@ -1,6 +1,7 @@
 import HTTP
 import Providers
 import Raft
+import Replica
 import Verification
 
 /// Checks bearer tokens, and counts and logs refused credentials.
@@ -19,7 +20,8 @@ extension NodeLoop {
         guard route.isOperatorAction else { return }
         audit.operatorAction(
             route,
-            node: try? bodies.transfer(request).node,
+            node: exchange.route?.member ?? (try? bodies.transfer(request).node)
+                ?? (try? MemberChange(adding: request).node.number),
             by: client.name,
             from: http.remoteAddress(of: exchange.context)
         )

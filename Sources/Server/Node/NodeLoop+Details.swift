@@ -17,7 +17,7 @@ extension NodeLoop {
     }
 
     func clusterLinks() -> [ClusterBody.Link] {
-        let nodes = configuration.peers.map(\.node)
+        let nodes = replica.raft.committedMembership.nodes
         return nodes.flatMap { from in
             nodes.filter { $0 != from }.map { to in
                 let link = replica.link(from: from, to: to, at: now)

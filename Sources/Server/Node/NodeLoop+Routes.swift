@@ -76,6 +76,15 @@ extension NodeLoop {
             case .discardDeadLetters(let name):
                 try changeWebhook(name, .discardDeadLetters, exchange)
             case .cluster: answer(exchange, json(clusterBody().bytes))
+            case .members: answer(exchange, membersBody())
+            case .addMember: try changeMembers(try MemberChange(adding: request), exchange)
+            case .promoteMember(let node): try changeMembers(.promote(NodeID(node)), exchange)
+            case .removeMember(let node): try changeMembers(.remove(NodeID(node)), exchange)
+            case .moveMember(let node):
+                guard let member = replica.raft.membership[NodeID(node)] else {
+                    throw Problem(.notAMember, of: NodeID(node))
+                }
+                try changeMembers(try MemberChange(moving: member, request), exchange)
             case .handOver:
                 let body = try bodies.transfer(request)
                 try handOver(to: member(body.node), forwards: body.forwards, exchange)
@@ -105,7 +114,7 @@ extension NodeLoop {
 
     private func member(_ number: UInt32) throws(Problem) -> NodeID {
         let node = NodeID(number)
-        guard configuration.peers.contains(where: { $0.node == node }) else {
+        guard replica.raft.membership[node] != nil else {
             throw .invalid(field: "node", "is not a node of this cluster")
         }
         return node

@@ -12,7 +12,7 @@ extension NodeLoop {
     private static let mostBehind = Duration.seconds(10)
 
     func clusterBody() -> ClusterBody {
-        let nodes = configuration.peers.map { peer in
+        let nodes = currentPeers.map { peer in
             let record = replica.directoryIdentity?[member: peer.node]
             guard peer.node != configuration.node else {
                 var own = ClusterBody.Node(
@@ -82,6 +82,12 @@ extension NodeLoop {
         body.bestDecisionMilliseconds = placement.bestMean.map(milliseconds)
         body.electionTimeoutMilliseconds = milliseconds(replica.raft.timing.electionTimeout)
         body.configuration = configuration.fingerprints.merging(secrets.fingerprints) { $1 }
+        // After a change the lists are only seeds, and may differ.
+        if replica.raft.membership.index > .zero { body.configuration["peers"] = nil }
+        for at in body.nodes.indices
+        where !replica.raft.membership.isVoter(NodeID(body.nodes[at].node)) {
+            body.nodes[at].role = Role.learner.rawValue
+        }
         return body
     }
 
@@ -94,6 +100,8 @@ extension NodeLoop {
             .notAdmitted(
                 replica.exclusion ?? "the cluster does not accept this node's data directory"
             )
+        case .forming where !replica.raft.membership.isVoter(configuration.node):
+            .notAdmitted("this node waits to be added; run verdict member add")
         case .forming: .notAdmitted("the cluster has not formed yet; start all its nodes")
         case .healthy, .damaged, .repairing, .quarantined, .rebuilding: nil
         }

@@ -23,6 +23,24 @@ extension NodeLoop {
             return
         }
         log.info("node", "stopping", ["signal": .number(Int64(signal))])
+        beginDraining()
+    }
+
+    /// Stops because this node is about to be removed, or has been.
+    func beginLeaving() {
+        guard !members.isLeaving else { return }
+        members.isLeaving = true
+        log.warning(
+            "node",
+            replica.isRemoved
+                ? "this node was removed from the cluster; stopping"
+                : "the leader is removing this node from the cluster; stopping",
+            ["queued_callbacks": .number(Int64(replica.intakeDepth(wall: wall).records))]
+        )
+        if !shutdown.isRequested { beginDraining() }
+    }
+
+    private func beginDraining() {
         shutdown = .draining(until: now.advanced(by: configuration.timers.drain))
         ServiceManager.notify(.stopping)
         http.endKeepAlive()
@@ -44,7 +62,7 @@ extension NodeLoop {
         replica.endHolds(by: now.advanced(by: limit * 4 / 5))
         replica.reportRepeats(at: now)
         http.drain(serve)
-        if replica.raft.role == .leader, configuration.peers.count > 1 {
+        if replica.raft.role == .leader, replica.raft.membership.voters.count > 1 {
             if let refusal = replica.transferLeadership(to: nil, at: now) {
                 log.warning(
                     "raft",
@@ -62,6 +80,8 @@ extension NodeLoop {
         let isDrained =
             !transferIsUnderWay && replica.pendingRequests == 0 && http.connectionCount == 0
             && (!replica.hasUnreportedRepeats || !replica.canCommit)
+            // No later start will replicate the intake.
+            && (!members.isLeaving || replica.hasDrainedIntake || !replica.canCommit)
         guard isDrained || deadline <= now else { return }
         log.info(
             "node",

@@ -27,6 +27,7 @@ final class NodeLoop {
     var heldPolls = HeldPolls()
     var readers = WaitingReaders()
     var failover: CallFailover
+    var members = MemberOperations()
     /// Definitions and targets of the configured flows, ready for the log.
     let flows: [String: ConfiguredFlow]
     let log: Log
@@ -87,7 +88,7 @@ final class NodeLoop {
         self.authorizer = Authorizer(secrets)
         self.audit = AuditLog(log)
         self.signer = ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys)
-        self.failover = CallFailover(configuration)
+        self.failover = CallFailover()
         self.flows = NodeLoop.prepare(configuration.flows)
         self.bodies = NodeLoop.makeBodyReader(configuration, flows, secrets)
         poller = try Poller()
@@ -135,6 +136,7 @@ final class NodeLoop {
             ]
         )
         ServiceManager.notify(.ready)
+        followMembers()
         while true {
             try poller.wait(nanoseconds: timeout(), into: &events)
             readClocks()
@@ -184,12 +186,14 @@ final class NodeLoop {
         peers.connectDueLinks()
         takePeerEvents()
         applyCommitted()
+        driveMemberChange()
         webhooks.dispatch(&replica, at: now, wall: wall)
         let start = Clock.monotonic()
         if replica.turn(at: now, wall: wall) { needsTurn = true }
         metrics.replicaTurned(nanoseconds: Clock.monotonic() - start + mailTime)
         mailTime = 0
         if nextSweepAt <= now { replica.share(ownDetails) }
+        followMembers()
         carryOut()
         releaseDecidedPolls()
         if nextSweepAt <= now {
@@ -312,6 +316,7 @@ final class NodeLoop {
             transferIsUnderWay = false
             transferEnded(to: target, succeeded: succeeded)
         case .installed, .digest(.startsAnew): end(.startsAnew)
+        case .identity(.stopForRemoval): beginLeaving()
         case .logDamaged: metrics.logDamages += 1
         case .intakeDamaged: metrics.intakeDamages += 1
         case .digest(.noMajority): metrics.digestDisputes += 1

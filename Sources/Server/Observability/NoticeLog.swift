@@ -222,6 +222,21 @@ struct NoticeLog {
             opened(directory, origin, starts, copiedFrom)
         case .damaged(let what):
             log.warning("identity", "IDENTITY was corrupt", ["what": .text(what)])
+        case .membership(let membership, let isCommitted):
+            func list(_ nodes: [NodeID]) -> Log.Value {
+                .text(nodes.map { "\($0.number)" }.joined(separator: ","))
+            }
+            log.info(
+                "raft",
+                isCommitted ? "membership committed" : "membership change pending",
+                [
+                    "index": .number(Int64(membership.index.number)),
+                    "voters": list(membership.voters),
+                    "learners": list(membership.nodes.filter { !membership.isVoter($0) }),
+                ]
+            )
+        // The loop logs it as it begins to stop.
+        case .stopForRemoval: break
         case .formed:
             log.info("identity", "the cluster has formed with this node as a member")
         case .excluded(let reason):

@@ -16,7 +16,10 @@ final class PeerLink {
     }
 
     let peer: NodeID
-    let address: HostPort
+    /// The one in use first; after a failure the other one is tried.
+    var candidates: [HostPort]
+    /// It only asks who listens at the address.
+    let isProbe: Bool
     let slot: Int
     var generation: UInt64 = 0
     var stream: ByteStream?
@@ -39,12 +42,14 @@ final class PeerLink {
     /// Bytes that may wait for a peer; what is sent beyond is dropped, and Raft sends it again.
     static let maxQueuedBytes = 64 * 1024 * 1024
 
-    init(peer: NodeID, address: HostPort, slot: Int) {
+    init(peer: NodeID, candidates: [HostPort], slot: Int, isProbe: Bool = false) {
         self.peer = peer
-        self.address = address
+        self.candidates = candidates
         self.slot = slot
+        self.isProbe = isProbe
     }
 
+    var address: HostPort { candidates[0] }
     var isUp: Bool { if case .up = state { true } else { false } }
 
     /// When something has to be done about this link if nothing happens before.

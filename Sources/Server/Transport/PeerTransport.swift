@@ -18,7 +18,12 @@ final class PeerTransport {
         case disconnected(NodeID, isBroken: Bool)
         case refused(by: NodeID, String, RefusalKind)
         case message(PeerMessage, from: NodeID)
+        /// A node asks who listens here; the owner calls `answerProbe`.
+        case probeReceived
+        /// The identity of the node that `probe` has asked, or why there is none.
+        case probeEnded(Result<PeerIdentity, ProbeFailure>)
     }
+    struct ProbeFailure: Error { var reason: String }
     private enum Source {
         case link(PeerLink)
         case inbound(InboundPeer)
@@ -27,7 +32,7 @@ final class PeerTransport {
     /// Connections without an accepted hello, at most.
     private static let maxUnidentified = 64
     /// Bytes buffered for such a connection, at most; only a known peer may send large frames.
-    private static let maxGreetingBytes = 1024
+    private static let maxGreetingBytes = 4096
 
     /// Peers that were refused because of their data directory.
     private(set) var refusedPeers: UInt64 = 0
@@ -40,7 +45,9 @@ final class PeerTransport {
     private let mailbox: Mailbox<LoopMessage>
     private let log: Log
     private let acceptor: Acceptor
-    private let links: [PeerLink]
+    private let configured: [NodeConfiguration.Peer]
+    private var links: [PeerLink] = []
+    private var hasChangedMembers = false
     private var inbound: [InboundPeer?] = []
     private var lastGeneration: UInt64 = 0
     private var now: Instant
@@ -77,9 +84,52 @@ final class PeerTransport {
             log: log,
             component: "peer"
         )
-        links = configuration.peers.filter { $0.node != configuration.node }.enumerated().map {
-            PeerLink(peer: $1.node, address: HostPort($1.address), slot: $0)
+        configured = configuration.peers
+    }
+
+    /// Links to the members and no others; this node's own `peers` setting names the first address to try.
+    func follow(_ membership: Membership) {
+        hasChangedMembers = membership.index > .zero
+        for link in links where !link.isProbe && membership[link.peer] == nil {
+            if let connection = connection(from: link.peer) { close(connection, nil) }
+            drop(link)
         }
+        for member in membership.members where member.node != node {
+            let own = configured.first { $0.node == member.node }?.address
+            let addresses = [own, SocketAddress(member.peerAddress)].compactMap {
+                $0.map(HostPort.init)
+            }
+            guard !addresses.isEmpty else { continue }
+            guard let link = link(to: member.node) else {
+                links.append(PeerLink(peer: member.node, candidates: addresses, slot: freeSlot))
+                continue
+            }
+            link.candidates = link.address == addresses[0] ? addresses : addresses.reversed()
+        }
+    }
+
+    /// Asks whether a node of this cluster listens at an address; `probeEnded` follows, unless another probe does first.
+    func probe(_ peer: NodeID, at address: SocketAddress) {
+        for link in links where link.isProbe { drop(link) }
+        links.append(
+            PeerLink(peer: peer, candidates: [HostPort(address)], slot: freeSlot, isProbe: true)
+        )
+    }
+
+    func answerProbe(identity: PeerIdentity?) {
+        guard case .inbound(let connection) = source else { return }
+        _ = reply(.welcome(incarnation: incarnation, identity: identity), on: connection)
+        close(connection, nil)
+    }
+
+    private var freeSlot: Int { (0...).first { link(at: $0) == nil } ?? 0 }
+    private func link(at slot: Int) -> PeerLink? { links.first { $0.slot == slot } }
+
+    private func drop(_ link: PeerLink) {
+        link.stream?.close()
+        link.stream = nil
+        link.decoder = FrameDecoder()
+        links.removeAll { $0 === link }
     }
 
     var port: UInt16 { acceptor.port }
@@ -87,7 +137,7 @@ final class PeerTransport {
     var deadline: Instant { links.reduce(.distantFuture) { min($0, $1.deadline) } }
 
     var gauges: [Gauges.Peer] {
-        links.map { link in
+        links.filter { !$0.isProbe }.map { link in
             Gauges.Peer(
                 node: link.peer.number,
                 isConnected: link.isUp,
@@ -164,7 +214,9 @@ final class PeerTransport {
         return acceptor.tick(at: now)
     }
 
-    private func link(to peer: NodeID) -> PeerLink? { links.first { $0.peer == peer } }
+    private func link(to peer: NodeID) -> PeerLink? {
+        links.first { $0.peer == peer && !$0.isProbe }
+    }
 
     private func connection(from peer: NodeID) -> InboundPeer? {
         inbound.first { $0?.peer == peer } ?? nil
@@ -214,8 +266,7 @@ final class PeerTransport {
     }
 
     func resolved(slot: Int, _ result: Result<[ResolvedAddress], SystemError>) {
-        let link = links[slot]
-        guard case .resolving = link.state else { return }
+        guard let link = link(at: slot), case .resolving = link.state else { return }
         switch result {
         case .success(let addresses):
             link.addresses = addresses.reversed()
@@ -225,10 +276,9 @@ final class PeerTransport {
     }
 
     func linkIsReady(_ event: Poller.Event) {
-        let link = links[PollToken.slot(event.token)]
-        guard link.generation == PollToken.generation(event.token), let stream = link.stream else {
-            return
-        }
+        guard let link = link(at: PollToken.slot(event.token)),
+            link.generation == PollToken.generation(event.token), let stream = link.stream
+        else { return }
         if case .connecting = link.state {
             guard event.isWritable else { return }
             let code = stream.connectionError
@@ -237,7 +287,10 @@ final class PeerTransport {
             }
             if let session = tls.session(dialing: link.peer) { stream.startTLS(session) }
             link.state = .greeting(since: now)
-            return events.append(.opened(link.peer))
+            guard link.isProbe else { return events.append(.opened(link.peer)) }
+            var hello = Hello(cluster: cluster, from: node, to: link.peer, incarnation: incarnation)
+            hello.isProbe = true
+            return PeerFrame.hello(hello).encode(into: &stream.output.bytes)
         }
         if event.isReadable {
             let transfer = stream.read(into: &readBuffer)
@@ -266,6 +319,10 @@ final class PeerTransport {
         do throws(WireError) {
             switch (try link.decoder.next(), link.state) {
             case (nil, _): source = nil
+            case (.helloReply(.welcome(_, let identity?)), _) where link.isProbe:
+                events.append(.probeEnded(.success(identity)))
+                drop(link)
+            case (.helloReply(.refused(let reason, _)), _) where link.isProbe: fail(link, reason)
             case (.helloReply(.welcome(let incarnation, let identity)), .greeting):
                 events.append(.handshake(link.peer, incarnation: incarnation, identity))
             case (.helloReply(.refused(let reason, let kind)), .greeting):
@@ -323,6 +380,15 @@ final class PeerTransport {
 
     /// Takes a link down and schedules the next try.
     private func fail(_ link: PeerLink, _ reason: String, isBroken: Bool = false) {
+        guard !link.isProbe else {
+            // A host name may have further addresses.
+            guard link.addresses.isEmpty else {
+                link.stream?.close()
+                return connect(link)
+            }
+            events.append(.probeEnded(.failure(ProbeFailure(reason: reason))))
+            return drop(link)
+        }
         if !link.isUp, link.stream?.tls?.failure != nil { handshakeFailures += 1 }
         if link.isUp { events.append(.disconnected(link.peer, isBroken: isBroken)) }
         if link.isUp || link.loggedFailure != reason {
@@ -339,6 +405,7 @@ final class PeerTransport {
         link.stream?.close()
         link.stream = nil
         link.decoder = FrameDecoder()
+        if !link.isUp, link.addresses.isEmpty { link.candidates.reverse() }
         link.state = .down(until: now.advanced(by: link.backoff))
         link.backoff = min(link.backoff * 2, PeerLink.longestBackoff)
     }
@@ -433,6 +500,7 @@ final class PeerTransport {
                     refuse(connection, reason, .other, isLogged: true)
                     return nil
                 }
+                if hello.isProbe { return .probeReceived }
                 connection.hello = hello
                 return .handshake(hello.from, incarnation: hello.incarnation, hello.identity)
             case (nil, nil) where connection.decoder.bufferedBytes > PeerTransport.maxGreetingBytes:
@@ -453,9 +521,13 @@ final class PeerTransport {
         if hello.to != node {
             return "it looks for node \(hello.to.number), this is node \(node.number)"
         }
+        if hello.isProbe { return nil }
         if hello.from == node { return "it says it is node \(node.number), which this node is" }
-        guard link(to: hello.from) == nil else { return nil }
-        return "node \(hello.from.number) is not among this node's peers: give all the same list"
+        // Once members have changed, either side may know better: the replica decides.
+        guard link(to: hello.from) == nil, !hasChangedMembers, hello.identity?.membership == nil
+        else { return nil }
+        return
+            "node \(hello.from.number) is not among this node's peers: give all the same list, or use verdict member add"
     }
 
     private func finishHandshake(

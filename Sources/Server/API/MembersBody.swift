@@ -1,0 +1,182 @@
+internal import HTTP
+internal import Providers
+internal import Raft
+internal import Replica
+internal import Verification
+
+/// The response of every route under `/v1/cluster/members`.
+struct MembersBody {
+    struct Row {
+        var member: Member
+        /// `nil` if it cannot be reached.
+        var status: NodeStatus?
+    }
+
+    var index: LogIndex
+    var leader: NodeID?
+    /// The node of a change in progress.
+    var changing: NodeID?
+    var rows: [Row]
+    var removed: [NodeID]
+
+    var bytes: [UInt8] {
+        var json = JSONText()
+        json.beginObject()
+        json.member("index", index.number)
+        for (name, node) in [("leader", leader), ("changing", changing)] {
+            json.key(name)
+            if let node { json.integer(node.number) } else { json.null() }
+        }
+        json.key("members")
+        json.beginArray()
+        for row in rows {
+            json.beginObject()
+            json.member("node", row.member.node.number)
+            json.member("region", row.member.region)
+            json.member("role", row.member.isVoter ? "voter" : "learner")
+            json.member("peer", row.member.peerAddress)
+            json.member("http", row.member.httpAddress)
+            if !row.member.publicOrigin.isEmpty { json.member("public", row.member.publicOrigin) }
+            json.member("reachable", row.status != nil)
+            if let status = row.status {
+                json.member("condition", status.condition.name)
+                json.member("applied_index", status.appliedIndex.number)
+            }
+            json.endObject()
+        }
+        json.endArray()
+        json.key("removed")
+        json.beginArray()
+        for node in removed { json.integer(node.number) }
+        json.endArray()
+        json.endObject()
+        return json.bytes
+    }
+}
+
+extension MemberChange {
+    /// Reads the body that adds a member.
+    init(adding request: Request) throws(Problem) {
+        let object = try MemberChange.object(request, ["node", "region", "peer", "http", "public"])
+        guard let number: UInt16 = try object.integer("node", expected: "a number from 1 to 65535"),
+            number > 0
+        else { throw .invalid(field: "node", "must be a number from 1 to 65535") }
+        var member = Member(NodeID(UInt32(number)), isVoter: false)
+        member.region = try object.string("region") ?? ""
+        guard member.region.utf8.count <= 64, Token.isValid(text: member.region) else {
+            throw .invalid(field: "region", "must be 1 to 64 characters of A-Z a-z 0-9 . _ : -")
+        }
+        try member.readAddresses(object)
+        self = .add(member)
+    }
+
+    /// Reads new addresses for a member; those that are left out stay.
+    init(moving member: Member, _ request: Request) throws(Problem) {
+        var member = member
+        try member.readAddresses(try MemberChange.object(request, ["peer", "http", "public"]))
+        self = .setAddress(member)
+    }
+
+    private static func object(_ request: Request, _ names: [String]) throws(Problem)
+        -> StrictObject
+    {
+        try JSONBody.checkType(request.headers)
+        return try StrictObject(JSONBody.parse(request.body), members: names)
+    }
+}
+
+extension Member {
+    init(_ peer: NodeConfiguration.Peer, isVoter: Bool) {
+        self.init(peer.node, isVoter: isVoter)
+        (region, publicOrigin) = (peer.region, peer.publicOrigin?.text ?? "")
+        (peerAddress, httpAddress) = ("\(peer.address)", "\(peer.http)")
+    }
+
+    fileprivate mutating func readAddresses(_ object: StrictObject) throws(Problem) {
+        func address(_ name: String, else known: String) throws(Problem) -> String {
+            let text = try object.string(name) ?? known
+            guard let address = SocketAddress(text), address.port != 0,
+                !["0.0.0.0", "::"].contains(address.host)
+            else {
+                throw .invalid(field: name, "must be a host and port that other nodes can reach")
+            }
+            return "\(address)"
+        }
+        peerAddress = try address("peer", else: peerAddress)
+        httpAddress = try address("http", else: httpAddress)
+        guard peerAddress != httpAddress else {
+            throw .invalid(field: "http", "must differ from peer")
+        }
+        guard let text = try object.string("public") else { return }
+        guard text.utf8.count <= 300, let origin = PublicOrigin(text) else {
+            throw .invalid(field: "public", "must be an origin such as https://ivr.bank.example")
+        }
+        publicOrigin = origin.text
+    }
+}
+
+extension NodeConfiguration.Peer {
+    init?(_ member: Member) {
+        guard let address = SocketAddress(member.peerAddress),
+            let http = SocketAddress(member.httpAddress)
+        else { return nil }
+        self.init(node: member.node, region: member.region, address: address, http: http)
+        publicOrigin = PublicOrigin(member.publicOrigin)
+    }
+}
+
+extension Problem {
+    init(_ refusal: MemberRefusal, of member: NodeID) {
+        let node = "node \(member.number)"
+        func refused(_ detail: String) -> Problem { Problem(.memberRefused, detail) }
+        self =
+            switch refusal {
+            case .notLeader(let known): .notLeader(leader: known?.number)
+            case .needsUpgrade: .upgradeNotFinished(field: nil)
+            case .notAMember: Problem(.unknownMember, "\(node) is not a member")
+            case .changePending:
+                Problem(
+                    .changePending,
+                    "another change of members is in progress; repeat this one when it has ended"
+                )
+            case .numberInUse: refused("\(node) is a member already; choose another number")
+            case .numberWasUsed: refused("\(node) was removed, and its number cannot be used again")
+            case .addressInUse(let other): refused("node \(other.number) has this address")
+            case .lastVoter: refused("\(node) is the only voter")
+            case .tooLarge:
+                refused(
+                    "a cluster has at most \(MemberChange.maxVoters) voters and \(Membership.maxMembers) members, "
+                        + "whose names and addresses must fit in \(Membership.maxBytes) bytes"
+                )
+            case .noQuorum(let reachable, let needed):
+                refused(
+                    "after this change \(needed) voters must respond, and only \(reachable) do; bring the others back first"
+                )
+            case .notEmpty:
+                refused(
+                    "\(node) has a log or a cluster already; empty its data directory and start it with --join"
+                )
+            case .otherDigestKey: refused("\(node) has another digest_key; give it this cluster's")
+            }
+    }
+
+    static func unanswered(_ node: NodeID, _ reason: String) -> Problem {
+        Problem(
+            .memberUnreachable,
+            "node \(node.number) of this cluster does not answer at that peer address (\(reason)); "
+                + "start it with verdict serve --join, on a release that supports level 2"
+        )
+    }
+
+    static func notCaughtUp(_ node: NodeID) -> Problem {
+        Problem(
+            .notCaughtUp,
+            "node \(node.number) is unreachable, unhealthy or still catching up; try again later"
+        )
+    }
+
+    static let noSuccessor = Problem(
+        .memberRefused,
+        "the leader must transfer leadership before it is removed, and no other voter took it"
+    )
+}

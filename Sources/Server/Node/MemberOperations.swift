@@ -1,0 +1,57 @@
+import Raft
+import Replica
+
+/// The one membership change that this node is carrying out, and what the loop has seen of the membership.
+struct MemberOperations {
+    struct Operation {
+        let change: MemberChange
+        let deadline: Instant
+        /// The commit index when it was asked for.
+        let caughtUpAt: LogIndex
+        /// The requests that wait for it; it goes on without them.
+        var contexts: [UInt64]
+        /// The probe, transfer or stop that has been started; each is tried once.
+        fileprivate var started: MemberChangeStep?
+        fileprivate(set) var probe: Result<PeerIdentity, PeerTransport.ProbeFailure>?
+    }
+
+    private(set) var current: Operation?
+    private var followedVersion: UInt64?
+    /// This node stops for good.
+    var isLeaving = false
+
+    /// - Returns: false if another change is in progress.
+    mutating func begin(
+        _ change: MemberChange,
+        context: UInt64,
+        caughtUpAt: LogIndex,
+        until deadline: Instant
+    ) -> Bool {
+        var operation =
+            current
+            ?? Operation(change: change, deadline: deadline, caughtUpAt: caughtUpAt, contexts: [])
+        guard operation.change == change else { return false }
+        operation.contexts.append(context)
+        current = operation
+        return true
+    }
+
+    /// Whether a step has still to be started.
+    mutating func start(_ step: MemberChangeStep) -> Bool {
+        defer { current?.started = step }
+        return current?.started != step
+    }
+
+    mutating func probeEnded(_ result: Result<PeerIdentity, PeerTransport.ProbeFailure>) {
+        if case .needsProbe = current?.started { current?.probe = result }
+    }
+
+    /// - Returns: the requests to answer.
+    mutating func finish() -> [UInt64] { current.take()?.contexts ?? [] }
+
+    /// Whether the membership has changed since the last call.
+    mutating func takeChange(to version: UInt64) -> Bool {
+        defer { followedVersion = version }
+        return followedVersion != version
+    }
+}

@@ -1,0 +1,116 @@
+import HTTP
+import Providers
+import Raft
+import Replica
+import Requests
+import Verification
+
+/// `/v1/cluster/members`, and the links that follow the membership.
+extension NodeLoop {
+    /// The committed members.
+    var currentPeers: [NodeConfiguration.Peer] {
+        replica.raft.committedMembership.members.compactMap(NodeConfiguration.Peer.init)
+    }
+
+    func followMembers() {
+        if replica.isRemoved { beginLeaving() }
+        guard members.takeChange(to: replica.raft.membershipVersion) else { return }
+        let membership = replica.raft.committedMembership
+        peers.follow(membership)
+        failover.follow(
+            currentPeers.filter { $0.node != configuration.node },
+            quorum: membership.quorum
+        )
+        needsTurn = true
+        guard configuration.peers.count == 1, membership.members.count > 1 else { return }
+        log.warning(
+            "node",
+            "the cluster has grown, but peers lists only this node, which would found a second cluster after losing its disk; list the members"
+        )
+    }
+
+    func membersBody() -> Response {
+        let membership = replica.raft.membership
+        let rows = membership.members.map { member in
+            guard member.node != configuration.node else {
+                return MembersBody.Row(member: member, status: replica.status)
+            }
+            let peer = replica.peerStates.first { $0.node == member.node }
+            let isReachable = peer.map { replica.isReachable($0, at: now) } ?? false
+            return MembersBody.Row(member: member, status: isReachable ? peer?.status : nil)
+        }
+        let changing =
+            replica.raft.isMembershipPending
+            ? Set(membership.members).symmetricDifference(replica.raft.committedMembership.members)
+                .first?.node
+            : members.current?.change.node
+        let body = MembersBody(
+            index: membership.index,
+            leader: replica.raft.leader,
+            changing: changing,
+            rows: rows,
+            removed: membership.removed
+        )
+        return json(body.bytes)
+    }
+
+    func changeMembers(_ change: MemberChange, _ exchange: Exchange) throws(Problem) {
+        let timers = configuration.timers
+        // A node that is removed drains first; a learner that lags is not waited for.
+        let patience: Duration =
+            switch change {
+            case .remove: timers.drain + timers.shutdown + timers.requestHold
+            case .promote: min(.seconds(2), timers.requestHold)
+            case .add, .setAddress: timers.requestHold
+            }
+        guard
+            members.begin(
+                change,
+                context: exchange.context,
+                caughtUpAt: replica.raft.commitIndex,
+                until: now.advanced(by: patience)
+            )
+        else { throw Problem(MemberRefusal.changePending, of: change.node) }
+        needsTurn = true
+    }
+
+    func driveMemberChange() {
+        guard let operation = members.current else { return }
+        let node = operation.change.node
+        if case .failure(let failure) = operation.probe {
+            return finishMemberChange(.unanswered(node, failure.reason))
+        }
+        let step = replica.changeMembers(
+            operation.change,
+            probed: try? operation.probe?.get(),
+            caughtUpAt: operation.caughtUpAt,
+            at: now
+        )
+        let isOverdue = operation.deadline <= now
+        switch step {
+        case .done: finishMemberChange(nil)
+        case .refused(let refusal): finishMemberChange(Problem(refusal, of: node))
+        case .catchingUp where isOverdue: finishMemberChange(.notCaughtUp(node))
+        case _ where isOverdue: finishMemberChange(problem(.undecided))
+        case .waiting, .catchingUp: break
+        case .needsProbe(let text):
+            guard members.start(step), let address = SocketAddress(text) else { break }
+            peers.probe(node, at: address)
+            needsTurn = true
+        case .needsTransfer:
+            guard !members.start(step) || replica.transferLeadership(to: nil, at: now) != nil else {
+                break
+            }
+            finishMemberChange(.noSuccessor)
+        case .needsStop: if members.start(step) { replica.requestStop(of: node) }
+        }
+    }
+
+    private func finishMemberChange(_ problem: Problem?) {
+        for context in members.finish() {
+            if let exchange = exchanges[context] {
+                answer(exchange, problem?.response ?? membersBody())
+            }
+        }
+    }
+}

@@ -1,0 +1,135 @@
+internal import Raft
+internal import Replica
+internal import Verification
+
+/// How a run's membership changes, drawn from a stream of its own.
+struct MembershipPlan: Sendable {
+    /// The first hosts found the cluster, and the others may join it.
+    let founders: Int
+    /// With three, faults may destroy one node's data at a time; with fewer, none.
+    let fewestVoters: Int
+
+    init?(seed: UInt64, nodes: Int) {
+        var random = SeededRandom(seed: seed, stream: "membership")
+        guard nodes >= 3, random.chance(percent: 45) else { return nil }
+        founders = random.pick(nodes > 3 ? [1, 3, 3, 4, 4] : [1, 2, 2, 3])
+        fewestVoters = founders >= 3 && nodes > 3 && random.chance(percent: 60) ? 3 : 1
+    }
+}
+
+/// What a host is to the cluster.
+enum Standing {
+    /// It has not been started.
+    case spare
+    /// It runs, but platforms do not use it: it is being added or removed.
+    case joining, leaving
+    case member
+    case removed
+}
+
+/// The operator who changes the membership, one node at a time, whatever faults are active.
+struct MemberOperator {
+    var random: SeededRandom
+    /// It is asked of every leader until one says that it is done.
+    var change: MemberChange?
+
+    init(seed: UInt64) { random = SeededRandom(seed: seed, stream: "member operator") }
+}
+
+extension World {
+    /// The hosts that have to be well in the end.
+    var members: [Host] { hosts.filter { $0.standing == .member } }
+
+    /// Nodes that may lose data at the same time.
+    var tolerance: Int { plan.members.map { $0.fewestVoters / 2 } ?? (hosts.count - 1) / 2 }
+
+    func foundingMembership(of host: Host) -> Membership {
+        let founders = hosts.prefix(plan.members?.founders ?? hosts.count).map(\.id)
+        return Membership(voters: founders, learners: founders.contains(host.id) ? [] : [host.id])
+    }
+
+    /// Where a request for a host goes: load balancers know the members.
+    func serving(_ node: Int) -> Int {
+        hosts[node].standing == .member ? node : members[node % members.count].number
+    }
+
+    func operateMembers() {
+        let isBusy = memberOperator.change != nil
+        let pause: UInt64 =
+            isBusy
+            ? memberOperator.random.between(5, 400) : memberOperator.random.between(100, 60_000)
+        queue.schedule(.operateMembers, at: now + pause * WorldPlan.millisecond)
+        if !isBusy, !isHealing { memberOperator.change = chooseChange() }
+        guard let change = memberOperator.change else { return }
+        calmSince = now
+        // A deposed leader is asked too.
+        for host in hosts where !host.isPaused && memberOperator.change != nil {
+            guard let process = host.process, process.replica.raft.role == .leader else { continue }
+            ask(change, of: host, process)
+            checker.observe(host.number, &process.replica, at: now)
+            wake(host.number, after: plan.turnDelay)
+        }
+    }
+
+    private func chooseChange() -> MemberChange? {
+        guard let fewest = plan.members?.fewestVoters, checker.model.level > .one else {
+            return nil
+        }
+        let membership = checker.members.committed
+        var choices: [MemberChange] = []
+        if let spare = hosts.first(where: { $0.standing == .spare }) {
+            choices += repeatElement(.add(Member(spare.id, isVoter: false)), count: 2)
+        }
+        for host in members where !host.isOut && !host.isCorrupt {
+            if !membership.isVoter(host.id) {
+                choices += repeatElement(.promote(host.id), count: 3)
+            }
+            // Its intake would be lost.
+            guard host.process?.replica.hasDrainedIntake == true, host[.intake].batch == nil,
+                membership.voters.count > fewest || !membership.isVoter(host.id),
+                memberOperator.random.chance(percent: 15)
+            else { continue }
+            choices.append(.remove(host.id))
+        }
+        guard !choices.isEmpty else { return nil }
+        let change = memberOperator.random.pick(choices)
+        let host = hosts[Int(change.node.number) - 1]
+        trace.note(now, "the operator wants \(change)")
+        if case .add = change {
+            host.standing = .joining
+            restartLater(host, after: 0)
+        } else if case .remove = change {
+            host.standing = .leaving
+            kill(host.number)
+            restartLater(host, after: memberOperator.random.below(2 * WorldPlan.second))
+        }
+        return change
+    }
+
+    private func ask(_ change: MemberChange, of leader: Host, _ process: Process) {
+        let target = hosts[Int(change.node.number) - 1]
+        switch process.replica.changeMembers(
+            change,
+            probed: target.process?.replica.greeting,
+            caughtUpAt: process.replica.raft.commitIndex,
+            at: instant
+        ) {
+        case .done:
+            memberOperator.change = nil
+            statistics.memberChanges += 1
+            if target.standing == .joining { target.standing = .member }
+            if target.standing == .leaving { retire(target) }
+        case .needsTransfer: _ = process.replica.transferLeadership(to: nil, at: instant)
+        case .needsStop:
+            // It comes back, and may run for a while without knowing that it was removed.
+            kill(target.number)
+            restartLater(target, after: memberOperator.random.below(2 * WorldPlan.second))
+        case .refused, .waiting, .catchingUp, .needsProbe: break
+        }
+    }
+
+    private func retire(_ host: Host) {
+        host.standing = .removed
+        (host.isOut, host.hasLost, host.isCorrupt) = (false, false, false)
+    }
+}
