@@ -40,7 +40,7 @@ final class Solo {
         )
     }
 
-    private func call(_ body: (inout RaftNode, Instant, inout [Action]) -> Void) {
+    func call(_ body: (inout RaftNode, Instant, inout [Action]) -> Void) {
         actions = []
         body(&raft, now, &actions)
         for case .persist(let write) in actions { lastWrite = write.number }

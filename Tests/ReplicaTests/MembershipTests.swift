@@ -1,0 +1,135 @@
+import Journal
+import Raft
+import Replica
+import Testing
+import Verification
+
+extension Cluster {
+    /// Five nodes, of which the first ones found the cluster and the others wait to be added.
+    fileprivate static func founded(by founders: UInt32) throws -> Cluster {
+        let voters = (1...founders).map { NodeID($0) }
+        let cluster = try Cluster(hasDirectories: true, size: 5) { configuration in
+            let node = configuration.raft.node
+            configuration.raft.membership = Membership(
+                voters: voters,
+                learners: voters.contains(node) ? [] : [node]
+            )
+            configuration.keepLittleLog()
+        }
+        try cluster.lead(with: 0, among: Array(0..<Int(founders)))
+        try #require(
+            cluster.run(atMost: .seconds(10)) { cluster.look(0) { $0.machine.level > .one } == true }
+        )
+        return cluster
+    }
+
+    fileprivate func lead(with node: Int, among nodes: [Int]) throws {
+        let old = try awaitLeader(knownTo: nodes)
+        with(old) { _ = $0.transferLeadership(to: self.members[node].id, at: self.now) }
+        run(for: .seconds(1))
+        try #require(try awaitLeader(knownTo: nodes) == node)
+    }
+
+    fileprivate func step(_ change: MemberChange) throws -> MemberChangeStep {
+        let probed = look(Int(change.node.number) - 1) { $0.greeting } ?? nil
+        let step = with(try #require(leader)) {
+            $0.changeMembers(change, probed: probed, caughtUpAt: $0.raft.commitIndex, at: self.now)
+        }
+        return try #require(step)
+    }
+
+    fileprivate func make(_ changes: MemberChange...) throws {
+        for change in changes {
+            for _ in 0..<100 where try step(change) != .done { run(for: .milliseconds(100)) }
+            try #require(try step(change) == .done)
+            guard case .add = change else { continue }
+            let added = Int(change.node.number) - 1
+            for other in members.indices where other != added && members[other].process != nil {
+                connect(added, other)
+            }
+        }
+    }
+
+    fileprivate func voters(at node: Int) -> [UInt32]? {
+        look(node) { $0.raft.membership.voters.map(\.number) }
+    }
+}
+
+extension MemberChange {
+    fileprivate static func add(_ node: UInt32) -> Self {
+        .add(Member(NodeID(node), isVoter: false))
+    }
+    fileprivate static func promote(_ node: UInt32) -> Self { .promote(NodeID(node)) }
+    fileprivate static func remove(_ node: UInt32) -> Self { .remove(NodeID(node)) }
+}
+
+@Suite("membership changes")
+struct MembershipTests {
+    @Test("one node grows to three, which go on without it")
+    func grows() throws {
+        let cluster = try Cluster.founded(by: 1)
+        for number in 0..<60 { try cluster.open("a\(number)", at: 0) }
+        try cluster.make(.add(2), .add(3), .promote(2), .promote(3))
+        cluster.run(for: .seconds(1))
+        cluster.crash(0)
+        let leader = try cluster.awaitLeader(otherThan: 0, knownTo: [1, 2])
+        #expect(try cluster.decides("b", at: leader))
+        #expect(cluster.digest(1) == cluster.digest(2))
+    }
+
+    @Test("a node that was down follows a leader that it has never met")
+    func lagging() throws {
+        let cluster = try Cluster.founded(by: 3)
+        cluster.crash(2)
+        try cluster.make(.add(4), .promote(4))
+        try cluster.lead(with: 3, among: [0, 1, 3])
+        cluster.crash(0)
+        try cluster.start(2)
+        try cluster.awaitLeader(knownTo: [1, 2, 3])
+        #expect(cluster.voters(at: 2) == [1, 2, 3, 4])
+        #expect(try cluster.decides("a", at: 2))
+    }
+
+    @Test("a restart keeps the membership, whatever the configured list says")
+    func restarts() throws {
+        let cluster = try Cluster.founded(by: 1)
+        try cluster.make(.add(2), .promote(2))
+        cluster.crash(0)
+        cluster.crash(1)
+        try cluster.start(0)
+        cluster.run(for: .seconds(2))
+        #expect(cluster.voters(at: 0) == [1, 2])
+        #expect(cluster.leader == nil)
+    }
+
+    @Test("a removed node that returns is told so, and its number stays used")
+    func removed() throws {
+        let cluster = try Cluster.founded(by: 3)
+        #expect(try cluster.step(.remove(1)) == .needsTransfer)
+        #expect(try cluster.step(.remove(3)) == .needsStop)
+        cluster.crash(2)
+        try cluster.make(.remove(3))
+        let term = cluster.term(0)
+        try cluster.start(2)
+        cluster.run(for: .seconds(3))
+        #expect(cluster.look(2) { $0.isRemoved } == true)
+        #expect(cluster.leader == 0 && cluster.term(0) == term)
+        #expect(try cluster.step(.add(3)) == .refused(.numberWasUsed))
+    }
+
+    @Test("a refused change leaves the membership as it is")
+    func refusals() throws {
+        let cluster = try Cluster.founded(by: 3)
+        #expect(try cluster.step(.add(2)) == .refused(.numberInUse))
+        #expect(try cluster.step(.promote(4)) == .refused(.notAMember))
+        cluster.crash(2)
+        cluster.run(for: .seconds(1))
+        #expect(try cluster.step(.remove(2)) == .refused(.noQuorum(reachable: 1, needed: 2)))
+        #expect(cluster.look(0) { $0.raft.membership.index } == .zero)
+        #expect(try cluster.step(.add(4)) == .waiting)
+        #expect(try cluster.step(.add(5)) == .refused(.changePending))
+        cluster.run(for: .seconds(1))
+        // It is not connected yet.
+        #expect(try cluster.step(.promote(4)) == .catchingUp)
+    }
+}
