@@ -21,7 +21,11 @@ func makeDirectory(_ path: String) throws(CommandFailure) {
 }
 
 /// Replaces a file in one step, so that no reader sees half of it.
-func write(_ text: String, to path: String, mode: mode_t) throws(CommandFailure) {
+///
+/// With `syncs`, a power failure too leaves the old file or the new one.
+func write(_ text: String, to path: String, mode: mode_t, syncs: Bool = false)
+    throws(CommandFailure)
+{
     func failure(_ what: String) -> CommandFailure {
         CommandFailure(.no, SystemError("\(path): \(what)", code: errno).description)
     }
@@ -43,7 +47,8 @@ func write(_ text: String, to path: String, mode: mode_t) throws(CommandFailure)
         }
         bytes = bytes.dropFirst(count)
     }
-    close(descriptor)
+    defer { close(descriptor) }
+    guard !syncs || fdatasync(descriptor) == 0 else { throw failure("cannot be written") }
     guard unsafe rename(temporary, path) == 0 else { throw failure("cannot be replaced") }
 }
 
