@@ -1,4 +1,4 @@
-// Checks of the feed and the webhooks.
+// Checks of the feed, the webhooks and the evidence.
 
 extension Check {
     static func oneFeed(_ outcomes: OutcomeHistory) -> Check {
@@ -68,6 +68,17 @@ extension Check {
         }
         for item in feed where unmatched[item.attempt] != nil {
             check.note("\(item.summary): no client opened this attempt")
+        }
+        return check
+    }
+
+    static func evidenceVerifies(_ outcomes: OutcomeHistory) -> Check {
+        var check = Check(
+            "evidence verifies offline",
+            "each file exported during the run proves its feed item after all nodes have stopped"
+        )
+        for evidence in outcomes.evidence {
+            check.note(evidence.problem.map { "\(evidence.item.summary): \($0)" })
         }
         return check
     }

@@ -86,6 +86,7 @@ package struct Judgement: Sendable {
             Check.oneFeed(outcomes),
             Check.feedHasDecisions(history, places, views, feed),
             Check.webhooksDeliver(feed, outcomes),
+            Check.evidenceVerifies(outcomes),
         ]
     }
 }

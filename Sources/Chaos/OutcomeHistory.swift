@@ -42,6 +42,18 @@ package struct ObservedDelivery: Sendable {
     }
 }
 
+/// The evidence that a node exported for a feed item.
+package struct ObservedEvidence: Sendable {
+    var item: ObservedItem
+    /// Why it does not prove the item; nil if it does.
+    var problem: String?
+
+    package init(item: ObservedItem, problem: String?) {
+        self.item = item
+        self.problem = problem
+    }
+}
+
 /// What the readers of the feed and the webhook receiver saw during a run.
 package struct OutcomeHistory: Sendable {
     /// What the consumer read while the faults went on, in the order of arrival.
@@ -49,6 +61,7 @@ package struct OutcomeHistory: Sendable {
     /// Each node's feed after the faults, in node order.
     package var feeds: [[ObservedItem]]
     package var deliveries: [ObservedDelivery] = []
+    package var evidence: [ObservedEvidence] = []
     /// Responses that a reader must never get, such as a refused cursor.
     package var wrongResponses: [String] = []
 

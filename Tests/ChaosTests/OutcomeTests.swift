@@ -7,6 +7,7 @@ struct OutcomeTests {
     private static let gapless = "one gapless feed"
     private static let decisions = "feed equals decisions"
     private static let webhooks = "webhooks deliver the feed"
+    private static let evidence = "evidence verifies offline"
 
     /// Three attempts: a client was told the first outcome, a deadline decided the second, the third is open.
     private struct Run {
@@ -48,7 +49,7 @@ struct OutcomeTests {
         var failed: [String] {
             Judgement(story.history, views: views, outcomes: outcomes, story.facts).checks
                 .filter { !$0.holds }.map(\.name).filter {
-                    [gapless, decisions, webhooks].contains($0)
+                    [gapless, decisions, webhooks, evidence].contains($0)
                 }
         }
     }
@@ -75,6 +76,16 @@ struct OutcomeTests {
         run.outcomes.deliveries += run.outcomes.deliveries.reversed()
         run.outcomes.deliveries[0].isAccepted = false
         #expect(run.failed == [])
+    }
+
+    @Test("an evidence file that is refused")
+    func refusedEvidence() throws {
+        var run = try Run()
+        let item = run.outcomes.consumed[0]
+        run.outcomes.evidence = [ObservedEvidence(item: item, problem: nil)]
+        #expect(run.failed == [])
+        run.outcomes.evidence.append(ObservedEvidence(item: item, problem: "refused"))
+        #expect(run.failed == [Self.evidence])
     }
 
     @Test("a consumer that sees a gap, a duplicate or another feed than a node")

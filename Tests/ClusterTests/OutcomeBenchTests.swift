@@ -16,6 +16,11 @@ extension ClusterTests {
                 #expect(feed.output.contains("node 3, ms until"), "\(feed.output)")
                 #expect(feed.output.contains("read 15 items"), "\(feed.output)")
 
+                let evidence = try cluster.command([
+                    "bench", "--evidence", "--attempts", "5", "--cluster", cluster.clusterFile,
+                ])
+                #expect(evidence.output.hasPrefix("5 files of 15 outcomes"), "\(evidence)")
+
                 let filled = cluster.directory + "/filled"
                 try FileManager.default.createDirectory(
                     atPath: filled,

@@ -22,12 +22,18 @@ enum BenchCommand {
             .init(
                 name: "--attempts",
                 value: "N",
-                help: "decided attempts that dup uses, or --feed per node (default 2000)"
+                help:
+                    "decided attempts that dup uses, --feed per node, or --evidence (default 2000)"
             ),
             .report,
             .init(
                 name: "--feed",
                 help: "only measure the feed: a waiting reader's delay, and items read per second"
+            ),
+            .init(
+                name: "--evidence",
+                help:
+                    "only measure evidence files of random outcomes: size, export and verification"
             ),
             .init(
                 name: "--disk",
@@ -74,6 +80,15 @@ enum BenchCommand {
             warmup: try arguments.integer("--warmup", 0...3600) ?? 2,
             attempts: try arguments.integer("--attempts", 1...1_000_000) ?? 2000
         )
+        if arguments.has("--evidence") {
+            do {
+                let client = try EvidenceClient(arguments)
+                Terminal.print(try EvidenceBench.measure(client, samples: settings.attempts))
+            } catch {
+                throw CommandFailure(wrapping: error)
+            }
+            return .done
+        }
         if arguments.has("--feed") {
             do {
                 try FeedBench(file).measure(attempts: settings.attempts, seconds: settings.seconds)

@@ -9,7 +9,8 @@ enum ChaosCommand {
             Starts its own cluster, posts signed callbacks to it, and injects faults chosen by a seed: kills,
             pauses, partitions, disk faults and clock skew. A feed consumer and a webhook receiver run
             throughout. Then it heals the cluster, replays requests at every node, reads every timeline and
-            feed, and checks the history. Exits 1 if an invariant is violated.
+            feed, and checks the history. Evidence exported during the faults is verified after the nodes
+            have stopped. Exits 1 if an invariant is violated.
             Disk and clock faults need --faults-source; cluster/chaos builds Verdict and sets it.
 
             Ctrl-C ends the faults early and checks the history so far. A second Ctrl-C or SIGTERM stops at
@@ -62,8 +63,6 @@ enum ChaosCommand {
         isKept = arguments.has("--keep")
         do {
             let (report, history) = try run.result()
-            // Nothing more is asked of the nodes, and writing takes its time.
-            run.tearDown()
             if let path = arguments.value("--history") { try save(lines(of: history), to: path) }
             if let path = arguments.value("--report") { try save(report.page, to: path) }
             Terminal.print(arguments.has("--json") ? try report.json() : report.text)

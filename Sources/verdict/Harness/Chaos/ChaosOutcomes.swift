@@ -23,6 +23,8 @@ final class ChaosOutcomes {
         follow(Array(addresses.indices)) { [weak self] in self?.history.consumed += $0 }
     }
 
+    var newest: ObservedItem? { history.consumed.last }
+
     /// The feed is served; the entries that set it up also register the webhook.
     var isReady: Bool { followers.allSatisfy(\.hasReachedEnd) }
 

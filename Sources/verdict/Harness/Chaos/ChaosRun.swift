@@ -86,7 +86,9 @@ final class ChaosRun: HarnessRun {
         for node in nodes.nodes { try nodes.start(node) }
         let monitor = ClusterMonitor(loop, requests.plain, addresses: addresses)
         let outcomes = ChaosOutcomes(loop, requests.plain, receiver, addresses: addresses)
-        guard try run(seconds: 30, { monitor.allReady && outcomes.isReady }) else {
+        let evidence = ChaosEvidence(loop, requests.plain, addresses: addresses) { outcomes.newest }
+        guard try run(seconds: 30, { monitor.allReady && outcomes.isReady && evidence.hasKeys })
+        else {
             throw CommandFailure(.no, "the nodes are not ready: \(nodes.cluster.lastLines)")
         }
         let load = ChaosLoad(
@@ -108,9 +110,15 @@ final class ChaosRun: HarnessRun {
         let director = ChaosFaults(loop, nodes, load, monitor, seed: settings.seed)
         director.plan(schedule, only: Set(faults.map(\.number)), from: loadBegan)
         try chaos(load, director, monitor, until: loadBegan + seconds(settings.seconds))
+        notes.append("exported \(evidence.count) evidence files during the faults")
         let end = try heal(load, director, monitor)
-        let (sweep, observed) = try settle(load, director, monitor, outcomes)
+        evidence.stop()
+        let (sweep, settled) = try settle(load, director, monitor, outcomes)
+        // Evidence must verify without a node.
+        tearDown()
         progress.say("checking the history")
+        var observed = settled
+        observed.evidence = evidence.verify()
         return judge(load, director, monitor, sweep, observed, end: end)
     }
 

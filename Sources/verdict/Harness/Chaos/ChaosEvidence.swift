@@ -1,0 +1,81 @@
+import Chaos
+import Digest
+import HTTP
+import Reactor
+import Verification
+
+/// Exports the evidence of recent outcomes during a run, from one node after another.
+final class ChaosEvidence {
+    private let loop: HarnessLoop
+    private let requests: HarnessRequests
+    private let client: HarnessClient
+    private let nodeCount: Int
+    private let newest: () -> ObservedItem?
+    private var keys: [UInt8]?
+    private var exports: [(item: ObservedItem, response: Response)] = []
+    private var turn = 0
+    private var isStopped = false
+
+    init(
+        _ loop: HarnessLoop,
+        _ requests: HarnessRequests,
+        addresses: [ResolvedAddress],
+        newest: @escaping () -> ObservedItem?
+    ) {
+        (self.loop, self.requests, self.newest) = (loop, requests, newest)
+        client = HarnessClient(loop, addresses: addresses, limit: 1)
+        nodeCount = addresses.count
+        ask()
+    }
+
+    /// The keys are fetched before the faults, as a verifier gets them before a dispute.
+    var hasKeys: Bool { keys != nil }
+    var count: Int { exports.count }
+
+    func stop() {
+        isStopped = true
+        client.abandon()
+    }
+
+    /// Verifies the files; it needs no node.
+    func verify() -> [ObservedEvidence] {
+        exports.map { item, response in
+            ObservedEvidence(item: item, problem: problem(with: response, of: item))
+        }
+    }
+
+    private func problem(with response: Response, of item: ObservedItem) -> String? {
+        guard response.status == 200 else { return ClusterClient.problem(of: response) }
+        do {
+            let file = try EvidenceFile(parsing: response.body)
+            let proved = try file.verify(with: TrustedKeys(parsing: keys ?? []))
+            guard proved.timeline != nil else { return "the file has no timeline" }
+            return proved.leaf == Base64.decode(item.leaf).flatMap { OutcomeLeaf($0) }
+                ? nil : "the file proves another outcome"
+        } catch {
+            return "\(error)"
+        }
+    }
+
+    private func ask() {
+        guard !isStopped else { return }
+        let item = hasKeys ? newest() : nil
+        guard !hasKeys || item != nil && item != exports.last?.item else { return askLater() }
+        turn += 1
+        let node = turn % nodeCount
+        let target = item.map { "/v1/attempts/\($0.attempt)/evidence" } ?? "/v1/checkpoint/keys"
+        client.send(requests.get(target, node: node), to: node, patience: 1_000_000_000) {
+            [weak self] end, _, _ in
+            guard let self else { return }
+            self.askLater()
+            guard case .answered(let response) = end, response.status < 500 else { return }
+            if let item {
+                self.exports.append((item, response))
+            } else if response.status == 200 {
+                self.keys = response.body
+            }
+        }
+    }
+
+    private func askLater() { loop.after(milliseconds: 200) { [weak self] in self?.ask() } }
+}
