@@ -122,7 +122,7 @@ let package = Package(
 
         tests(of: "Digest", ["Digest"]),
         tests(of: "Raft", ["Raft"]),
-        tests(of: "Verification", ["Verification"]),
+        tests(of: "Verification", ["Verification", "Digest"]),
         tests(of: "HTTP", ["HTTP"]),
         tests(
             of: "Providers",
@@ -137,7 +137,7 @@ let package = Package(
         tests(of: "Store", ["Store", "Raft", "Verification", "Journal"]),
         tests(
             of: "Replica",
-            ["Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store"]
+            ["Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store", "Digest"]
         ),
         tests(
             of: "Backup",

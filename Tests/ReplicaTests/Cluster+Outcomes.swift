@@ -5,14 +5,16 @@ import Testing
 import Verification
 
 extension Cluster {
-    /// At level 2, with the endpoint "crm" and three items in a page; `isPaged` keeps nothing in memory.
-    static func withFeed(isPaged: Bool, retention: RetentionSettings? = nil) throws -> Cluster {
+    /// At level 2, with the endpoint "crm" and `page` items in a page; `isPaged` keeps nothing in memory.
+    static func withFeed(isPaged: Bool, page: UInt64 = 3, retention: RetentionSettings? = nil)
+        throws -> Cluster
+    {
         let cluster = try Cluster(hasDirectories: true) {
             $0.release = .current
             // Its reports announce the release.
             $0.placement = PlacementSettings()
             $0.placement?.moves = false
-            $0.limits.feedPage = 3
+            $0.limits.feedPage = page
             $0.state.feedOrigin = 77
             $0.state.webhooks = ["crm"]
             $0.state.retention = retention

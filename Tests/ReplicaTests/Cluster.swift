@@ -625,7 +625,8 @@ extension Command {
         case .readmit(var readmission):
             readmission.request.node = node.number
             self = .readmit(readmission)
-        case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin, .unlock, .webhook:
+        case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin, .cosigner, .unlock,
+            .webhook:
             break
         }
     }

@@ -71,6 +71,8 @@ enum FrameSamples {
             .message(.readIndexReply(round: 4, index: LogIndex(.max))),
             .message(.ping(sentAt: Instant(nanoseconds: .max), status)),
             .message(.transferWanted(to: NodeID(3), term: Term(.max))),
+            .message(.cosignRequest(size: .max)),
+            .message(.cosignature([UInt8](1...76))),
             .message(
                 .details(
                     NodeDetails(
