@@ -199,6 +199,7 @@ extension ClusterChecker {
             return
         }
         compareDigest(node, replica.machine.digest.fingerprint, at: now)
+        observeAppliedMembership(node, replica.machine.membership, at: now)
         // What is compared is the state now, so once is enough.
         var compared: Set<AttemptID> = []
         for index in before.number..<applied.number {

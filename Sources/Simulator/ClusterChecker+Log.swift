@@ -100,7 +100,7 @@ extension ClusterChecker {
     /// Each at another time: a leader goes on from what it saw of a clock last, also while that node is away.
     private mutating func observeLead(_ id: EntryID, _ node: Int, at now: UInt64) {
         // The second is what a leader's clock may be ahead of the others'; the rest is for clocks that drift.
-        let agreed = latestTimes.sorted(by: >)[latestTimes.count / 2]
+        let agreed = members.votersValues(latestTimes).map { $0[($0.count - 1) / 2] }.max() ?? 0
         let latest = agreed + (now - clocksSeenAt) / 1_000_000 + 1000 + 50
         guard let time = book[id]?.entry.time.milliseconds, time > latest else { return }
         fail(
@@ -118,7 +118,7 @@ extension ClusterChecker {
         // What begins a term has the time of the entry before it.
         guard case .success(.some) = book[id]?.command else { return }
         // Where half of them differ, the one behind counts.
-        let agreed = earliestTimes.sorted()[(earliestTimes.count - 1) / 2]
+        let agreed = members.votersValues(earliestTimes).map { $0[($0.count - 1) / 2] }.min() ?? 0
         let slack: UInt64 = 1000 + 10_000
         guard agreed < .max / 2, let time = book[id]?.entry.time.milliseconds, time + slack < agreed
         else { return }

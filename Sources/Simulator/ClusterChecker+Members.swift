@@ -10,6 +10,13 @@ struct MembershipBook {
 
     init(founding: Membership) { (self.founding, committed) = (founding, founding) }
 
+    /// For each membership, its voters' values in ascending order.
+    func votersValues(_ values: [UInt64]) -> [[UInt64]] {
+        ([founding] + entries.map(\.membership)).map { membership in
+            membership.voters.map { values[Int($0.number) - 1] }.sorted()
+        }
+    }
+
     /// The founding one and those of a log, oldest first.
     func all(in log: LogShape) -> [Membership] {
         [founding]
@@ -53,6 +60,15 @@ extension ClusterChecker {
             "n\(node + 1) uses the membership of \(used.index), and its log has that of \(newest.index)",
             at: now
         )
+    }
+
+    /// A state carries the newest membership that it has applied, also after a restart or an install.
+    mutating func observeAppliedMembership(_ node: Int, _ payload: [UInt8], at now: UInt64) {
+        let applied = records[node].applied
+        guard members.committed.index > .zero, members.committed.index <= applied,
+            payload != members.committed.encoded
+        else { return }
+        fail("applied membership", "the state of n\(node + 1) lacks it at \(applied)", at: now)
     }
 
     /// Whether nodes are a majority under the membership of an entry in a node's log, or under a later one.
