@@ -56,7 +56,7 @@ let package = Package(
         room("Journal", ["Raft", "Digest"]),
         room("Store", ["Raft", "Verification", "Journal", "Digest"]),
         room("Replica", ["Raft", "Verification", "Journal", "Store", "Digest"]),
-        room("Requests", ["Raft", "Verification", "Replica"]),
+        room("Requests", ["Raft", "Verification", "Replica", "Digest"]),
         room("Backup", ["Raft", "Verification", "Journal", "Store", "Digest"]),
 
         .target(

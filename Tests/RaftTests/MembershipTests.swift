@@ -73,7 +73,7 @@ struct MembershipTests {
         #expect(solo.change(n5, toVoter: false) == .changePending)
         // Four voters need three disks.
         solo.replicate(to: n2)
-        #expect(solo.raft.isMembershipPending)
+        #expect(solo.raft.isMembershipPending == true)
         solo.replicate(to: n4)
         #expect(solo.change(n5, toVoter: false) == nil)
     }
@@ -132,7 +132,7 @@ struct MembershipTests {
         // The node whose removal is pending may lead.
         solo.append(after: id(1, 1), [2], from: n3, term: 2)
         #expect(solo.raft.membership.voters == [n1, n2, n3])
-        #expect(!solo.raft.isMembershipPending)
+        #expect(solo.raft.isMembershipPending == false)
     }
 
     @Test func aRestartUsesTheNewestMembershipInTheLog() {

@@ -38,6 +38,12 @@ enum FrameSamples {
         digestKeyMark: .max - 1
     )
 
+    static let membership = Membership(
+        [Member(NodeID(1), isVoter: true), Member(NodeID(4), isVoter: false)],
+        removed: [NodeID(2)],
+        index: LogIndex(9)
+    )
+
     /// One of each kind at least, with the values at the edges of what the fields hold.
     static let table: [PeerFrame] =
         [
@@ -72,6 +78,8 @@ enum FrameSamples {
             .message(.ping(sentAt: Instant(nanoseconds: .max), status)),
             .message(.transferWanted(to: NodeID(3), term: Term(.max))),
             .message(.cosignRequest(size: .max)),
+            .message(.membership(membership)),
+            .message(.stopForRemoval(term: Term(.max))),
             .message(.cosignature([UInt8](1...76))),
             .message(
                 .details(

@@ -18,7 +18,9 @@ extension Cluster {
         }
         try cluster.lead(with: 0, among: Array(0..<Int(founders)))
         try #require(
-            cluster.run(atMost: .seconds(10)) { cluster.look(0) { $0.machine.level > .one } == true }
+            cluster.run(atMost: .seconds(10)) {
+                cluster.look(0) { $0.machine.level > .one } == true
+            }
         )
         return cluster
     }

@@ -17,6 +17,7 @@ struct MemberOperations {
 
     private(set) var current: Operation?
     private var followedVersion: UInt64?
+    private var hasWarned = false
     /// This node stops for good.
     var isLeaving = false
 
@@ -48,6 +49,12 @@ struct MemberOperations {
 
     /// - Returns: the requests to answer.
     mutating func finish() -> [UInt64] { current.take()?.contexts ?? [] }
+
+    /// True once.
+    mutating func takeWarning() -> Bool {
+        defer { hasWarned = true }
+        return !hasWarned
+    }
 
     /// Whether the membership has changed since the last call.
     mutating func takeChange(to version: UInt64) -> Bool {

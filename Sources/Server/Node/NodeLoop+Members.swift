@@ -22,7 +22,8 @@ extension NodeLoop {
             quorum: membership.quorum
         )
         needsTurn = true
-        guard configuration.peers.count == 1, membership.members.count > 1 else { return }
+        guard configuration.peers.count == 1, membership.members.count > 1, members.takeWarning()
+        else { return }
         log.warning(
             "node",
             "the cluster has grown, but peers lists only this node, which would found a second cluster after losing its disk; list the members"

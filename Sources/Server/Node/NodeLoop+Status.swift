@@ -85,7 +85,7 @@ extension NodeLoop {
         // After a change the lists are only seeds, and may differ.
         if replica.raft.membership.index > .zero { body.configuration["peers"] = nil }
         for at in body.nodes.indices
-        where !replica.raft.membership.isVoter(NodeID(body.nodes[at].node)) {
+        where replica.raft.membership[NodeID(body.nodes[at].node)]?.isVoter == false {
             body.nodes[at].role = Role.learner.rawValue
         }
         return body
