@@ -82,6 +82,11 @@
  */
 
 /**
+ * @typedef {object} Membership
+ * @property {?number} changing the node of a change in progress
+ */
+
+/**
  * @typedef {object} Webhook
  * @property {string} name
  * @property {string} destination

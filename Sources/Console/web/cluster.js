@@ -3,7 +3,7 @@ import { request } from "./api.js";
 import { diagram } from "./diagram.js";
 import { html, show } from "./dom.js";
 import { count, day } from "./format.js";
-import { findings, lag } from "./problems.js";
+import { findings, isLearner, lag } from "./problems.js";
 import { facts, keepUpdated, notice, operation } from "./widgets.js";
 
 /** @typedef {import("./api.js").Cluster} Cluster */
@@ -19,11 +19,12 @@ function card(member, cluster) {
   const expiry = (certificates || []).map((certificate) => certificate.expires_at).sort()[0];
   const canLead = cluster.leader !== null && role === "follower" && condition === "healthy";
   const state = reachable ? (condition === "healthy" ? role.replace("_", "-") : condition) : "unreachable";
+  const badge = isLearner(member) && state !== "learner" ? `learner, ${state}` : state;
   const tone = condition !== "healthy" ? "rejected" : role === "leader" ? "open" : "";
   return html(
     "section",
     { class: "card node" },
-    html("h3", {}, `Node ${node} · ${region} `, html("span", { class: `badge ${tone}` }, state)),
+    html("h3", {}, `Node ${node} · ${region} `, html("span", { class: `badge ${tone}` }, badge)),
     facts([
       ["Version", member.version || "unknown"],
       ["Lag", behind === null ? "unknown" : count(behind, "entry", "entries")],
@@ -49,9 +50,12 @@ function card(member, cluster) {
 export function showCluster(view, signal) {
   view.append(html("h1", {}, "Cluster"));
   keepUpdated(view, signal, async (content) => {
-    /** @type {Cluster} */
-    const cluster = await request("cluster", { signal, seconds: 5 });
-    const problems = findings(cluster).map(({ tone, text, remedy, command }) =>
+    /** @type {[Cluster, import("./api.js").Membership]} */
+    const [cluster, { changing }] = await Promise.all([
+      request("cluster", { signal, seconds: 5 }),
+      request("cluster/members", { signal, seconds: 5 }),
+    ]);
+    const problems = findings(cluster, changing).map(({ tone, text, remedy, command }) =>
       notice(tone, html("strong", {}, text), " ", remedy, command && " ", command && html("code", {}, command)),
     );
     const leader = cluster.nodes.find((member) => member.node === cluster.leader);

@@ -1,7 +1,7 @@
 // The regions on a circle, with their links.
 import { svg } from "./dom.js";
 import { duration } from "./format.js";
-import { pairs } from "./problems.js";
+import { isLearner, pairs } from "./problems.js";
 
 /**
  * @param {import("./api.js").Cluster} cluster
@@ -26,8 +26,9 @@ export function diagram(cluster) {
       isLabelled && svg("text", { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 + 4 }, label),
     );
   });
-  const boxes = nodes.map(({ node, region, reachable }, at) => {
-    const role = !reachable ? "unreachable" : node === leader ? "leader" : "";
+  const boxes = nodes.map((member, at) => {
+    const { node, region, reachable } = member;
+    const role = !reachable ? "unreachable" : node === leader ? "leader" : isLearner(member) ? "learner" : "";
     return svg(
       "g",
       { class: `member ${role}`, transform: `translate(${places[at].x} ${places[at].y})` },

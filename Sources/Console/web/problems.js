@@ -11,6 +11,15 @@ const certificateWarningDays = 30;
 const laggingEntries = 10000;
 
 /**
+ * A learner replicates the log, but does not count towards a majority.
+ * @param {Member} member
+ * @returns {boolean}
+ */
+export function isLearner({ role }) {
+  return role === "learner";
+}
+
+/**
  * How many committed entries a node has not applied; `null` if that is not known.
  * @param {Member} member
  * @param {Cluster} cluster
@@ -58,10 +67,20 @@ function name({ node, region }) {
 
 /**
  * @param {Member} member
+ * @param {Finding[]} found
+ * @returns {Finding[]} each beginning with the node's name
+ */
+function named(member, found) {
+  return found.map((each) => ({ ...each, text: `Node ${name(member)} ${each.text}` }));
+}
+
+/**
+ * @param {Member} member
  * @param {Cluster} cluster
  * @returns {Finding[]}
  */
-function conditionOf({ node, condition, refused, reachable }, cluster) {
+function conditionOf(member, cluster) {
+  const { node, condition, refused, reachable } = member;
   // An excluded node says of each peer what its own line says.
   const isEcho = cluster.nodes.some(
     (own) => own.node === cluster.node && own.node !== node && own.condition === "excluded",
@@ -95,6 +114,10 @@ function conditionOf({ node, condition, refused, reachable }, cluster) {
       command: `verdict rebuild ${node}`,
     },
   };
+  if (isLearner(member)) {
+    conditions.forming = { tone: "warn", text: "waits to be added.", remedy: "Run", command: "verdict member add" };
+    conditions.repairing = { tone: "warn", text: "is a learner, and is catching up.", remedy: "Wait." };
+  }
   return reachable && condition in conditions ? [conditions[condition]] : [];
 }
 
@@ -110,7 +133,8 @@ function findingsOf(member, cluster) {
   const add = (tone, text, remedy, command) => found.push({ tone, text, remedy, command });
   if (!found.length && !isHeard(member, cluster)) {
     const start = member.http.includes("//127.0.0.1:") ? `cluster/start ${node}` : restart;
-    add("bad", "cannot be reached.", "Check its host and the network. If it is stopped, start it there with", start);
+    const remedy = "Check its host and the network. If it is stopped, start it there with";
+    add(isLearner(member) ? "warn" : "bad", "cannot be reached.", remedy, start);
   }
   if (disk === "stalled")
     add("bad", "has a stalled disk.", "It resumes by itself. Look for the cause with", "sudo dmesg | tail");
@@ -143,17 +167,24 @@ function findingsOf(member, cluster) {
 
 /**
  * @param {Cluster} cluster
+ * @param {?number} changing the node of a membership change in progress
  * @returns {Finding[]} the worst first
  */
-export function findings(cluster) {
+export function findings(cluster, changing) {
   const { nodes, leader, level } = cluster;
+  const own = nodes.find((member) => member.node === cluster.node);
+  // Until it is added, a node knows nothing of the others.
+  if (own && isLearner(own) && own.condition === "forming") return named(own, conditionOf(own, cluster));
   /** @type {Finding[]} */
   const found = [];
-  const reached = nodes.filter((member) => member.reachable).length;
-  if (reached <= nodes.length / 2) {
+  const voters = nodes.filter((member) => !isLearner(member));
+  const reached = voters.filter((member) => member.reachable).length;
+  if (reached <= voters.length / 2) {
+    const counted = voters.length === nodes.length ? "nodes" : "voters";
+    const itself = own && !isLearner(own) ? ", itself included" : "";
     found.push({
       tone: "bad",
-      text: `This node has no majority: it reaches ${reached} of ${nodes.length} nodes, itself included.`,
+      text: `This node has no majority: it reaches ${reached} of ${voters.length} ${counted}${itself}.`,
       remedy: "It decides nothing, but serves known outcomes. To see whether the others still decide, run",
       command: "verdict status",
     });
@@ -165,16 +196,22 @@ export function findings(cluster) {
       command: "verdict status",
     });
   }
-  if (leader !== null && reached < nodes.length && reached === Math.floor(nodes.length / 2) + 1) {
+  if (leader !== null && reached < voters.length && reached === Math.floor(voters.length / 2) + 1) {
     found.push({
       tone: "warn",
       text: "Calls are still decided, but one more failure can stop that.",
       remedy: "Stop no other node.",
     });
   }
-  for (const member of nodes) {
-    found.push(...findingsOf(member, cluster).map((each) => ({ ...each, text: `Node ${name(member)} ${each.text}` })));
+  if (changing !== null) {
+    found.push({
+      tone: "warn",
+      text: `A membership change of node ${changing} is in progress.`,
+      remedy: "Stop no other node. To follow it, run",
+      command: "verdict member list",
+    });
   }
+  for (const member of nodes) found.push(...named(member, findingsOf(member, cluster)));
   for (const { one, other, up } of pairs(cluster)) {
     if (up !== false || !isHeard(one, cluster) || !isHeard(other, cluster)) continue;
     const text = `The link between nodes ${name(one)} and ${name(other)} is broken.`;
