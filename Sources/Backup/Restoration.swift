@@ -4,7 +4,7 @@ package import Raft
 import Store
 import Verification
 
-/// Makes the data directory of a node of a new cluster from a backup.
+/// Makes the data directory of a node of a new cluster from a backup or a `Survivor`.
 package struct Restoration: Sendable {
     /// Whose directory it will be.
     package struct Target: Sendable {
@@ -37,9 +37,33 @@ package struct Restoration: Sendable {
     /// Cost of the entries of one write.
     private static let writeCost = 1024 * 1024
 
-    private let backup: BackupManifest
+    /// What the new directory will hold.
+    struct Contents {
+        /// The last entry of the log, and its log time.
+        var entry: EntryID
+        var time: Timestamp
+        var firstIndex: LogIndex
+        var terms: [TermRun]
+        /// A survivor's may be older than `entry`, or absent.
+        var checkpoint: Manifest?
+        /// The checkpoint's `StateSum`.
+        var state: [UInt8]?
+        var level: UInt8
+        var digestKeyMark: UInt64
+        var intake: [[UInt8]] = []
+    }
+
+    /// Passes the entries of the source's log to a closure, in order.
+    typealias Entries<Source> = (inout Source, (Entry) throws(JournalError) -> Void)
+        throws(JournalError) -> Void
+
+    private let contents: Contents
     private let target: Target
-    private let checkpoint: Manifest
+
+    init(_ contents: Contents, _ target: Target) {
+        self.contents = contents
+        self.target = target
+    }
 
     /// Restores a backup, which is checked before, into an empty directory, which is checked after.
     ///
@@ -58,21 +82,43 @@ package struct Restoration: Sendable {
         guard let checkpoint = found.state?.manifest else {
             throw .missing(file: RunName.manifest)
         }
+        let backup = found.manifest
+        let contents = Contents(
+            entry: backup.entry,
+            time: backup.time,
+            firstIndex: backup.firstIndex,
+            terms: checkpoint.terms,
+            checkpoint: checkpoint,
+            state: backup.state,
+            level: backup.level,
+            digestKeyMark: backup.digestKeyMark
+        )
+        try Restoration(contents, target).run(from: &source, to: &disk) {
+            (source, body) throws(JournalError) in
+            for name in backup.files.map(\.name).sorted() {
+                guard let first = EntryFile.first(in: name) else { continue }
+                try EntryFile.forEach(in: name, first: first, on: &source) {
+                    (entry, _) throws(JournalError) in try body(entry)
+                }
+            }
+        }
+        return found
+    }
+
+    func run<Source: Disk>(
+        from source: inout Source,
+        to disk: inout some Disk,
+        entries: Entries<Source>
+    ) throws(JournalError) {
         let names: [String]
         do { names = try disk.list() } catch { throw .disk(error) }
         if names.contains(RestoreMark.file) { throw .unfinishedRestore(file: RestoreMark.file) }
-        if let name = names.first(where: { $0 != lock }) {
+        if let name = names.first(where: { $0 != Self.lock }) {
             throw .damaged(file: name, offset: 0, what: "the directory is not empty")
         }
-        let restoration = Restoration(
-            backup: found.manifest,
-            target: target,
-            checkpoint: checkpoint
-        )
-        try restoration.write(from: &source, to: &disk)
-        try restoration.check(&disk)
-        try perform([.remove(file: RestoreMark.file), .syncDirectory], &disk)
-        return found
+        try write(from: &source, to: &disk, entries)
+        try check(&disk)
+        try Self.perform([.remove(file: RestoreMark.file), .syncDirectory], &disk)
     }
 
     private static func perform(
@@ -86,18 +132,20 @@ package struct Restoration: Sendable {
 
     // MARK: Writing
 
-    private func write(
-        from source: inout some Disk,
-        to disk: inout some Disk
+    private func write<Source: Disk>(
+        from source: inout Source,
+        to disk: inout some Disk,
+        _ entries: Entries<Source>
     ) throws(JournalError) {
         let mark = RestoreMark.file
         try Self.perform(
             [.create(file: mark, size: 0), .sync(file: mark), .syncDirectory],
             &disk
         )
-        for run in checkpoint.runs { try copy(run, from: &source, to: &disk) }
-        try writeLog(from: &source, to: &disk)
-        try writeCheckpoint(&disk)
+        for run in contents.checkpoint?.runs ?? [] { try copy(run, from: &source, to: &disk) }
+        try writeLog(from: &source, to: &disk, entries)
+        if let checkpoint = contents.checkpoint { try write(checkpoint, &disk) }
+        try writeIntake(&disk)
         var identity = DirectoryIdentity(
             cluster: target.cluster,
             node: target.node,
@@ -107,11 +155,13 @@ package struct Restoration: Sendable {
         )
         // No process has started on it, and it may be moved to where one will.
         identity.starts = 0
-        identity.level = backup.level
-        identity.restoredThrough = backup.entry
+        identity.level = contents.level
+        identity.restoredThrough = contents.entry
         var file = IdentityFile(identity)
         try Self.perform(file.write(isThere: false) + [.syncDirectory], &disk)
-        if backup.digestKeyMark != 0 { try DigestKeyMark.write(backup.digestKeyMark, to: &disk) }
+        if contents.digestKeyMark != 0 {
+            try DigestKeyMark.write(contents.digestKeyMark, to: &disk)
+        }
     }
 
     private func copy(
@@ -143,31 +193,51 @@ package struct Restoration: Sendable {
     ///
     /// Nor does it let directories in that were another cluster's: whoever applies it from its beginning, for want of a
     /// checkpoint, would shut out those that stand for the nodes now.
-    private func writeLog(
-        from source: inout some Disk,
-        to disk: inout some Disk
+    private func writeLog<Source: Disk>(
+        from source: inout Source,
+        to disk: inout some Disk,
+        _ entries: Entries<Source>
     ) throws(JournalError) {
         var writer = LogWriter(self)
-        let files = backup.files.map(\.name).filter { EntryFile.first(in: $0) != nil }.sorted()
-        for name in files {
-            guard let first = EntryFile.first(in: name) else { continue }
-            var batch = EntryBatch()
-            try EntryFile.forEach(in: name, first: first, on: &source) {
-                (entry, _) throws(JournalError) in
-                var entry = entry
-                if entry.kind == .command {
-                    entry.payload = Command.forgettingAdmission(entry.payload)
-                }
-                if entry.kind == .configuration { (entry.kind, entry.payload) = (.noop, []) }
-                guard let entries = batch.add(entry, limit: Self.writeCost) else { return }
-                try writer.write(entries, &disk)
+        var batch = EntryBatch()
+        try entries(&source) { entry throws(JournalError) in
+            var entry = entry
+            if entry.kind == .command {
+                entry.payload = Command.forgettingAdmission(entry.payload)
             }
-            try writer.write(batch.rest, &disk)
+            if entry.kind == .configuration { (entry.kind, entry.payload) = (.noop, []) }
+            guard let full = batch.add(entry, limit: Self.writeCost) else { return }
+            try writer.write(full, &disk)
         }
+        try writer.write(batch.rest, &disk)
         try writer.finish(&disk)
     }
 
-    private func writeCheckpoint(_ disk: inout some Disk) throws(JournalError) {
+    /// The files name their cluster, so the records are written again; they keep their request IDs.
+    private func writeIntake(_ disk: inout some Disk) throws(JournalError) {
+        var journal = IntakeJournal(journalConfiguration)
+        var rest = contents.intake[...]
+        while !rest.isEmpty {
+            var items: [IntakeItem] = []
+            var free = journal.maxBatchBytes
+            while let payload = rest.first, items.isEmpty || payload.count + 16 <= free {
+                items.append(.taken(number: journal.takeNumber(), payload: rest.removeFirst()))
+                free -= payload.count + 16
+            }
+            try Self.perform(journal.append(items), &disk)
+        }
+    }
+
+    private var journalConfiguration: JournalConfiguration {
+        JournalConfiguration(
+            cluster: target.cluster,
+            node: target.node,
+            salt: target.salt,
+            segmentSize: target.segmentSize
+        )
+    }
+
+    private func write(_ checkpoint: Manifest, _ disk: inout some Disk) throws(JournalError) {
         var manifest = checkpoint
         manifest.cluster = target.cluster
         manifest.node = target.node
@@ -196,16 +266,17 @@ package struct Restoration: Sendable {
         if let damage = state.damage.first ?? log.damage.first ?? log.tornTail {
             throw .damaged(file: damage.file, offset: damage.offset, what: damage.what)
         }
-        guard state.digest == backup.state, state.manifest?.entry == backup.entry else {
+        guard state.digest == contents.state, state.manifest?.entry == contents.checkpoint?.entry
+        else {
             throw .damaged(
                 file: RunName.manifest,
                 offset: 0,
-                what: "the state is not that of the backup"
+                what: "the state is not the one that was copied"
             )
         }
         let entries = log.segments.reduce(0) { $0 + $1.entries }
-        guard log.lastEntry == backup.entry, log.hardState.commitIndex == backup.entry.index,
-            entries == backup.entry.index.next.distance(from: backup.firstIndex)
+        guard log.lastEntry == contents.entry, log.hardState.commitIndex == contents.entry.index,
+            entries == contents.entry.index.next.distance(from: contents.firstIndex)
         else {
             throw .damaged(
                 file: log.segments.last?.file ?? "the log",
@@ -214,7 +285,7 @@ package struct Restoration: Sendable {
             )
         }
         guard log.identity?.directory == target.directory,
-            log.identity?.restoredThrough == backup.entry
+            log.identity?.restoredThrough == contents.entry
         else {
             throw .damaged(file: IdentityFile.name, offset: 0, what: "it is not what was written")
         }
@@ -245,7 +316,7 @@ package struct Restoration: Sendable {
 
         init(_ restoration: Restoration) { self.restoration = restoration }
 
-        private var term: Term { restoration.backup.entry.term }
+        private var term: Term { restoration.contents.entry.term }
 
         private mutating func begin(
             at time: Timestamp,
@@ -253,22 +324,17 @@ package struct Restoration: Sendable {
         ) throws(JournalError) {
             guard journal == nil else { return }
             let chain = EntryChain(
-                from: restoration.backup.firstIndex,
-                through: restoration.backup.entry.index,
-                terms: restoration.checkpoint.terms
+                from: restoration.contents.firstIndex,
+                through: restoration.contents.entry.index,
+                terms: restoration.contents.terms
             )
             let before = chain.before
             journal = try LogJournal.begin(
                 on: &disk,
-                configuration: JournalConfiguration(
-                    cluster: restoration.target.cluster,
-                    node: restoration.target.node,
-                    salt: restoration.target.salt,
-                    segmentSize: restoration.target.segmentSize
-                ),
+                configuration: restoration.journalConfiguration,
                 after: before,
                 time: time,
-                terms: restoration.checkpoint.terms.filter { $0.first <= before.index }
+                terms: restoration.contents.terms.filter { $0.first <= before.index }
             )
             try append(HardState(currentTerm: term, commitIndex: before.index), [], &disk)
         }
@@ -283,8 +349,8 @@ package struct Restoration: Sendable {
         }
 
         mutating func finish(_ disk: inout some Disk) throws(JournalError) {
-            try begin(at: restoration.backup.time, &disk)
-            let last = restoration.backup.entry.index
+            try begin(at: restoration.contents.time, &disk)
+            let last = restoration.contents.entry.index
             try append(HardState(currentTerm: term, commitIndex: last), [], &disk)
         }
 

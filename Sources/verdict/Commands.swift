@@ -9,8 +9,8 @@ package enum Commands {
             ServeCommand.command, CheckConfigCommand.command, StatusCommand.command,
             BenchCommand.command, SimulateCommand.command, ChaosCommand.command,
             RegionCommand.command, InspectCommand.command, BackupCommand.command,
-            RestoreCommand.command, CompletionCommand.command, FeedCommand.command,
-            CompareCommand.command,
+            RestoreCommand.command, RecoverCommand.command, CompletionCommand.command,
+            FeedCommand.command, CompareCommand.command,
         ]
         + [CallCommand.command, DemoCommand.command, InitCommand.command]
         + CertificateCommands.all + WebhookCommands.all

@@ -28,11 +28,7 @@ enum RestoreCommand {
                 value: "NAME",
                 help: "the new cluster's name"
             ),
-            .init(
-                name: "--segment-mib",
-                value: "N",
-                help: "log segment size, as journal.segment_mib (default 64)"
-            ),
+            .segmentSize,
             .json,
         ]
     ) { arguments throws(CommandFailure) in
@@ -61,13 +57,7 @@ enum RestoreCommand {
             backup = try Restoration.restore(
                 from: &from,
                 to: &to,
-                as: Restoration.Target(
-                    cluster: cluster,
-                    node: NodeID(UInt32(node)),
-                    directory: DirectoryID(high: random(), low: random()),
-                    salt: random(),
-                    segmentSize: mebibytes << 20
-                )
+                as: .init(cluster: cluster, node: NodeID(UInt32(node)), mebibytes: mebibytes)
             )
         } catch let JournalError.missing(file) where file == BackupManifest.name {
             throw CommandFailure(
@@ -90,9 +80,27 @@ enum RestoreCommand {
         )
         return .done
     }
+}
 
-    private static func random() -> UInt64 {
-        SecureRandom.bytes(8).reduce(0) { $0 << 8 | UInt64($1) }
+extension Command.Option {
+    static let segmentSize = Self(
+        name: "--segment-mib",
+        value: "N",
+        help: "log segment size, as journal.segment_mib (default 64)"
+    )
+}
+
+extension Restoration.Target {
+    /// With a random directory ID and salt.
+    init(cluster: String, node: NodeID, mebibytes: Int) {
+        func random() -> UInt64 { SecureRandom.bytes(8).reduce(0) { $0 << 8 | UInt64($1) } }
+        self.init(
+            cluster: cluster,
+            node: node,
+            directory: DirectoryID(high: random(), low: random()),
+            salt: random(),
+            segmentSize: mebibytes << 20
+        )
     }
 }
 

@@ -1,0 +1,60 @@
+import FoundationEssentials
+import HTTP
+import Testing
+
+extension ClusterTests {
+    @Suite("recovery after the loss of a majority")
+    struct Recover {
+        @Test("a survivor founds a new cluster with its outcomes and its queued callbacks")
+        func survivor() throws {
+            try withCluster(starts: false) { cluster in
+                // Without certificates, only the name keeps the old nodes out.
+                try cluster.startInPlaintext()
+                #expect(try cluster.open("va_1", at: 3).status == 201)
+                let digits = TwilioCallback.gathered(LocalCluster.digits)
+                let answer = try cluster.twilio(digits, of: "va_1", at: 3)
+                cluster.kill(1)
+                cluster.kill(2)
+                try eventually("node 3 has no majority") {
+                    try cluster.get("/readyz", at: 3, token: nil).status == 503
+                }
+                let queued = try cluster.twilio(.completed(), of: "va_1", at: 3)
+                #expect(queued.status < 300)
+
+                let name = try #require(
+                    try cluster.text(cluster.configuration(of: 3)).firstMatch(of: /cluster: "(.*)"/)
+                )
+                let data = cluster.directory + "/recovered"
+                let recover = ["recover", "--from", cluster.dataDirectory(of: 3), "--data", data]
+                let confirmed = recover + ["--cluster-name", "second", "--yes"]
+                #expect(try cluster.command(confirmed).errors.contains("stop the node first"))
+                cluster.kill(3)
+                let same = try cluster.command(recover + ["--cluster-name", "\(name.1)", "--yes"])
+                #expect(same.status == 2 && same.errors.contains("must differ"))
+                let unasked = try cluster.command(Array(confirmed.dropLast()))
+                #expect(unasked.status == 1 && unasked.output.contains("last entry"))
+                #expect(!FileManager.default.fileExists(atPath: data))
+                let made = try cluster.command(confirmed)
+                #expect(made.status == 0 && made.output.contains("intake      1 "), "\(made)")
+                #expect(try cluster.command(confirmed).errors.contains("is not empty"))
+
+                try cluster.edit(cluster.configuration(of: 3)) {
+                    $0.replacing(name.1, with: "second")
+                        .replacing(/data: ".*"/, with: #"data: "recovered""#)
+                        .replacing(/\{ node: [12],.*/, with: "")
+                }
+                try cluster.start(3)
+                try cluster.awaitReady([3])
+                try eventually("the queued callback is in the log") {
+                    try cluster.timelineResponse("va_1", at: 3).text.contains(#""ended""#)
+                }
+                let again = try cluster.twilio(digits, of: "va_1", at: 3)
+                #expect(again.body == answer.body && again.disposition == "repeated")
+
+                try cluster.start(1)
+                try cluster.awaitLog("it is of cluster", at: 1)
+                #expect(try cluster.view(of: 3).node(1) == nil)
+            }
+        }
+    }
+}
