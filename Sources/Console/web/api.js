@@ -136,10 +136,11 @@ export function statusOf(error) {
 
 /**
  * @param {string} path below `/v1/`
- * @param {{signal?: AbortSignal, token?: string, body?: object, seconds?: number}} options a body makes it a POST
+ * @param {{signal?: AbortSignal, token?: string, body?: object, seconds?: number, isText?: boolean}} options
+ *   a body makes it a POST; with `isText` the response is not parsed
  * @returns {Promise<any>}
  */
-export async function request(path, { signal, token, body, seconds = 15 }) {
+export async function request(path, { signal, token, body, seconds = 15, isText = false }) {
   const bearer = token || session.token();
   if (!/^[!-~]+$/.test(bearer)) throw new Problem(401, "A token has only visible ASCII characters, and no spaces.");
   const limit = new AbortController();
@@ -162,7 +163,7 @@ export async function request(path, { signal, token, body, seconds = 15 }) {
     clearTimeout(timer);
     if (signal) signal.removeEventListener("abort", abort);
   }
-  if (response.ok) return JSON.parse(text);
+  if (response.ok) return isText ? text : JSON.parse(text);
   if (response.status === 401 && !token) session.end("The token is no longer accepted. Sign in again.");
   throw new Problem(response.status, describe(response, text));
 }

@@ -1,10 +1,10 @@
 // One attempt: its outcome in a sentence, its facts and its timeline.
-import { read, statusOf } from "./api.js";
+import { read, request, statusOf } from "./api.js";
 import { html, show } from "./dom.js";
 import { dayAndClock } from "./format.js";
 import { sentence } from "./story.js";
 import { timeline } from "./timeline.js";
-import { badge, empty, facts, keepUpdated, notice } from "./widgets.js";
+import { badge, empty, facts, failure, keepUpdated, notice } from "./widgets.js";
 
 /** @typedef {import("./api.js").Attempt} Attempt */
 /** @typedef {{attempt: Attempt, entries: import("./api.js").Entry[], isLocal: boolean}} Loaded */
@@ -47,6 +47,19 @@ function about({ state, subject, flow, opened_at: opened, terminal, tries_left: 
 }
 
 /**
+ * Saves the attempt's evidence file.
+ * @param {string} id
+ * @param {AbortSignal} signal
+ */
+async function saveEvidence(id, signal) {
+  const text = await request(`attempts/${encodeURIComponent(id)}/evidence?hold_ms=3000`, { signal, isText: true });
+  // With a text type, a browser may append ".txt" to the name.
+  const href = URL.createObjectURL(new Blob([text], { type: "application/octet-stream" }));
+  html("a", { href, download: `${id}.tlog-proof` }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60000);
+}
+
+/**
  * @param {HTMLElement} view
  * @param {AbortSignal} signal
  * @param {string} id
@@ -56,6 +69,8 @@ export function showAttempt(view, signal, id) {
   const selected = new Set();
   /** @type {Loaded} */
   let loaded;
+  /** @type {unknown} */
+  let refusal;
 
   /** @param {HTMLElement} content */
   function draw(content) {
@@ -63,6 +78,10 @@ export function showAttempt(view, signal, id) {
     /** @param {string} key */
     function toggle(key) {
       if (!selected.delete(key)) selected.add(key);
+      draw(content);
+    }
+    async function download() {
+      refusal = await saveEvidence(id, signal).catch((error) => error);
       draw(content);
     }
     const [start, isFirst] = [performance.now(), !content.querySelector(".timeline")];
@@ -75,6 +94,12 @@ export function showAttempt(view, signal, id) {
       ),
       html("p", { class: "sentence", role: "status" }, sentence(attempt, entries)),
       about(attempt),
+      html(
+        "div",
+        { class: "evidence" },
+        attempt.terminal && html("button", { type: "button", click: download }, "Download evidence"),
+        Boolean(refusal) && failure(refusal),
+      ),
       timeline(entries, selected, toggle),
     );
     if (!isFirst) return;

@@ -9,7 +9,7 @@ import urllib.parse
 
 from browser import chromium
 
-from cluster import NODES, local_cluster, new_webhook_secret, wait_until
+from cluster import NODES, local_cluster, new_webhook_secret, substitute, wait_until
 
 TARGET = "https://bank.example/ivr/ok"
 MARKUP = '<img src=x onerror="document.title=1"> & <b>Zoë/#?</b>'
@@ -78,6 +78,7 @@ class Check:
         self.open("va_1")
         page.submit("input[type=search]", "va_1")
         page.sees("no call has arrived")
+        assert not page.count(".evidence button")
         self.report("va_1", "answered", call=call)
         earlier = (datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(minutes=3)).isoformat()
         self.report("va_1", "ringing", call=call, occurred_at=earlier)
@@ -106,6 +107,24 @@ class Check:
         page.sees("Verified at")
         self.go("attempts/va_missing")
         page.sees("No attempt has this ID")
+
+    def evidence(self):
+        page, saved = self.page, self.cluster.directory / "va_1.tlog-proof"
+        downloads = {"behavior": "allow", "downloadPath": str(saved.parent)}
+        page.driver.execute_cdp_cmd("Browser.setDownloadBehavior", downloads)
+        self.go("attempts/va_1")
+        page.press("Download evidence")
+        wait_until("the file is saved", saved.read_bytes)
+        # The node serves the same checkpoint again, perhaps with one more cosignature.
+        _, served = self.cluster.request(1, "GET", "/v1/attempts/va_1/evidence", role="read")
+        assert served.startswith(saved.read_bytes()) and b"/node-1/" in saved.read_bytes()
+        secrets = self.cluster.directory / "secrets.json5"
+        secrets.write_text(substitute(secrets.read_text(), {'"1": [': '"9": ['}))
+        self.cluster.processes["node-1"].send_signal(signal.SIGHUP)
+        wait_until("node 1 has no keys", lambda: self.cluster.get(1, "/v1/checkpoint/keys")[0] == 409)
+        page.press("Download evidence")
+        page.sees("this node has no evidence keys", within=".evidence")
+        page.look("evidence")
 
     def hostile_subject(self):
         page = self.page
@@ -238,8 +257,8 @@ def main():
             wait_until(
                 "crm is registered", lambda: check.api("GET", "webhooks", role="read")["webhooks"][0]["registered"]
             )
-            steps = ("sign_in", "timeline", "hostile_subject", "outcomes", "webhooks", "long_timeline", "paging")
-            for step in (*steps, "failures"):
+            steps = ("sign_in", "timeline", "evidence", "hostile_subject", "outcomes", "webhooks", "long_timeline")
+            for step in (*steps, "paging", "failures"):
                 getattr(check, step)()
                 assert not (errors := browser.errors()), errors
                 print("ok", step, flush=True)
