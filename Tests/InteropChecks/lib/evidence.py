@@ -1,0 +1,92 @@
+"""Checks a real cluster's evidence files, checkpoints and consistency proofs with tlog.py."""
+
+import functools
+import http.client
+import itertools
+import json
+import threading
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+
+import tlog
+
+from cluster import NODES, Cluster, local_cluster, wait_until
+
+# Around the ends of the feed's pages, which have 256 items.
+SIZES = (1, 2, 255, 256, 257, 512, 700, 800)
+DIGITS_EVENT = 4
+
+
+def is_refused(check: Callable[..., object], *arguments: object) -> bool:
+    try:
+        check(*arguments)
+    except ValueError:
+        return True
+    return False
+
+
+def check(cluster: Cluster) -> None:
+    # A handshake for each request would take most of the time.
+    @functools.cache
+    def connect(node: int, _thread: int) -> http.client.HTTPSConnection:
+        return http.client.HTTPSConnection("127.0.0.1", cluster.port + node, context=cluster.tls)
+
+    def api(number: int, path: str, body: object = None) -> bytes:
+        method, role = ("POST", "ingest") if body else ("GET", "read")
+        headers = {"Authorization": f"Bearer {cluster.file['tokens'][role]}"}
+
+        def send() -> bytes:
+            connection = connect(NODES[number % 3], threading.get_ident())
+            connection.request(method, f"/v1/{path}", json.dumps(body) if body else None, headers)
+            response = connection.getresponse()
+            text = response.read()
+            assert response.status in (200, 201, 503), (path, response.status, text)
+            return text if response.status != 503 else b""
+
+        return bytes(wait_until(f"{path} is answered", send))
+
+    def decide(number: int) -> None:
+        path, call = f"attempts/va_{number}", f"CA{number}"
+        opening = {"subject": f"Zoë {number}", "variables": {"to": "Ann", "amount": "5 €"}}
+        api(number, path, {"flow": "login", "challenge": {"digits": "482913", "max_tries": 1}, **opening})
+        digits = "482913" if number % 2 else "000000"
+        api(number + 1, f"{path}/callbacks", {"event": "digits", "call": call, "sequence": 300, "digits": digits})
+
+    checkpoints: list[tlog.Checkpoint] = []
+    keys = tlog.parse_keys(api(0, "checkpoint/keys").decode())
+    with ThreadPoolExecutor(8) as pool:
+        for start, size in itertools.pairwise((0, *SIZES)):
+            list(pool.map(decide, range(start, size)))
+            checkpoints.append(tlog.verify_checkpoint(api(size, "checkpoint").decode(), keys))
+            assert checkpoints[-1].size == size
+
+    for old, new in itertools.combinations_with_replacement(checkpoints, 2):
+        response = json.loads(api(old.size, f"checkpoint/consistency?from={old.size}&to={new.size}"))
+        proof = [tlog.decode(item) for item in response["proof"]]
+        tlog.verify_consistency(old, new, proof)
+        assert is_refused(tlog.verify_consistency, old._replace(root=bytes(32)), new, proof)
+
+    items = json.loads(api(0, "feed?limit=1000"))["items"]
+    for item in items[::37] + [items[size - 1] for size in SIZES]:
+        number = int(item["attempt"].removeprefix("va_"))
+        # A callback after the decision is no part of the evidence.
+        api(number, f"attempts/va_{number}/callbacks", {"event": "ended", "call": f"CA{number}"})
+        file = api(number, f"attempts/va_{number}/evidence")
+        state, call = ("verified", f"CA{number}") if number % 2 else ("rejected", None)
+        deciding = tlog.Callback(item["index"], DIGITS_EVENT, f"CA{number}")
+        timeline = tlog.Timeline(f"Zoë {number}", {"amount": "5 €", "to": "Ann"}, call, [deciding])
+        assert tlog.verify(file, keys) == (item["sequence"], item["index"], state, item["attempt"], timeline)
+
+    for at in range(len(file)):
+        assert is_refused(tlog.verify, file[:at] + bytes([file[at] ^ 1]) + file[at + 1 :], keys), at
+    lines = file.splitlines(keepends=True)
+    minority = b"".join(lines[: next(at for at, line in enumerate(lines) if b"/node-" in line) + 1])
+    assert is_refused(tlog.verify, minority, keys)
+    assert is_refused(tlog.verify, file + lines[-1], keys)
+    print(f"Checked {len(items)} outcomes' tree, and every changed byte of a file of {len(file)} bytes.")
+
+
+if __name__ == "__main__":
+    with local_cluster() as local:
+        local.start(*NODES)
+        check(local)
