@@ -190,6 +190,33 @@ paths:
         "404": { $ref: "#/components/responses/UnknownAttempt" }
         "405": { $ref: "#/components/responses/WrongMethod" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/attempts/{attempt}/evidence:
+    parameters:
+      - $ref: "#/components/parameters/attempt"
+    get:
+      operationId: evidence
+      summary: Export the evidence of an outcome
+      description: Waits until a majority has signed a checkpoint that covers the outcome.
+      security: [{ bearer: [read] }]
+      parameters:
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
+      responses:
+        "200":
+          description: The evidence file (c2sp.org/tlog-proof).
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            text/plain:
+              schema: { type: string }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "404": { $ref: "#/components/responses/UnknownAttempt" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/NoEvidence" }
+        "410": { $ref: "#/components/responses/ProofForgotten" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /v1/attempts:
     get:
       operationId: findAttempts
@@ -468,6 +495,84 @@ paths:
           content:
             application/problem+json:
               schema: { $ref: "#/components/schemas/Problem" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/checkpoint:
+    get:
+      operationId: checkpoint
+      summary: A signed checkpoint of the feed
+      description: Covers all outcomes so far. Without a majority, the node returns its newest one, if any.
+      security: [{ bearer: [read] }]
+      parameters:
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
+      responses:
+        "200":
+          description: A signed note (c2sp.org/tlog-checkpoint).
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            text/plain:
+              schema: { type: string }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/NoEvidence" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/checkpoint/keys:
+    get:
+      operationId: checkpointKeys
+      summary: The public keys of checkpoints
+      description: Refused until every voter has published its keys.
+      security: []
+      responses:
+        "200":
+          description: One verifier key a line (c2sp.org/signed-note), the cluster's first.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            text/plain:
+              schema: { type: string }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/NoEvidence" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/checkpoint/consistency:
+    get:
+      operationId: consistency
+      summary: Prove that one checkpoint extends another
+      description: The proof is empty if from is 0 or equal to to.
+      security: [{ bearer: [read] }]
+      parameters:
+        - name: from
+          in: query
+          required: true
+          description: The older tree's size.
+          schema: { type: integer, minimum: 0 }
+        - name: to
+          in: query
+          required: true
+          description: The newer tree's size, at least from and at most the feed's length.
+          schema: { type: integer, minimum: 0 }
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
+      responses:
+        "200":
+          description: A consistency proof (RFC 6962).
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [proof]
+                properties:
+                  proof: { type: array, items: { type: string, contentEncoding: base64 } }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/NoEvidence" }
+        "410": { $ref: "#/components/responses/ProofForgotten" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /v1/cluster:
     get:
@@ -1080,6 +1185,18 @@ components:
         timestamp is older than state.forget_after_days).
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
+    NoEvidence:
+      description: >-
+        The problem not-decided (the attempt is open), no-evidence (keys are missing, or the attempt
+        was opened at level 1) or upgrade-not-finished.
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
+    ProofForgotten:
+      description: The problem cursor-forgotten; the outcomes that the proof needs were deleted.
       content:
         application/problem+json:
           schema: { $ref: "#/components/schemas/Problem" }
@@ -1735,6 +1852,8 @@ components:
             - urn:verdict:problem:upgrade-not-finished
             - urn:verdict:problem:upgrade-refused
             - urn:verdict:problem:no-signing-key
+            - urn:verdict:problem:not-decided
+            - urn:verdict:problem:no-evidence
         title: { type: string }
         status: { type: integer }
         detail: { type: string }
