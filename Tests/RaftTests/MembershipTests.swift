@@ -18,17 +18,17 @@ extension Solo {
         for peer in peers { accept(durable: raft.lastIndex.number, from: peer) }
     }
 
-    fileprivate func receive(_ entry: Entry, after previous: EntryID, commit: UInt64 = 0) {
+    fileprivate func receive(_ entry: Entry, after previous: EntryID, from: NodeID = n2) {
         let append = AppendEntries(
             previous: previous,
-            leaderCommit: LogIndex(commit),
+            leaderCommit: .zero,
             leaderDurable: .zero,
             allowsInference: false,
             readRound: 0,
             entries: [entry],
             repair: 0
         )
-        receive(.appendEntries(append), term: entry.term.number)
+        receive(.appendEntries(append), from: from, term: entry.term.number)
     }
 
     /// The leader of three voters and the learner 4, with everything committed.
@@ -161,7 +161,7 @@ struct MembershipTests {
         solo.append(after: id(1, 1), from: n4, term: 3)
         #expect(solo.raft.leader == n4)
         // Older configuration entries change nothing as it catches up.
-        solo.receive(configuration(voters(n1, n2, at: 2), term: 3), after: id(1, 1))
+        solo.receive(configuration(voters(n1, n2, at: 2), term: 3), after: id(1, 1), from: n4)
         #expect(solo.raft.membership.index == LogIndex(9))
     }
 

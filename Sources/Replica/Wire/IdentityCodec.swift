@@ -66,7 +66,7 @@ extension ByteReader {
             members: try members(),
             digestKeyMark: try uint64()
         )
-        if remaining > 0 { identity.membership = try membership() }
+        if remaining > 4 { identity.membership = try membership() }
         return identity
     }
 
