@@ -37,8 +37,7 @@ package enum JournalError: Error, Hashable, Sendable, CustomStringConvertible {
         case .otherMembers(let file, let found, let expected):
             """
             \(file) belongs to a cluster of nodes \(found.listed), but peers lists \(expected.listed): put \
-            the old list back. To change the members, restore a backup to a new cluster \
-            (verdict backup, verdict restore)
+            the old list back. To change the members, use verdict member
             """
         case .unsupportedVersion(let file, let found, let supported):
             "\(file) has format version \(found), this release supports up to \(supported); run a newer release"
