@@ -60,6 +60,12 @@ package struct Arguments: Sendable {
         CommandFailure(.usage, "\(problem)\nTry: verdict \(command) --help")
     }
 
+    func without(_ name: String) -> Arguments {
+        var rest = self
+        rest.values[name] = nil
+        return rest
+    }
+
     package func has(_ name: String) -> Bool { values[name] != nil }
     package func value(_ name: String) -> String? { values[name]?.first }
     package func all(_ name: String) -> [String] { values[name] ?? [] }

@@ -31,7 +31,7 @@ struct ClusterClient {
         ClusterClient(file: file, nodes: [node], timeout: timeout + waiting)
     }
 
-    private init(file: ClusterFile, nodes: [ClusterFile.Node], timeout: Duration) {
+    init(file: ClusterFile, nodes: [ClusterFile.Node], timeout: Duration) {
         self.file = file
         self.nodes = nodes
         self.timeout = timeout

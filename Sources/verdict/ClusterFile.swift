@@ -65,6 +65,8 @@ package struct ClusterFile: Codable, Sendable {
         }
     }
     package var nodes: [Node]
+    /// A local node that `cluster/add` has not finished adding; clients ignore it.
+    var joining: Node?
     var tokens: Tokens
     var providers: PlatformCredentials?
     /// The authority of the nodes' HTTPS certificates, relative to the file's own directory; else the system's are used.
@@ -72,7 +74,7 @@ package struct ClusterFile: Codable, Sendable {
     /// Made from `ca` by `load`.
     var trust: TLSContext?
 
-    private enum CodingKeys: CodingKey { case nodes, tokens, providers, ca }
+    private enum CodingKeys: CodingKey { case nodes, joining, tokens, providers, ca }
 
     static let defaultPath = ".verdict/cluster.json"
 
@@ -149,8 +151,14 @@ package struct ClusterFile: Codable, Sendable {
         return text.isEmpty ? "it" : text
     }
 
+    /// The members, and the joining node if it is not among them yet.
+    var allNodes: [Node] {
+        guard let joining, !nodes.contains(where: { $0.node == joining.node }) else { return nodes }
+        return nodes + [joining]
+    }
+
     func node(_ number: Int) throws(CommandFailure) -> Node {
-        guard let node = nodes.first(where: { $0.node == number }) else {
+        guard let node = allNodes.first(where: { $0.node == number }) else {
             let all = nodes.map { "\($0.node)" }.joined(separator: ", ")
             throw CommandFailure(.usage, "there is no node \(number); the nodes are \(all)")
         }

@@ -15,7 +15,7 @@ package enum Commands {
         + [CallCommand.command, DemoCommand.command, InitCommand.command]
         + CertificateCommands.all + WebhookCommands.all
         + AttemptCommands.all + SearchCommands.all + MemberCommands.all + UpgradeCommands.all
-        + EvidenceCommands.all + LocalCommands.all
+        + MembershipCommands.all + EvidenceCommands.all + LocalCommands.all
 
     package static func run(_ words: [String]) -> ExitStatus {
         do throws(CommandFailure) {

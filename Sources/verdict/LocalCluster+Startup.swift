@@ -22,7 +22,7 @@ extension LocalCluster {
             let file = try load()
             let first = file.nodes[0].origin
             guard count == nil || count == file.nodes.count,
-                port == nil || first?.port == UInt16((port ?? 0) + 1),
+                port == nil || first?.port.map(Int.init) == (port ?? 0) + file.nodes[0].node,
                 !arguments.has("--tls") || first?.isSecure == true
             else {
                 throw CommandFailure(
@@ -49,6 +49,10 @@ extension LocalCluster {
             _ = try file.node(number)
             for index in file.nodes.indices where file.nodes[index].node == number {
                 change(&file.nodes[index])
+            }
+            if var joining = file.joining, joining.node == number {
+                change(&joining)
+                file.joining = joining
             }
             try save(file)
         }

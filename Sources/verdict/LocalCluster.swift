@@ -20,7 +20,7 @@ struct LocalCluster {
     static let maxNodes = 9
     /// Peers listen this far above HTTP.
     static let peerPortOffset = 1000
-    private static let regions = [
+    static let regions = [
         "us-east", "eu-west", "ap-south", "us-west", "eu-north", "ap-east", "sa-east", "af-south",
         "me-central",
     ]
@@ -116,7 +116,7 @@ struct LocalCluster {
         return name
     }
 
-    private func certify(_ node: Int, by authority: ClusterAuthority) throws(CommandFailure) {
+    func certify(_ node: Int, by authority: ClusterAuthority) throws(CommandFailure) {
         let hosts = ["127.0.0.1", "localhost"]
         try authority.issue(node: node, hosts: hosts, days: ClusterAuthority.days).files(
             at: keyPairStem(of: node)
@@ -166,7 +166,7 @@ struct LocalCluster {
         guard let pid = node.pid, pid > 1 else { return nil }
         let words = commandLine(of: pid)
         let expected = ["serve", "--config", configuration(of: node.node)]
-        return words.dropFirst().elementsEqual(expected) ? pid : nil
+        return words.dropFirst().filter { $0 != "--join" }.elementsEqual(expected) ? pid : nil
     }
 
     /// Writes a node's configuration file; `settings` are its last lines and define the flows.

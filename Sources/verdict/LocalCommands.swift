@@ -1,7 +1,8 @@
 /// What the scripts in `cluster/` are made of; they keep files and processes apart from shell.
 enum LocalCommands {
     static let all = [
-        LocalUpCommand.command, initialize, nodes, process, setProcess, waitFor, token, welcome,
+        LocalUpCommand.command, initialize, prepare, nodes, process, setProcess, waitFor, token,
+        welcome,
     ]
 
     private static let directory = Command.Option(
@@ -36,16 +37,28 @@ enum LocalCommands {
         return .done
     }
 
+    private static let prepare = Command(
+        name: "local prepare",
+        summary: "write the files of one more node and print its number",
+        details: "If an earlier node has not finished joining, prints that node's number instead.",
+        options: [directory, .init(name: "--region", value: "NAME", help: "the node's region")],
+        isForScripts: true
+    ) { arguments throws(CommandFailure) in
+        Terminal.print("\(try LocalCluster(arguments).prepareNode(region: arguments.region()))")
+        return .done
+    }
+
     private static let nodes = Command(
         name: "local nodes",
         summary: "list the nodes of a cluster on this machine",
         details:
             "Prints one line per node: number, region, HTTP origin, peer address, process ID or -.",
-        options: [directory],
+        options: [directory, .init(name: "--all", help: "include a node that has not joined yet")],
         isForScripts: true
     ) { arguments throws(CommandFailure) in
         let cluster = try LocalCluster(arguments)
-        for node in try cluster.load().nodes {
+        let file = try cluster.load()
+        for node in arguments.has("--all") ? file.allNodes : file.nodes {
             let pid = cluster.process(of: node).map { "\($0)" } ?? "-"
             Terminal.print("\(node.node) \(node.region) \(node.http) \(node.peer) \(pid)")
         }
@@ -107,7 +120,7 @@ enum LocalCommands {
         let cluster = try LocalCluster(arguments)
         let file = try cluster.load()
         var members = file.nodes
-        if let number = try arguments.integer("--node", 1...LocalCluster.maxNodes) {
+        if let number = try arguments.integer("--node", 1...65_535) {
             members = [try file.node(number)]
         }
         try cluster.wait(
@@ -153,6 +166,6 @@ enum LocalCommands {
     }
 
     private static func number(_ arguments: Arguments) throws(CommandFailure) -> Int {
-        try arguments.required("--node", 1...LocalCluster.maxNodes)
+        try arguments.required("--node", 1...65_535)
     }
 }

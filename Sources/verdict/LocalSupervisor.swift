@@ -127,7 +127,7 @@ final class LocalSupervisor {
 
     /// Includes the nodes that `cluster/start` has restarted, which are not children.
     private var runningProcesses: Set<Int32> {
-        let recorded = (try? cluster.load().nodes.compactMap(cluster.process)) ?? []
+        let recorded = (try? cluster.load().allNodes.compactMap(cluster.process)) ?? []
         return Set(recorded + children.values.filter(\.isRunning).map(\.pid))
     }
 

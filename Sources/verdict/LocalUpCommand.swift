@@ -90,7 +90,7 @@ enum LocalUpCommand {
         }
     }
 
-    private static func requireFree(_ address: HostPort, advice: String) throws(CommandFailure) {
+    static func requireFree(_ address: HostPort, advice: String) throws(CommandFailure) {
         do throws(SystemError) {
             _ = try Listener(on: address)
         } catch {

@@ -24,6 +24,9 @@ enum MemberCommands {
         guard let leader = cluster.leader else {
             throw CommandFailure(cluster.status, cluster.head)
         }
+        guard cluster.nodes.first(where: { $0.node == node })?.learner != true else {
+            throw CommandFailure(.no, "node \(node) is a learner: run verdict member promote first")
+        }
         guard cluster.nodes.first(where: { $0.node == node })?.reachable != false else {
             throw CommandFailure(
                 .no,
@@ -141,7 +144,7 @@ enum MemberCommands {
 
     private struct Readmitted: Decodable { var directory: String }
 
-    private static func number(_ arguments: Arguments) throws(CommandFailure) -> Int {
+    static func number(_ arguments: Arguments) throws(CommandFailure) -> Int {
         guard let text = arguments.operands.first, let number = Int(text), number > 0 else {
             throw arguments.failure("N must be a node number")
         }

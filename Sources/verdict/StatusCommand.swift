@@ -10,8 +10,8 @@ enum StatusCommand {
         details: """
             Queries every node. Each row is the node's own report, except "reachable" and "rtt", which are the
             leader's. "disk" is good, stalled (a write is not completing), reserve (no space for new attempts)
-            or full. Lines below the table report callbacks queued in an intake, clock skew, log gaps and settings
-            that differ between nodes.
+            or full. A learner does not vote. Lines below the table report a change of members, callbacks queued in
+            an intake, clock skew, log gaps and settings that differ between nodes.
             Exits 0 if there is a leader, 1 if there is none or the token is refused, 3 if no node responds.
             """,
         options: [
@@ -22,7 +22,13 @@ enum StatusCommand {
         let file = try ClusterFile.load(arguments)
         _ = try file.tokens.read
         let timeout = Duration.seconds(try arguments.integer("--timeout", 1...600) ?? 1)
-        let summary = ClusterSummary(asking: file, within: timeout)
+        var summary = ClusterSummary(asking: file, within: timeout)
+        // A release without this route has no changes either.
+        if let origin = file.nodes.first(where: { $0.node == summary.leader })?.origin,
+            let reply = try? file.get(MemberList.path, from: origin, within: timeout)
+        {
+            summary.changing = (JSON.decode(reply.body) as MemberList?)?.changing
+        }
         Terminal.print(arguments.has("--json") ? try JSON.text(summary) : summary.table)
         return summary.status
     }
@@ -84,6 +90,8 @@ package struct ClusterSummary: Encodable, Sendable {
         var refuses_token = false
         var problem: String?
         package var role: String?
+        /// Also known of a node that does not answer; `nil` for a voter.
+        var learner: Bool?
         package var term: UInt64?
         var commit_index: UInt64?
         var applied_index: UInt64?
@@ -120,6 +128,10 @@ package struct ClusterSummary: Encodable, Sendable {
     var decision_ms: Double?
     var best_decision_ms: Double?
     var retention: ClusterView.Retention?
+    /// The node of a membership change in progress.
+    var changing: Int?
+    /// The cluster's members, if the cluster file lists others.
+    var members: [Int]?
 
     package init(
         _ members: [ClusterFile.Node],
@@ -160,6 +172,7 @@ package struct ClusterSummary: Encodable, Sendable {
             row.problem = failures[member.node]
             row.refuses_token = refusingToken.contains(member.node)
             let seen = judge?.view.nodes.first { $0.node == member.node }
+            if (seen?.role ?? row.role) == "learner" { row.learner = true }
             row.reachable = seen?.reachable
             row.round_trip_ms = seen?.round_trip_ms
             row.directory = row.directory ?? seen?.directory
@@ -177,6 +190,9 @@ package struct ClusterSummary: Encodable, Sendable {
             nodes.append(row)
         }
         retention = judge?.view.retention
+        if let listed = judge?.view.nodes.map(\.node), Set(listed) != Set(members.map(\.node)) {
+            self.members = listed
+        }
         // What is known of the way to a node that is away is old, and it may itself be the best.
         guard away.isEmpty else { return }
         best_leader = judge?.view.best_leader
@@ -221,8 +237,12 @@ package struct ClusterSummary: Encodable, Sendable {
             : "no node responds"
     }
 
-    /// Nodes that the leader, or who answers, cannot reach.
-    private var away: [Node] { nodes.filter { $0.reachable == false } }
+    private var voters: [Node] {
+        nodes.filter { $0.learner != true && members?.contains($0.node) != false }
+    }
+
+    /// Voters that the leader, or who answers, cannot reach.
+    private var away: [Node] { voters.filter { $0.reachable == false } }
 
     package var table: String {
         let rows = nodes.map { node in
@@ -260,6 +280,11 @@ package struct ClusterSummary: Encodable, Sendable {
                 forgetAfterSeconds: retention.forget_after_seconds
             )
             text += "\ndecided attempts: \(kept)"
+        }
+        if let changing { text += "\na change of members is in progress for node \(changing)" }
+        if let members {
+            text += "\nthe members are nodes \(members.map(String.init).joined(separator: ", ")); "
+            text += "verdict member list updates the cluster file"
         }
         if let advice = UpgradeSummary(self).advice { text += "\n\(advice)" }
         if leader == nil, let advice = tooFewVoters { text += "\n\(advice)" }
@@ -301,14 +326,14 @@ package struct ClusterSummary: Encodable, Sendable {
     /// Why waiting alone elects nobody.
     private var tooFewVoters: String? {
         // One whose state is of no use may repair its log as well.
-        let silent = nodes.count {
+        let silent = voters.count {
             ["repairing", "excluded"].contains($0.condition)
                 || $0.role == "repairing" && $0.condition != "forming"
         }
-        let needed = nodes.count / 2 + 1
-        guard silent > 0, nodes.count - silent < needed else { return nil }
+        let needed = voters.count / 2 + 1
+        guard silent > 0, voters.count - silent < needed else { return nil }
         return
-            "\(silent) of \(nodes.count) nodes cannot vote, and an election needs \(needed) voters: "
+            "\(silent) of \(voters.count) nodes cannot vote, and an election needs \(needed) voters: "
             + "put back their original data directories, or see \"Most directories are gone\" in "
             + "docs/operations.md"
     }
@@ -330,7 +355,7 @@ extension ClusterSummary.Node {
     /// What a node does that takes no part says less of it than why it takes none.
     fileprivate var shownRole: String {
         if refuses_token { return "token refused" }
-        guard answers else { return "no answer" }
+        guard answers else { return learner == true ? "learner, no answer" : "no answer" }
         if let condition, ["excluded", "forming"].contains(condition) { return condition }
         return role ?? "?"
     }

@@ -43,6 +43,31 @@ package struct JSONParser {
         return JSONNode.Entry(line: line, value: value)
     }
 
+    /// The bytes of the value that `names` lead to in a JSON5 document; `nil` if it has none.
+    package static func range(of names: [String], in bytes: [UInt8]) throws(JSONSyntaxError)
+        -> Range<Int>?
+    {
+        guard TextEncoding.utf8(bytes) == bytes else {
+            throw JSONSyntaxError(line: 1, problem: "must be UTF-8 without a byte order mark")
+        }
+        var parser = JSONParser(scanner: try JSONScanner(bytes, .json5))
+        try parser.scanner.skipBlank()
+        for name in names {
+            guard parser.scanner.take("{") else { return nil }
+            while true {
+                try parser.scanner.skipBlank()
+                if parser.scanner.take("}") { return nil }
+                if try parser.nameAndColon() == name { break }
+                _ = try parser.value(depth: 0)
+                try parser.scanner.skipBlank()
+                _ = parser.scanner.take(",")
+            }
+        }
+        let start = parser.scanner.position
+        _ = try parser.value(depth: 0)
+        return start..<parser.scanner.position
+    }
+
     private mutating func value(depth: Int) throws(JSONSyntaxError) -> JSONNode {
         guard depth < 64 else { throw scanner.error("objects and lists are nested too deeply") }
         if scanner.take("{") { return .object(try entries(areMembers: true, depth: depth)) }

@@ -6,7 +6,7 @@ struct JSONScanner {
 
     private let text: [UInt8]
     private let dialect: JSONParser.Dialect
-    private var position = 0
+    private(set) var position = 0
     /// The line of the current byte, counted from 1.
     private(set) var line = 1
 

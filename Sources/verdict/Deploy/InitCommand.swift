@@ -9,7 +9,7 @@ enum InitCommand {
         details: """
             Writes DIR/node-N for each node, with everything that the node needs; DIR/ca.pem and DIR/ca.key,
             the cluster's certificate authority; and DIR/cluster.json for the command line. Nodes are numbered
-            from 1. Exits 1 and writes nothing if one of these files exists.
+            from 1. Exits 1 and writes nothing if one of these files exists. Add nodes later with verdict member add.
             """,
         options: [
             .init(name: "--dir", value: "DIR", help: "where to write the files"),

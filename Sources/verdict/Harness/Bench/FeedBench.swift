@@ -58,14 +58,17 @@ final class FeedBench: HarnessRun {
             let (sent, answered) = try send(.decide, attempt, to: node, client)
             try run(seconds: Self.timeoutSeconds) { arrival != nil }
             guard let arrived = arrival else {
-                throw CommandFailure(.no, "node \(node + 1): \(awaited) did not reach the feed")
+                throw CommandFailure(
+                    .no,
+                    "node \(file.nodes[node].node): \(awaited) did not reach the feed"
+                )
             }
             // The item may overtake the response.
             afterResponse.add(nanoseconds: max(arrived, answered) - answered)
             afterRequest.add(nanoseconds: arrived - sent)
         }
         return """
-            node \(node + 1), ms until a waiting reader has the item (p50, p99, max): \
+            node \(file.nodes[node].node), ms until a waiting reader has the item (p50, p99, max): \
             \(Self.text(afterResponse)) after the response, \(Self.text(afterRequest)) after the request
 
             """
@@ -90,10 +93,13 @@ final class FeedBench: HarnessRun {
         }
         try run(until: .max) { result != nil }
         guard let result, case .answered(let response) = result.end else {
-            throw CommandFailure(.unreachable, "node \(node + 1) did not respond")
+            throw CommandFailure(.unreachable, "node \(file.nodes[node].node) did not respond")
         }
         guard response.status < 300 else {
-            throw CommandFailure(.no, "node \(node + 1): \(ClusterClient.problem(of: response))")
+            throw CommandFailure(
+                .no,
+                "node \(file.nodes[node].node): \(ClusterClient.problem(of: response))"
+            )
         }
         return (result.sent, result.answered)
     }
@@ -123,10 +129,13 @@ final class FeedBench: HarnessRun {
                 within: .seconds(Self.timeoutSeconds)
             )
         } catch {
-            throw CommandFailure(.unreachable, "node \(node + 1): \(error)")
+            throw CommandFailure(.unreachable, "node \(file.nodes[node].node): \(error)")
         }
         guard response.status == 200 else {
-            throw CommandFailure(.no, "node \(node + 1): \(ClusterClient.problem(of: response))")
+            throw CommandFailure(
+                .no,
+                "node \(file.nodes[node].node): \(ClusterClient.problem(of: response))"
+            )
         }
         guard let start = response.body.lastIndex(of: UInt8(ascii: "{")),
             let end = response.body[start...].firstIndex(of: UInt8(ascii: "}"))
