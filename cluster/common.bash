@@ -35,7 +35,7 @@ require_cluster() {
 }
 
 # Reads the command line of a script that takes one node: sets node and directory.
-one_node() {
+read_node() {
     node=
     while [ $# -gt 0 ]; do
         case "$1" in
@@ -48,8 +48,13 @@ one_node() {
                 ;;
         esac
     done
-    [[ "$node" =~ ^[1-9]$ ]] || usage_error "expected a node number from 1 to 9, got \"$node\""
+    [[ "$node" =~ ^[1-9][0-9]{0,4}$ ]] || usage_error "expected a node number, got \"$node\""
     require_cluster
+}
+
+# The same, for a node that must be in cluster.json.
+one_node() {
+    read_node "$@"
     # Its exit status 2 says that there is no such node.
     process_of "$node" >/dev/null || [ $? -eq 1 ] || exit 2
 }
@@ -68,12 +73,13 @@ set_pid() {
 }
 
 # Starts a node in a session of its own, so that it outlives the script and its terminal.
+# Further arguments go to verdict serve.
 start_node() {
     local number=$1
     local data="$directory/node-$number"
     mkdir -p "$data"
     SWIFT_BACKTRACE=enable=no setsid nohup \
-        "$verdict" serve --config "$directory/node-$number.json5" \
+        "$verdict" serve --config "$directory/node-$number.json5" "${@:2}" \
         >>"$data/log" 2>&1 </dev/null &
     local pid=$!
     set_pid "$number" "$pid"
@@ -84,6 +90,13 @@ start_node() {
         [ "$tries" -gt 0 ] || break
         sleep 0.02
     done
+}
+
+# Waits until a node responds, or shows the end of its log and fails.
+await_start() {
+    if "$verdict" local wait --dir "$directory" --node "$1" --alive --timeout 60; then return; fi
+    tail -n 5 "$directory/node-$1/log" >&2
+    fail "node $1 did not start"
 }
 
 # Waits until a process is gone: gone NODE SECONDS.

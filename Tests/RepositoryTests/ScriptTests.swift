@@ -34,7 +34,10 @@ struct ScriptTests {
 
     @Test("the scripts that others rely on are there")
     func present() throws {
-        for name in ["up", "down", "kill", "start", "pause", "resume", "chaos", "regions", "demo"] {
+        for name in [
+            "up", "down", "kill", "start", "pause", "resume", "chaos", "regions", "demo", "add",
+            "remove",
+        ] {
             #expect(try ScriptTests.scripts().contains("cluster/\(name)"))
         }
     }
