@@ -205,7 +205,8 @@ enum FaultFamily: String, CaseIterable {
     init(_ kind: FaultKind) {
         self =
             switch kind {
-            case .kill, .killLeader, .killTwo, .killAll, .pause, .rollingRestart: .processes
+            case .kill, .killLeader, .killTwo, .killAll, .pause, .rollingRestart, .members:
+                .processes
             case .isolate, .oneWay, .cutPair, .resetLinks, .slowLink: .network
             case .cutPlatform, .loseAnswers: .platforms
             case .clockJump: .clocks

@@ -26,6 +26,8 @@ package enum FaultKind: String, Hashable, Sendable, CaseIterable {
     /// All disks are slow, and all nodes are killed while they sync.
     case killSyncing = "kill-syncing"
     case corrupt
+    /// An extra node is added, promoted and removed.
+    case members
 
     /// Needs the library that stands between a node and the C library.
     package var needsPreload: Bool {
@@ -79,6 +81,7 @@ package struct PlannedFault: Hashable, Sendable {
             case .fullDisk: "the disk of \(who) is full"
             case .killSyncing: "syncs take \(amount) ms, then all nodes are killed"
             case .corrupt: "\(who) is killed and a bit of its files flips"
+            case .members: "a new node joins, votes and is removed"
             }
         return what
     }
@@ -118,7 +121,7 @@ package struct FaultSchedule: Hashable, Sendable {
                 amount: FaultSchedule.amount(of: kind, &random)
             )
             switch kind {
-            case .cutPlatform, .loseAnswers, .killAll, .killSyncing, .rollingRestart:
+            case .cutPlatform, .loseAnswers, .killAll, .killSyncing, .rollingRestart, .members:
                 fault.aimsAtLeader = false
             case .fullDisk, .corrupt:
                 fault.aimsAtLeader = false
@@ -132,6 +135,8 @@ package struct FaultSchedule: Hashable, Sendable {
             guard fault.ends + 500 <= end else { break }
             faults.append(fault)
             at = overlaps ? fault.at + fault.duration / 2 + 200 : fault.ends + pause
+            // Other faults should hit while members change.
+            if kind == .members, kinds.count > 1 { at = fault.at + pause / 2 }
         }
         self.faults = faults
     }
@@ -144,6 +149,7 @@ package struct FaultSchedule: Hashable, Sendable {
         switch kind {
         case .resetLinks: 100
         case .rollingRestart: 6000
+        case .members: random.between(2000, 5000)
         case .tornWrite, .killSyncing: random.between(1000, 2500)
         case .hungDisk: random.between(1000, isShort ? 3000 : 6000)
         case .clockJump: random.between(500, isShort ? 3000 : 6000)

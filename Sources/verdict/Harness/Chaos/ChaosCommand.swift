@@ -7,10 +7,10 @@ enum ChaosCommand {
         summary: "test real nodes under load and injected faults",
         details: """
             Starts its own cluster, posts signed callbacks to it, and injects faults chosen by a seed: kills,
-            pauses, partitions, disk faults and clock skew. A feed consumer and a webhook receiver run
-            throughout. Then it heals the cluster, replays requests at every node, reads every timeline and
-            feed, and checks the history. Evidence exported during the faults is verified after the nodes
-            have stopped. Exits 1 if an invariant is violated.
+            pauses, partitions, disk faults, clock skew and membership changes. A feed consumer and a webhook
+            receiver run throughout. Then it heals the cluster, replays requests at every node, reads every
+            timeline and feed, and checks the history. Evidence exported during the faults is verified after
+            the nodes have stopped. Exits 1 if an invariant is violated.
             Disk and clock faults need --faults-source; cluster/chaos builds Verdict and sets it.
 
             Ctrl-C ends the faults early and checks the history so far. A second Ctrl-C or SIGTERM stops at

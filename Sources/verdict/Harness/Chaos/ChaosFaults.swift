@@ -108,6 +108,9 @@ final class ChaosFaults {
         case .failWrite: heal = disk(target, .writeMode, 2)
         case .fullDisk: heal = fill(target)
         case .corrupt: heal = damage(target, fault.number)
+        case .members:
+            hit = []
+            do throws(CommandFailure) { heal = try nodes.members.join() } catch { failure = error }
         }
         active.append((fault, loop.now, hit, heal))
         if fault.kind != .rollingRestart {

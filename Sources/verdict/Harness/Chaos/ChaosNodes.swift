@@ -27,6 +27,7 @@ final class ChaosNodes {
     }
 
     let cluster: RelayedCluster
+    let members: ChaosMembers
     private(set) var nodes: [Node] = []
     /// The node with a small file system of its own, and where that is.
     private(set) var smallDisk: (node: Int, path: String)?
@@ -38,6 +39,7 @@ final class ChaosNodes {
     init(_ loop: HarnessLoop, _ cluster: RelayedCluster) throws(CommandFailure) {
         self.loop = loop
         self.cluster = cluster
+        members = try ChaosMembers(loop, cluster)
         for number in 1...cluster.count {
             nodes.append(Node(number, try FaultPage("\(directory)/faults-\(number)"), cluster))
         }

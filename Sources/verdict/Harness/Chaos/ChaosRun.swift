@@ -192,6 +192,13 @@ final class ChaosRun: HarnessRun {
         }
         facts.decidedAfter = decided.map { $0 - healed }
         facts.readyAfter = ready.map { $0 - healed }
+        try run(seconds: settings.recovery) { nodes.members.pending == nil }
+        if let change = nodes.members.pending {
+            throw CommandFailure(.no, "a change of members did not finish: \(change)")
+        }
+        if nodes.members.completed > 0 {
+            notes.append("\(nodes.members.completed) changes of members")
+        }
         // What was posted into the faults is still being retried; new attempts show the calm.
         try run(seconds: 2) { false }
         load.stopOpening()
@@ -232,7 +239,7 @@ final class ChaosRun: HarnessRun {
         let observed = try outcomes.finish(in: self, seconds: settings.recovery)
         try sweep.readDecided(in: observed.feeds[0], until: isOver)
         facts.unread += sweep.unread
-        facts.unexpectedEnds = nodes.unexpectedEnds
+        facts.unexpectedEnds = nodes.unexpectedEnds + nodes.members.unexpectedEnds
         if failure is Aborted { throw Aborted() }
         monitor.end()
         load.abandon()

@@ -17,6 +17,7 @@ final class Relay: HarnessWatcher {
     private var connections: [ObjectIdentifier: RelayedConnection] = [:]
     /// How many hold it cut.
     private var cuts = 0
+    private var isRefusing = false
     /// Nanoseconds that bytes take on the way.
     private(set) var delay: UInt64 = 0
 
@@ -56,6 +57,12 @@ final class Relay: HarnessWatcher {
         breakAll()
     }
 
+    /// Keeps the port, but closes every connection at once.
+    func refuse() {
+        isRefusing = true
+        breakAll()
+    }
+
     func breakAll() { for connection in Array(connections.values) { connection.close() } }
 
     func setDelay(milliseconds: Int) { delay = UInt64(milliseconds) * 1_000_000 }
@@ -63,6 +70,7 @@ final class Relay: HarnessWatcher {
 
     func isReady(_ event: Poller.Event) {
         while case .connection(let accepted) = listener.accept() {
+            if isRefusing { continue }
             do throws(SystemError) {
                 let server = FileDescriptorBox(try Socket.connect(to: target))
                 let connection = RelayedConnection(loop, self, FileDescriptorBox(accepted), server)

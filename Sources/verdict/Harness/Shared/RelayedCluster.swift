@@ -12,6 +12,7 @@ final class RelayedCluster {
     private let local: LocalCluster
     private let name: String
     private let binary: String
+    private var settings = ""
     private var processes: [Int: HarnessProcess] = [:]
 
     /// Writes the cluster's files and opens the relays; starts no node.
@@ -78,6 +79,7 @@ final class RelayedCluster {
     func configure(settings: String, adjust: (inout ClusterFile.Node) -> Void)
         throws(CommandFailure)
     {
+        self.settings = settings
         for number in 1...count {
             var nodes = file.nodes
             for index in nodes.indices { adjust(&nodes[index]) }
@@ -99,10 +101,69 @@ final class RelayedCluster {
 
     func start(_ node: Int, environment: [String] = []) throws(CommandFailure) {
         processes[node] = try HarnessProcess(
-            [binary, "serve", "--config", local.configuration(of: node)],
+            [binary, "serve", "--config", local.configuration(of: node)]
+                + (node > count ? ["--join"] : []),
             environment: ["SWIFT_BACKTRACE=enable=no"] + environment,
             output: log(of: node)
         )
+    }
+
+    func relay(from: Int, to node: ClusterFile.Node, _ loop: HarnessLoop) throws(CommandFailure)
+        -> Relay
+    {
+        let target = loopback(Int(SocketAddress(node.peer)?.port ?? 0))
+        do { return try Relay(loop: loop, from: from, to: node.node, target: target) } catch {
+            throw CommandFailure(.no, "\(error)")
+        }
+    }
+
+    /// Starts a node that waits to be added.
+    ///
+    /// It reaches the founders through relays; they reach it directly.
+    func startExtraNode(_ number: Int, _ loop: HarnessLoop) throws(CommandFailure)
+        -> ClusterFile.Node
+    {
+        let port = try freeExtraPort()
+        let node = ClusterFile.Node(
+            node: number,
+            region: "extra-\(number)",
+            http: "http://127.0.0.1:\(port)",
+            public: "http://127.0.0.1:\(port)",
+            peer: "127.0.0.1:\(port + LocalCluster.peerPortOffset)",
+            pid: nil,
+            data: "node-\(number)"
+        )
+        var founders = file.nodes
+        for index in founders.indices {
+            let relay = try relay(from: number, to: founders[index], loop)
+            relays.append(relay)
+            founders[index].peer = "127.0.0.1:\(relay.port)"
+        }
+        try local.certify(number, by: ClusterAuthority(loadingFrom: directory))
+        try local.configure(
+            node,
+            of: founders + [node],
+            cluster: name,
+            writer: "a harness",
+            settings: settings
+        )
+        try start(number)
+        return node
+    }
+
+    /// A founder that is down still owns its ports.
+    private func freeExtraPort() throws(CommandFailure) -> Int {
+        while true {
+            let port = try RelayedCluster.freeBasePort(nodes: 1) + 1
+            let distance = abs(port - Int(file.nodes[0].origin?.port ?? 0))
+            if distance != 0, distance != LocalCluster.peerPortOffset { return port }
+        }
+    }
+
+    func endExtraNode(_ number: Int) {
+        processes[number] = nil
+        for relay in relays(of: number) { relay.close() }
+        relays.removeAll { $0.from == number }
     }
 
     private func log(of node: Int) -> String { "\(directory)/node-\(node).log" }
@@ -119,7 +180,7 @@ final class RelayedCluster {
 
     /// Kills all processes and closes the relays; safe to call twice.
     func tearDown() {
-        for node in 1...count { processes[node]?.end() }
+        for process in processes.values { process.end() }
         for relay in relays { relay.close() }
     }
 }
