@@ -41,10 +41,7 @@ final class LocalCluster {
                 + (https ? ["--tls"] : [])
         )
         guard made.status == 0 else { throw Child.Failure(description: made.errors) }
-        document = try JSONDecoder().decode(
-            ClusterDocument.self,
-            from: Data(contentsOf: URL(filePath: clusterFile))
-        )
+        try reload()
         for node in numbers {
             try edit(configuration(of: node)) { text in
                 text.replacingFirst(
@@ -68,6 +65,15 @@ final class LocalCluster {
         try? FileManager.default.removeItem(atPath: directory)
     }
 
+    /// Reads `cluster.json` again.
+    func reload() throws {
+        document = try JSONDecoder().decode(
+            ClusterDocument.self,
+            from: Data(contentsOf: URL(filePath: clusterFile))
+        )
+    }
+
+    var basePort: Int { ports.base }
     var numbers: [Int] { document.nodes.map(\.node) }
     var clusterFile: String { directory + "/cluster.json" }
     var secretsFile: String { directory + "/secrets.json5" }
@@ -94,12 +100,13 @@ final class LocalCluster {
 
     func start(
         _ node: Int,
+        joining: Bool = false,
         descriptors: Int? = nil,
         variables: [String: String] = [:]
     ) throws {
         nodes[node]?.end()
         nodes[node] = try Child(
-            ["serve", "--config", configuration(of: node)],
+            ["serve", "--config", configuration(of: node)] + (joining ? ["--join"] : []),
             output: logFile(of: node),
             errors: logFile(of: node),
             descriptors: descriptors,
