@@ -616,6 +616,85 @@ paths:
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedType" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/cluster/members:
+    get:
+      operationId: listMembers
+      summary: This node's view of the membership; needs no quorum
+      security: [{ bearer: [read] }]
+      responses:
+        "200": { $ref: "#/components/responses/Members" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+    post:
+      operationId: addMember
+      summary: Add a node that runs with --join as a learner
+      security: [{ bearer: [operate] }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/NewMember" }
+      responses:
+        "200": { $ref: "#/components/responses/Members" }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/MemberRefused" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedType" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/cluster/members/{node}:
+    delete:
+      operationId: removeMember
+      summary: Remove a member; a running node drains and exits first
+      security: [{ bearer: [operate] }]
+      parameters: [{ $ref: "#/components/parameters/member" }]
+      responses:
+        "200": { $ref: "#/components/responses/Members" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "404": { $ref: "#/components/responses/UnknownMember" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/MemberRefused" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/cluster/members/{node}/promote:
+    post:
+      operationId: promoteMember
+      summary: Make a learner that has caught up a voter
+      security: [{ bearer: [operate] }]
+      parameters: [{ $ref: "#/components/parameters/member" }]
+      responses:
+        "200": { $ref: "#/components/responses/Members" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "404": { $ref: "#/components/responses/UnknownMember" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/MemberRefused" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/cluster/members/{node}/address:
+    post:
+      operationId: setMemberAddress
+      summary: Change a member's addresses
+      security: [{ bearer: [operate] }]
+      parameters: [{ $ref: "#/components/parameters/member" }]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/MemberAddresses" }
+      responses:
+        "200": { $ref: "#/components/responses/Members" }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "404": { $ref: "#/components/responses/UnknownMember" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/MemberRefused" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedType" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /v1/cluster/readmit:
     post:
       operationId: readmit
@@ -1017,6 +1096,11 @@ components:
       required: true
       description: 1 to 256 bytes of UTF-8, percent-encoded.
       schema: { type: string, minLength: 1 }
+    member:
+      name: node
+      in: path
+      required: true
+      schema: { type: integer, minimum: 1, maximum: 65535 }
     provider:
       name: provider
       in: path
@@ -1235,6 +1319,25 @@ components:
       content:
         application/json:
           schema: { $ref: "#/components/schemas/Webhook" }
+    Members:
+      description: The membership; after a change, that change is committed.
+      headers:
+        Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+      content:
+        application/json:
+          schema: { $ref: "#/components/schemas/Members" }
+    UnknownMember:
+      description: The problem unknown-member.
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
+    MemberRefused:
+      description: >-
+        The problem not-leader, change-pending, member-unreachable, not-caught-up, upgrade-not-finished or
+        member-refused; detail has the reason.
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
     WrongNode:
       description: >-
         The problem not-waiting (this node does not refuse the target), other-node (send the request
@@ -1753,6 +1856,47 @@ components:
       properties:
         leader: { type: integer }
         term: { type: integer }
+    Members:
+      type: object
+      required: [index, leader, changing, members, removed]
+      properties:
+        index: { type: integer, description: The log index of the newest change; 0 before the first. }
+        leader: { type: [integer, "null"] }
+        changing: { type: [integer, "null"], description: The node of a change in progress. }
+        members:
+          type: array
+          items:
+            type: object
+            required: [node, region, role, peer, http, reachable]
+            properties:
+              node: { type: integer }
+              region: { type: string }
+              role: { type: string, enum: [voter, learner] }
+              peer: { type: string }
+              http: { type: string }
+              public: { type: string }
+              reachable: { type: boolean }
+              condition: { type: string, description: Absent if the node is unreachable. }
+              applied_index: { type: integer, description: Absent if the node is unreachable. }
+        removed: { type: array, items: { type: integer }, description: Numbers that cannot be used again. }
+    NewMember:
+      type: object
+      additionalProperties: false
+      required: [node, region, peer, http]
+      properties:
+        node: { type: integer, minimum: 1, maximum: 65535 }
+        region: { type: string, pattern: "^[A-Za-z0-9._:-]{1,64}$" }
+        peer: { type: string, description: A host and port that the other nodes can reach. }
+        http: { type: string, description: Likewise. }
+        public: { type: [string, "null"], description: The origin that platforms call. }
+    MemberAddresses:
+      type: object
+      additionalProperties: false
+      description: An absent address stays unchanged.
+      properties:
+        peer: { type: [string, "null"] }
+        http: { type: [string, "null"] }
+        public: { type: [string, "null"] }
     Readmission:
       type: object
       required: [node, directory]
@@ -1826,6 +1970,11 @@ components:
             - urn:verdict:problem:details-removed
             - urn:verdict:problem:too-old
             - urn:verdict:problem:subject-locked
+            - urn:verdict:problem:unknown-member
+            - urn:verdict:problem:member-refused
+            - urn:verdict:problem:member-unreachable
+            - urn:verdict:problem:change-pending
+            - urn:verdict:problem:not-caught-up
             - urn:verdict:problem:not-waiting
             - urn:verdict:problem:other-node
             - urn:verdict:problem:state-needed
