@@ -108,11 +108,28 @@ struct MembershipTests {
         #expect(cluster.leader == nil)
     }
 
+    @Test("a founder that is started as a joining node still votes")
+    func founderJoins() throws {
+        var joins = false
+        let cluster = try Cluster(hasDirectories: true, size: 1) {
+            if joins { $0.raft.membership = Membership(voters: [], learners: [$0.raft.node]) }
+        }
+        try cluster.awaitLeader()
+        cluster.crash(0)
+        joins = true
+        try cluster.start(0)
+        #expect(try cluster.awaitLeader() == 0)
+    }
+
     @Test("a removed node that returns is told so, and its number stays used")
     func removed() throws {
         let cluster = try Cluster.founded(by: 3)
         #expect(try cluster.step(.remove(1)) == .needsTransfer)
         #expect(try cluster.step(.remove(3)) == .needsStop)
+        let queued = IntakeDepth(records: 1, bytes: 9, oldestMilliseconds: 1)
+        cluster.with(2) { $0.share(NodeDetails(intake: queued, certificates: [])) }
+        cluster.run(for: .milliseconds(100))
+        #expect(try cluster.step(.remove(3)) == .refused(.hasQueuedCallbacks))
         cluster.crash(2)
         try cluster.make(.remove(3))
         let term = cluster.term(0)

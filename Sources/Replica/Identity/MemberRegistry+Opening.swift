@@ -5,7 +5,7 @@ internal import Verification
 extension MemberRegistry {
     /// Refuses a directory of another cluster, or of one with other members.
     ///
-    /// - Returns: the membership that has replaced the founding list, if the directory knows of one.
+    /// - Returns: the membership, if the directory knows it better than the configuration does.
     static func check(
         _ disk: inout some Disk,
         _ configuration: ReplicaConfiguration
@@ -17,7 +17,14 @@ extension MemberRegistry {
             members: configuration.raft.membership.nodes,
             supportedLevel: configuration.release.level.number
         )
-        return try IdentityFile.load(from: &disk).file?.identity.membership
+        guard let identity = try IdentityFile.load(from: &disk).file?.identity else { return nil }
+        guard identity.membership == nil, identity.isFormed || identity.restoredThrough != nil
+        else { return identity.membership }
+        // A founder votes, even if it is started as a node that joins.
+        let (node, listed) = (configuration.raft.node, configuration.raft.membership)
+        var own = listed[node]
+        own?.isVoter = true
+        return listed.replacing(node, with: own, at: .zero)
     }
 
     /// Opens the directory's identity for this process, with what there is to say of it.

@@ -123,15 +123,13 @@ extension ReplicaNode {
         at now: Instant
     ) -> IdentityRefusal? {
         guard registry != nil else { return nil }
+        guard !raft.committedMembership.removed.contains(peer) else { return .removed(peer) }
         if let greeting, let membership = greeting.membership,
             greeting.digestKeyMark == digestKeyMark, registry?.trusts(greeting) == true
         {
             learn(committed: membership, at: now)
         }
-        guard peers[peer] != nil else {
-            return raft.committedMembership.removed.contains(peer)
-                ? .removed(peer) : .notAMember(peer)
-        }
+        guard peers[peer] != nil else { return .notAMember(peer) }
         let refusal: IdentityRefusal?
         if let greeting {
             // Before anything is learned of it: nodes of different keys never form a cluster.

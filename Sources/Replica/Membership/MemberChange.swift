@@ -57,7 +57,7 @@ package enum MemberChange: Hashable, Sendable {
         }
         let new = membership.replacing(node, with: member, at: index)
         guard !new.voters.isEmpty else { throw .lastVoter }
-        guard new.voters.count <= MemberChange.maxVoters,
+        guard new.voters.count <= max(MemberChange.maxVoters, membership.voters.count),
             new.members.count <= Membership.maxMembers,
             new.encoded.count <= Membership.maxBytes
         else { throw .tooLarge }
@@ -83,6 +83,8 @@ package enum MemberRefusal: Error, Hashable, Sendable {
     /// The node to be added has a log, or belongs to a cluster.
     case notEmpty
     case otherDigestKey
+    /// The node to be removed has acknowledged callbacks that are not committed yet.
+    case hasQueuedCallbacks
 }
 
 /// What a change needs next; the caller does it, and asks again.

@@ -54,7 +54,9 @@ extension ReplicaNode {
             }
         case .remove(node): return .needsTransfer
         case .remove(let member):
-            if peers[member]?.isReachable(at: now) == true { return .needsStop }
+            guard let peer = peers[member], peer.isReachable(at: now) else { break }
+            let queued = peer.details?.intake.records ?? 0
+            return queued > 0 ? .refused(.hasQueuedCallbacks) : .needsStop
         case .promote: break
         }
         _ = raft.changeMembership(to: new, at: now, into: &actions)

@@ -156,6 +156,10 @@ extension Problem {
                 refused(
                     "\(node) has a log or a cluster already; empty its data directory and start it with --join"
                 )
+            case .hasQueuedCallbacks:
+                refused(
+                    "\(node) has queued callbacks; wait until its intake is empty, or stop the node first to give them up"
+                )
             case .otherDigestKey: refused("\(node) has another digest_key; give it this cluster's")
             }
     }

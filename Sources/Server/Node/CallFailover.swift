@@ -30,13 +30,14 @@ struct CallFailover {
 
     private var peers: [Peer] = []
     private var quorum = 1
+    private var learners: [NodeID] = []
     private var hasCallsUntil = Instant(nanoseconds: 0)
 
     /// Keeps what is known of the other members whose addresses have not changed.
-    mutating func follow(_ others: [NodeConfiguration.Peer], quorum: Int) {
+    mutating func follow(_ others: [NodeConfiguration.Peer], quorum: Int, learners: [NodeID] = []) {
         peers = others.map { other in peers.first { $0.settings == other } ?? Peer(settings: other)
         }
-        self.quorum = quorum
+        (self.quorum, self.learners) = (quorum, learners)
     }
 
     mutating func noteCall(at now: Instant) {
@@ -74,7 +75,9 @@ struct CallFailover {
     var destination: Destination {
         let ready = peers.filter { $0.health == .ready }
         if let origin = ready.compactMap(\.settings.publicOrigin).first { return .node(origin) }
-        let unreachable = peers.count { $0.health == .unreachable }
+        let unreachable = peers.count {
+            $0.health == .unreachable && !learners.contains($0.settings.node)
+        }
         return !ready.isEmpty || unreachable >= quorum ? .fallbackURL : .here
     }
 }

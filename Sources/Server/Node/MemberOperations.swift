@@ -5,7 +5,7 @@ import Replica
 struct MemberOperations {
     struct Operation {
         let change: MemberChange
-        let deadline: Instant
+        var deadline: Instant
         /// The commit index when it was asked for.
         let caughtUpAt: LogIndex
         /// The requests that wait for it; it goes on without them.
@@ -33,9 +33,13 @@ struct MemberOperations {
             ?? Operation(change: change, deadline: deadline, caughtUpAt: caughtUpAt, contexts: [])
         guard operation.change == change else { return false }
         operation.contexts.append(context)
+        // The request to stop may have been lost.
+        if operation.started == .needsStop { operation.started = nil }
         current = operation
         return true
     }
+
+    mutating func extend(until deadline: Instant) { current?.deadline = deadline }
 
     /// Whether a step has still to be started.
     mutating func start(_ step: MemberChangeStep) -> Bool {

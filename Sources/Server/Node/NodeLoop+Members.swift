@@ -19,7 +19,8 @@ extension NodeLoop {
         peers.follow(membership)
         failover.follow(
             currentPeers.filter { $0.node != configuration.node },
-            quorum: membership.quorum
+            quorum: membership.quorum,
+            learners: membership.nodes.filter { !membership.isVoter($0) }
         )
         needsTurn = true
         guard configuration.peers.count == 1, membership.members.count > 1, members.takeWarning()
@@ -57,13 +58,9 @@ extension NodeLoop {
 
     func changeMembers(_ change: MemberChange, _ exchange: Exchange) throws(Problem) {
         let timers = configuration.timers
-        // A node that is removed drains first; a learner that lags is not waited for.
-        let patience: Duration =
-            switch change {
-            case .remove: timers.drain + timers.shutdown + timers.requestHold
-            case .promote: min(.seconds(2), timers.requestHold)
-            case .add, .setAddress: timers.requestHold
-            }
+        var patience = timers.requestHold
+        // A learner that lags is not waited for.
+        if case .promote = change { patience = min(.seconds(2), patience) }
         guard
             members.begin(
                 change,
@@ -91,6 +88,10 @@ extension NodeLoop {
         switch step {
         case .done: finishMemberChange(nil)
         case .refused(let refusal): finishMemberChange(Problem(refusal, of: node))
+        case .needsStop:
+            // A stop cannot be cancelled, so the removal has to follow however long the node drains.
+            members.extend(until: now.advanced(by: configuration.timers.requestHold))
+            if members.start(step) { replica.requestStop(of: node) }
         case .catchingUp where isOverdue: finishMemberChange(.notCaughtUp(node))
         case _ where isOverdue: finishMemberChange(problem(.undecided))
         case .waiting, .catchingUp: break
@@ -103,7 +104,6 @@ extension NodeLoop {
                 break
             }
             finishMemberChange(.noSuccessor)
-        case .needsStop: if members.start(step) { replica.requestStop(of: node) }
         }
     }
 

@@ -254,6 +254,8 @@ extension NodeLoop {
         gauges.digestsUnchecked = replica.machine.counters.uncheckedDigests
         gauges.isReady = readiness().status == 200
         gauges.isRoutable = routability().status == 200
+        gauges.voters = replica.raft.membership.voters.count
+        gauges.isLearner = !replica.raft.membership.isVoter(configuration.node)
         gauges.process = .measure()
         gauges.webhooks = webhookStatuses
         gauges.certificateExpiries = tls.expiries.map { ($0.use, UInt64(clamping: $0.seconds)) }

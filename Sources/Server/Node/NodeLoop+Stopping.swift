@@ -77,11 +77,11 @@ extension NodeLoop {
     }
 
     private func exitIfDone(by deadline: Instant) {
+        // The leader removes this node once it has exited, and no later start could replicate the intake.
+        guard !members.isLeaving || replica.isRemoved || replica.hasDrainedIntake else { return }
         let isDrained =
             !transferIsUnderWay && replica.pendingRequests == 0 && http.connectionCount == 0
             && (!replica.hasUnreportedRepeats || !replica.canCommit)
-            // No later start will replicate the intake.
-            && (!members.isLeaving || replica.hasDrainedIntake || !replica.canCommit)
         guard isDrained || deadline <= now else { return }
         log.info(
             "node",

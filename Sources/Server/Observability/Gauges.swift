@@ -117,6 +117,8 @@ package struct Gauges: Sendable {
     /// Whether `/readyz` and `/routez` return 200.
     package var isReady = false
     package var isRoutable = false
+    package var voters = 0
+    package var isLearner = false
     /// Unix times; `use` is `http`, `peer` or `ca`.
     package var certificateExpiries: [(use: String, seconds: UInt64)] = []
     package var clientExpiries: [(client: String, seconds: UInt64)] = []

@@ -38,8 +38,10 @@ extension Metrics {
         text.gauge(
             "verdict_cluster_nodes",
             UInt64(gauges.peers.count + 1),
-            "Configured nodes, including this one."
+            "Members, including this node and learners."
         )
+        text.gauge("verdict_cluster_voters", UInt64(gauges.voters), "Members that vote.")
+        text.gauge("verdict_learner", gauges.isLearner ? 1 : 0, "1 if this node does not vote.")
         writeHTTP(gauges, &text)
         writeDecisions(gauges, &text)
         Metrics.writeFeed(gauges, &text)

@@ -18,6 +18,20 @@ tests:
       - {eval_time: 2m, expr: *firing, exp_samples: []}
       - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{}', value: 1}]}
 
+  - name: "VerdictNoMajority: learners do not count"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_ready{job="verdict",instance="a"}', values: 1 1 0x3}
+      - {series: 'verdict_ready{job="verdict",instance="b"}', values: 0 0 1x3}
+      - {series: 'verdict_learner{job="verdict",instance="b"}', values: 1x5}
+      - {series: 'verdict_cluster_nodes{job="verdict",instance="a"}', values: 2x5}
+      - {series: 'verdict_cluster_voters{job="verdict",instance="a"}', values: 1x5}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNoMajority", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{}', value: 1}]}
+
   - name: "VerdictNoMajority: no node responds"
     interval: 1m
     input_series:

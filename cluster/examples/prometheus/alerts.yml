@@ -7,12 +7,13 @@ groups:
     rules:
       - alert: VerdictNoMajority
         expr: |
-          sum by (job) (verdict_ready) * 2 <= max by (job) (verdict_cluster_nodes)
+          sum by (job) (verdict_ready * (1 - (verdict_learner or verdict_ready * 0))) * 2
+            <= max by (job) (verdict_cluster_voters or verdict_cluster_nodes)
           or max by (job) (up{job=~"verdict.*"}) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Fewer than a majority of the nodes are ready, so nothing new may be decided."
+          summary: "Fewer than a majority of the voters are ready, so nothing new may be decided."
           runbook_url: docs/troubleshooting.md#requests-fail
 
       - alert: VerdictNodeDown
