@@ -179,6 +179,7 @@ extension ClusterTests {
                     "node 2 has this",
                     add + cluster.addresses(2) + ["--node", "4"]
                 )
+                try cluster.expectRefusal("node 2 has this", add + cluster.addresses(2))
                 try cluster.expectRefusal("does not answer", add + cluster.addresses(4))
                 try cluster.expectRefusal("is not a member", ["remove", "9"])
                 try cluster.expectRefusal("is not a member", ["promote", "9"])

@@ -174,7 +174,7 @@ struct EvidenceTests {
     func signatures() throws {
         #expect(refusal(try signed(by: [11, 3])) == "accepted")
         #expect(refusal(try signed(by: [1, 2], at: .max)) == "accepted")
-        #expect(refusal(try signed(by: [1, 22])).hasSuffix("signed with an unknown key"))
+        #expect(refusal(try signed(by: [1, 22])).contains("signed with an unknown key"))
         #expect(refusal(try signed(by: [1])).contains("too few cosignatures: 1 of 3"))
         #expect(refusal(try signed(by: [1, 1])).hasSuffix("signed twice"))
         #expect(refusal(try signed(by: [1, 11])).hasSuffix("signed twice"))

@@ -141,7 +141,8 @@ extension Problem {
                 )
             case .numberInUse: refused("\(node) is a member already; choose another number")
             case .numberWasUsed: refused("\(node) was removed, and its number cannot be used again")
-            case .addressInUse(let other): refused("node \(other.number) has this address")
+            case .addressInUse(let other):
+                refused("node \(other.number) has this address; choose another, or remove it first")
             case .lastVoter: refused("\(node) is the only voter")
             case .tooLarge:
                 refused(
@@ -168,7 +169,7 @@ extension Problem {
         Problem(
             .memberUnreachable,
             "node \(node.number) of this cluster does not answer at that peer address (\(reason)); "
-                + "start it with verdict serve --join, on a release that supports level 2"
+                + "check the address, and start it there (a new node with --join) on a release that supports level 2"
         )
     }
 

@@ -54,7 +54,10 @@ package struct TrustedKeys: Sendable {
         var signers: [ProvedSigner] = []
         for signature in checkpoint.signatures {
             guard let key = keys.first(where: signature.names) else {
-                throw EvidenceError(.signatures, "\(signature.name) signed with an unknown key")
+                throw EvidenceError(
+                    .signatures,
+                    "\(signature.name) signed with an unknown key; after a rotation or a change of members, get a new keys file"
+                )
             }
             guard checkpoint.head.isSigned(signature, by: key) else {
                 throw EvidenceError(.signatures, "the signature of \(key.name) does not hold")

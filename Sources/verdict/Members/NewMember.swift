@@ -42,7 +42,14 @@ struct NewMember {
         }
         let peer = peer ?? address(port: peerPort, like: list.members.first?.peer)
         let http = http ?? address(port: httpPort, like: list.members.first?.http)
-        let number = node ?? list.members.first { $0.peer == peer }?.node ?? list.nextNumber
+        let same = list.members.first { $0.peer == peer && $0.region == region }
+        if node == nil, let same, same.isVoter, same.reachable == false {
+            throw CommandFailure(
+                .no,
+                "node \(same.node) has this address and is unreachable; start it, replace its disk, or remove it first"
+            )
+        }
+        let number = node ?? same?.node ?? list.nextNumber
         let isUsed = list[number] != nil || list.removed.contains(number)
         let known = isUsed ? list[number] : try client.files.member(number)
         guard let region = region ?? known?.region, let peer = peer ?? known?.peer,
