@@ -334,7 +334,7 @@ package struct ClusterSummary: Encodable, Sendable {
         guard silent > 0, voters.count - silent < needed else { return nil }
         return
             "\(silent) of \(voters.count) nodes cannot vote, and an election needs \(needed) voters: "
-            + "put back their original data directories, or see \"Most directories are gone\" in "
+            + "put back their original data directories, or see \"Recover from a lost majority\" in "
             + "docs/operations.md"
     }
 

@@ -152,9 +152,11 @@ struct StatusTests {
     func tooFewVoters() throws {
         func table(_ conditions: [String], leader: String = "null") throws -> String {
             let answers = try conditions.enumerated().map { number, condition in
+                let others = (1...3).filter { $0 != number + 1 }
+                    .map { #"{"node": \#($0), "role": "unknown"}"# }
                 let view = try view(
                     """
-                    {"leader": \(leader), "term": 4, "nodes": [
+                    {"leader": \(leader), "term": 4, "nodes": [\(others.joined(separator: ",")),
                       {"node": \(number + 1), "role": "follower", "condition": "\(condition)"}]}
                     """
                 )

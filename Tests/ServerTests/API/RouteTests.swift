@@ -17,7 +17,9 @@ struct RouteTests {
 
     private func path(_ kind: RouteKind) -> String {
         kind.template.split(separator: "/").map { part in
-            ["{attempt}": "va_1", "{provider}": "twilio", "{name}": "crm"][String(part)]
+            ["{attempt}": "va_1", "{provider}": "twilio", "{name}": "crm", "{node}": "4"][
+                String(part)
+            ]
                 ?? String(part)
         }.reduce("") { "\($0)/\($1)" }
     }
