@@ -32,6 +32,10 @@ struct MemberOperator {
     var random: SeededRandom
     /// It is asked of every leader until one says that it is done.
     var change: MemberChange?
+    /// Until then it waits for a moment at which a follower has inferred more than the leader has committed.
+    var waitsUntil: UInt64 = 0
+
+    static let firstReadContext: UInt64 = 1 << 61
 
     init(seed: UInt64) { random = SeededRandom(seed: seed, stream: "member operator") }
 }
@@ -62,6 +66,7 @@ extension World {
         if !isBusy, !isHealing { memberOperator.change = chooseChange() }
         guard let change = memberOperator.change else { return }
         calmSince = now
+        guard now >= memberOperator.waitsUntil else { return }
         // A deposed leader is asked too.
         for host in hosts where !host.isPaused && memberOperator.change != nil {
             guard let process = host.process, process.replica.raft.role == .leader else { continue }
@@ -69,6 +74,38 @@ extension World {
             checker.observe(host.number, &process.replica, at: now)
             wake(host.number, after: plan.turnDelay)
         }
+    }
+
+    /// Makes the change, and reads at the leader, just as a follower is ahead of it.
+    func changeMembers(ifAhead follower: Process) {
+        guard now < memberOperator.waitsUntil, let change = memberOperator.change,
+            let host = follower.replica.raft.leader.map({ hosts[Int($0.number) - 1] }),
+            !host.isPaused, let leader = host.process,
+            follower.replica.raft.commitIndex > leader.replica.raft.commitIndex
+        else { return }
+        let floor = follower.replica.raft.commitIndex
+        memberOperator.waitsUntil = 0
+        ask(change, of: host, leader)
+        leader.replica.beginRead(
+            context: MemberOperator.firstReadContext + floor.number,
+            at: instant
+        )
+        checker.observe(host.number, &leader.replica, at: now)
+        wake(host.number, after: 0)
+    }
+
+    /// - Returns: whether the read was the operator's, whose context holds the index that it must see.
+    func checkOperatorRead(_ read: ReadCompletion, _ process: Process) -> Bool {
+        guard read.context / MemberOperator.firstReadContext == 1 else { return false }
+        let floor = read.context - MemberOperator.firstReadContext
+        if read.isReady, process.replica.appliedIndex.number < floor {
+            checker.fail(
+                "linearizable reads",
+                "a read after a change misses entry \(floor)",
+                at: now
+            )
+        }
+        return true
     }
 
     private func chooseChange() -> MemberChange? {
@@ -95,6 +132,9 @@ extension World {
         let change = memberOperator.random.pick(choices)
         let host = hosts[Int(change.node.number) - 1]
         trace.note(now, "the operator wants \(change)")
+        if membership.voters.count == 3, memberOperator.random.chance(percent: 70) {
+            memberOperator.waitsUntil = now + 10 * WorldPlan.second
+        }
         if case .add = change {
             host.standing = .joining
             restartLater(host, after: 0)

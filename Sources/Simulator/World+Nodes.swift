@@ -239,6 +239,7 @@ extension World {
         guard host.process === process else { return }
         checkStalledLeader(host, process)
         checkBlindLeader(host, process)
+        changeMembers(ifAhead: process)
         if hasMore { wake(node, after: plan.turnAgain) }
         let deadline = process.replica.nextDeadline(at: instant, wall: wall).nanoseconds
         host.idleTurns = isIdle && deadline <= instant.nanoseconds ? host.idleTurns + 1 : 0
@@ -299,7 +300,9 @@ extension World {
         for completion in output.completions {
             resume(completion.context, .completed(completion.result), process)
         }
-        for read in output.reads { resume(read.context, .read(isReady: read.isReady), process) }
+        for read in output.reads where !checkOperatorRead(read, process) {
+            resume(read.context, .read(isReady: read.isReady), process)
+        }
         for load in output.loaded { resume(load.context, .loaded(isReady: load.isReady), process) }
         for piece in output.backupPieces { backupPieceIsRead(piece) }
     }
