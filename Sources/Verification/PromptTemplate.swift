@@ -1,16 +1,13 @@
-internal import HTTP
-package import Verification
-
 /// Fills the `{name}` placeholders of prompts.
 package enum PromptTemplate {
     /// Placeholders that Verdict fills itself.
     package static let code = "code"
-    static let approveKey = "approve_key"
-    static let fraudKey = "fraud_key"
+    package static let approveKey = "approve_key"
+    package static let fraudKey = "fraud_key"
 
     package static func isName(_ bytes: some Collection<UInt8>) -> Bool {
         (1...32).contains(bytes.count)
-            && bytes.allSatisfy { $0.isDigit || $0.isLetter || $0 == UInt8(ascii: "_") }
+            && bytes.allSatisfy { Token.isTokenByte($0) && !".:-".utf8.contains($0) }
     }
 
     package static func names(in text: String) -> [String] {
@@ -33,7 +30,7 @@ package enum PromptTemplate {
     }
 
     /// Replaces in one pass, so that a value is never read as a template; a name without a value stays as it is.
-    static func fill(_ text: String, value: (String) -> String?) -> String {
+    package static func fill(_ text: String, value: (String) -> String?) -> String {
         guard text.utf8.contains(UInt8(ascii: "{")) else { return text }
         let parts = Array(text.utf8).split(
             separator: UInt8(ascii: "{"),
@@ -42,7 +39,8 @@ package enum PromptTemplate {
         var bytes = Array(parts[0])
         for part in parts.dropFirst() {
             let name = part.prefix { $0 != UInt8(ascii: "}") }
-            guard name.count < part.count, isName(name), let value = value(String(asciiOnly: name))
+            guard name.count < part.count, isName(name),
+                let value = value(String(decoding: name, as: UTF8.self))
             else {
                 bytes += [UInt8(ascii: "{")] + part
                 continue
