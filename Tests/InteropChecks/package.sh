@@ -37,7 +37,7 @@ PATH=$work/deb/usr/bin:$PATH
 verdict --version | grep -E '^verdict [0-9.]+ \(commit ([0-9a-f]{40,}(-dirty)?|unknown)\)$'
 
 echo "== An oversized binary is refused"
-head -c 25000000 /dev/zero >padding
+head -c 32000000 /dev/zero >padding
 objcopy --add-section .padding=padding deb/usr/bin/verdict large
 same "$(VERDICT_BINARY=large "$repository/cluster/package" --output refused 2>&1 | grep -c 'the limit is')" 1
 same "$(ls refused)" ""
