@@ -1,5 +1,3 @@
-import Digest
-import FoundationEssentials
 import HTTP
 import Testing
 
@@ -7,126 +5,16 @@ extension ClusterTests {
     /// The fixtures were made by commit 253d704, the release of level 1.
     @Suite("upgrades from level 1")
     struct Upgrades {
-        private struct Recorded: Decodable {
-            var method, target, body, response: String
-            var status: Int
-            var type: String?
-        }
-
-        private func fixture(_ name: String) throws -> Data {
-            try Data(
-                contentsOf: URL(filePath: #filePath).deletingLastPathComponent().appending(
-                    path: "Fixtures/level-1-\(name)"
-                )
-            )
-        }
-
-        private func unpack(_ name: String, into directory: String) throws {
-            var files: [(name: Substring, bytes: [UInt8])] = []
-            for line in String(decoding: try fixture(name), as: UTF8.self).split(separator: "\n")
-            where !line.hasPrefix("#") {
-                let words = line.split(separator: " ")
-                if let offset = Int(words[0]) {
-                    let row = try #require(Hex.decode(words[1]))
-                    files[files.count - 1].bytes.replaceSubrange(
-                        offset..<offset + row.count,
-                        with: row
-                    )
-                } else {
-                    files.append(
-                        (words[1], Array(repeating: 0, count: try #require(Int(words[2]))))
-                    )
-                }
-            }
-            try FileManager.default.createDirectory(
-                atPath: directory,
-                withIntermediateDirectories: true
-            )
-            for file in files {
-                try Data(file.bytes).write(to: URL(filePath: "\(directory)/\(file.name)"))
-            }
-        }
-
-        /// Gives a cluster the name and the digest key of the fixtures.
-        private func adopt(_ cluster: LocalCluster) throws {
-            let key = String(repeating: "0123456789abcdef", count: 4)
-            try cluster.edit(cluster.secretsFile) {
-                $0.replacing(/digest_key: "[^"]*"/, with: "digest_key: \"\(key)\"")
-            }
-            for node in cluster.numbers {
-                try cluster.edit(cluster.configuration(of: node)) {
-                    $0.replacing(/cluster: "[^"]*"/, with: "cluster: \"level-1\"")
-                        .replacingFirst("journal: {", with: "journal: { may_move: true,")
-                }
-            }
-            // As `cluster/up` does; it issues certificates for the new name.
-            try #require(
-                try cluster.command("local", "init", "--dir", cluster.directory).status == 0
-            )
-        }
-
-        private func restore(_ backup: String, to cluster: LocalCluster) throws {
-            for node in cluster.numbers {
-                let restored = try cluster.command(
-                    "restore",
-                    "--from",
-                    backup,
-                    "--data",
-                    cluster.dataDirectory(of: node),
-                    "--node",
-                    "\(node)",
-                    "--cluster-name",
-                    "level-1",
-                    "--segment-mib",
-                    "1"
-                )
-                try #require(restored.status == 0, "\(restored.errors)")
-                try cluster.start(node)
-            }
-            try cluster.awaitReady()
-        }
-
-        private func expectRecordedResponses(
-            _ cluster: LocalCluster,
-            ofBackup: Bool = false,
-            at node: Int = 1
-        ) throws {
-            let all = try JSONDecoder().decode([Recorded].self, from: fixture("responses.json"))
-            for recorded in all where !ofBackup || recorded.target.contains("_1") {
-                let response: Response
-                if let match = recorded.target.wholeMatch(of: #//v1/callbacks/twilio/(\w+)(.*)/#) {
-                    let form = recorded.body.split(separator: "&").map { $0.split(separator: "=") }
-                    let callback = TwilioCallback(
-                        query: String(match.2),
-                        form: form.map { (String($0[0]), String($0[1])) }
-                    )
-                    response = try cluster.twilio(callback, of: String(match.1), at: node)
-                } else {
-                    response = try cluster.send(
-                        recorded.method,
-                        recorded.target,
-                        at: node,
-                        token: cluster.document.tokens.ingest,
-                        body: recorded.body
-                    )
-                }
-                #expect(response.text == recorded.response, "\(recorded.target) \(recorded.body)")
-                #expect(response.status == recorded.status && response.contentType == recorded.type)
-            }
-        }
-
-        private func formatVersion(of path: String) throws -> UInt8 {
-            try Data(contentsOf: URL(filePath: path))[8]
-        }
+        private let old = OldRelease(level: 1)
 
         @Test("a data directory keeps its responses before and after the upgrade is finished")
         func directory() throws {
             try withCluster(nodes: 1, starts: false) { cluster in
-                try adopt(cluster)
-                try unpack("directory.txt", into: cluster.dataDirectory(of: 1))
+                try old.adopt(cluster)
+                try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
                 try cluster.start(1)
                 try cluster.awaitReady()
-                try expectRecordedResponses(cluster)
+                try old.expectRecordedResponses(cluster)
                 let identity = cluster.dataDirectory(of: 1) + "/IDENTITY"
                 #expect(try cluster.view(of: 1).level == 1 && formatVersion(of: identity) == 1)
                 #expect(
@@ -146,9 +34,9 @@ extension ClusterTests {
                     try cluster.command("upgrade", "finish", "--cluster", cluster.clusterFile)
                         .status == 0
                 )
-                #expect(try formatVersion(of: identity) == 2)
+                #expect(try formatVersion(of: identity) == 3)
                 for _ in 0..<2 {
-                    try expectRecordedResponses(cluster)
+                    try old.expectRecordedResponses(cluster)
                     #expect(try Phone(cluster, "verified_1", call: "CA8").post().passes)
                     for attempt in ["verified_1", "verified_2", "confirmed_1"] {
                         #expect(try Phone(cluster, attempt, call: "CA9").post().isTurnedAway)
@@ -157,17 +45,18 @@ extension ClusterTests {
                     try cluster.start(1)
                     try cluster.awaitReady()
                 }
-                #expect(try cluster.view(of: 1).level == 2)
+                #expect(try cluster.view(of: 1).level == 3)
             }
         }
 
         @Test("a backup is restored at its level, and upgraded once every node is there")
         func backup() throws {
             try withCluster(starts: false) { cluster in
-                try adopt(cluster)
-                try unpack("backup.txt", into: cluster.directory + "/old")
-                try restore(cluster.directory + "/old", to: cluster)
-                try expectRecordedResponses(cluster, ofBackup: true, at: 2)
+                try old.adopt(cluster)
+                try old.unpack("backup.txt", into: cluster.directory + "/old")
+                try old.restore(cluster.directory + "/old", to: cluster)
+                // The backup was taken before the attempts that end in _2.
+                try old.expectRecordedResponses(cluster, containing: "_1", at: 2)
 
                 cluster.kill(3)
                 try eventually("node 3 is missed") {
@@ -196,7 +85,7 @@ extension ClusterTests {
                         "/v1/cluster/upgrade",
                         at: follower,
                         token: cluster.document.tokens.operate
-                    ).text == #"{"level":2}"#
+                    ).text == #"{"level":3}"#
                 }
                 // Another node may not have applied the activation yet.
                 try cluster.begin("va_1", #""call":"CA1","#, at: follower % 3 + 1)
@@ -205,7 +94,7 @@ extension ClusterTests {
                         .passes
                 )
 
-                // A backup of both levels' attempts.
+                // A backup of old and new attempts.
                 let backup = cluster.directory + "/new"
                 #expect(
                     try cluster.command(
@@ -218,12 +107,12 @@ extension ClusterTests {
                         cluster.clusterFile
                     ).status == 0
                 )
-                #expect(try formatVersion(of: backup + "/BACKUP") == 2)
+                #expect(try formatVersion(of: backup + "/BACKUP") == 3)
                 try withCluster(nodes: 1, starts: false) { restored in
-                    try adopt(restored)
-                    try restore(backup, to: restored)
-                    #expect(try restored.view(of: 1).level == 2)
-                    try expectRecordedResponses(restored, ofBackup: true)
+                    try old.adopt(restored)
+                    try old.restore(backup, to: restored)
+                    #expect(try restored.view(of: 1).level == 3)
+                    try old.expectRecordedResponses(restored, containing: "_1")
                     #expect(try Phone(restored, "va_1", call: "CA2").post().isTurnedAway)
                 }
             }
@@ -235,9 +124,9 @@ extension ClusterTests {
                 for node in cluster.numbers {
                     let view = try cluster.view(of: node)
                     #expect(
-                        view.level == 2
+                        view.level == 3
                             && view.nodes.allSatisfy {
-                                $0.supported_level == 2 && $0.version == "0.2.0"
+                                $0.supported_level == 3 && $0.version == "0.3.0"
                             }
                     )
                 }
