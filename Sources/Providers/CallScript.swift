@@ -8,7 +8,8 @@ package struct CallScript: Sendable {
         var timeout: UInt8?
         /// The code has `*` or `#`, so no key may end the entry.
         var takesSymbols: Bool
-        var prompt: Speech
+        /// A key cuts it short; `nil` if the verbs before the gather must be heard to their end.
+        var prompt: Speech?
         /// Where the digits go.
         var action: String
     }
@@ -30,6 +31,8 @@ package struct CallScript: Sendable {
     var attempt: AttemptID?
     /// What became of this call, for a platform that returns it: the attempt's state, `turned_away` or `error`.
     var result = ""
+    /// A fraud report is the reason for that result.
+    var isFraud = false
     /// Where a platform without status callbacks reports a hang-up.
     var statusURL = ""
     /// For a platform that takes its credentials for Verdict's URLs from the document.

@@ -32,6 +32,8 @@ package struct NormalizedCallback: Sendable {
     /// Set if the platform sent the call here because a URL that is not Verdict's failed: the start of its hash.
     var failedURLHash: String?
     package var isFallback: Bool { failedURLHash != nil }
+    /// At the fixed URL: the attempt whose own URL has failed.
+    package var failedAttempt: AttemptID?
     /// The request came to the fallback URL, so an error status would end the call.
     package var isLastResort = false
     /// It is about something else than the call's progress, such as a recording; it is only acknowledged.
@@ -105,6 +107,7 @@ package struct NormalizedCallback: Sendable {
         callback.shape = shape
         callback.answeredBy = answeredBy
         callback.isFallback = isFallback
+        callback.isNotification = !wantsDocument
         callback.publicOrigin = publicOrigin?.text
         return callback
     }

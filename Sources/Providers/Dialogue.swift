@@ -52,7 +52,7 @@ package struct Dialogue {
         switch answer.next {
         case .none: break
         case .hangup: verbs = (answer.prompt.map { say($0) } ?? []) + [.hangup]
-        case .redirect(let url): verbs = [.leave(url)]
+        case .redirect(let url): verbs = (answer.prompt.map { say($0) } ?? []) + [.leave(url)]
         case .wait(let seconds) where flow.level == .one:
             // Said once, not before each pause.
             verbs = (poll == 0 ? say(.first) : []) + [.pause(seconds: seconds), again]
@@ -65,28 +65,42 @@ package struct Dialogue {
             }
             if received.event == .poll, !wasHeld { verbs.append(.pause(seconds: interval)) }
             verbs.append(again)
-        case .gather where traits.postsSilence && poll > Self.maxSilentPolls: verbs = [.hangup]
+        case .gather where countsSilence && poll > Self.maxSilentPolls: verbs = [.hangup]
         case .gather(let length, _, let step):
             let digits = flow.kind == .speak ? 1 : length
             guard digits <= traits.maxDigits else { return apology() }
-            let silence = traits.postsSilence ? [("silent", nextPoll)] : []
+            let silence =
+                traits.postsSilence || countsSilence && poll > 0 ? [("silent", nextPoll)] : []
+            let prompt = speech(
+                answer.prompt ?? (step > 1 ? .retry : .first),
+                code: answer.spokenCode.map { keys.digits(of: $0, answer.attempt) }
+            )
             let gather = CallScript.Gather(
                 digits: digits,
                 timeout: flow.call?.timeoutSeconds,
                 takesSymbols: answer.gathersSymbols,
-                prompt: speech(
-                    answer.prompt ?? (step > 1 ? .retry : .first),
-                    code: answer.spokenCode.map { keys.digits(of: $0, answer.attempt) }
-                ),
+                prompt: flow.needsPromptBeforeKey ? nil : prompt,
                 action: url(links, [("step", "\(step)")] + silence)
             )
-            verbs = [.gather(gather), poll < Self.maxSilentPolls ? again : .hangup]
+            if flow.needsPromptBeforeKey { verbs = [.say(prompt)] }
+            verbs += [.gather(gather), poll < Self.maxSilentPolls ? again : .hangup]
         }
         let result =
-            answer.prompt == .otherCall
-            ? "turned_away" : answer.prompt == .error ? "error" : answer.state.name
-        return render(verbs, links, result: result)
+            switch answer.prompt {
+            case .otherCall, .lateFraud: "turned_away"
+            case .error: "error"
+            default: answer.state.name
+            }
+        return render(
+            verbs,
+            links,
+            result: result,
+            isFraud: answer.isFraud || answer.acknowledgesFraud
+        )
     }
+
+    /// Whether a gather's URL carries the count of silences, so that empty or unreadable entries cannot reset it.
+    private var countsSilence: Bool { traits.postsSilence || flow.level >= .three }
 
     /// Tells a call to wait and send the request again, with the same key and meaning.
     ///
@@ -138,12 +152,18 @@ package struct Dialogue {
     /// Tells the caller that the call cannot go on, and ends it.
     package func apology() -> Response { render(say(.error) + [.hangup], Links(), result: "error") }
 
-    private func render(_ verbs: [CallScript.Verb], _ links: Links, result: String) -> Response {
+    private func render(
+        _ verbs: [CallScript.Verb],
+        _ links: Links,
+        result: String,
+        isFraud: Bool = false
+    ) -> Response {
         var script = CallScript(
             verbs: verbs,
             call: received.call,
             attempt: links.attempt,
-            result: result
+            result: result,
+            isFraud: isFraud
         )
         switch traits.authentication {
         case .signedURL: break
@@ -168,16 +188,9 @@ package struct Dialogue {
         {
             speech.voice = voice.value
         }
-        speech.text = PromptTemplate.fill(speech.text) { name in
-            switch name {
-            // Commas make a voice read single digits, with a pause after each.
-            case PromptTemplate.code where code != nil:
-                code?.map(String.init).joined(separator: ", ")
-            case PromptTemplate.approveKey where flow.kind == .approve: call.approveKey
-            case PromptTemplate.fraudKey where flow.kind == .approve: call.fraudKey
-            default: variables.first { $0.name == name }?.value
-            }
-        }
+        // Commas make a voice read single digits, with a pause after each.
+        let spelled = code?.map(String.init).joined(separator: ", ")
+        speech.text = flow.words(prompt, variables: variables, code: spelled)
         return speech
     }
 

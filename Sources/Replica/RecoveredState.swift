@@ -297,8 +297,11 @@ extension RecoveredState {
     ) throws(JournalError) {
         guard entry.kind == .command else { return }
         var places: [RecordPlace] = []
-        machine.unloaded(forCommand: entry.payload, into: &places)
-        for place in places { try load(place, store, &machine, from: &disk) }
+        repeat {
+            places.removeAll()
+            machine.unloaded(forCommand: entry.payload, into: &places)
+            for place in places { try load(place, store, &machine, from: &disk) }
+        } while !places.isEmpty
     }
 
     private static func load(

@@ -12,7 +12,7 @@ struct FeedScan {
     init(_ request: FeedRange) { self.request = request }
 
     mutating func run(_ machine: borrowing StateMachine) -> Scan {
-        let count = machine.feed.count
+        let count = machine.feed(request.stream).count
         if request.after.map({ $0 >= count }) == true || request.before.map({ $0 > count }) == true
         {
             return .done(.beyondEnd(count: count))
@@ -22,7 +22,8 @@ struct FeedScan {
             let mayBeForgotten =
                 request.after == nil && !request.isDescending && !machine.retention.keepsAll
             if request.since != nil || mayBeForgotten || hasMissedStart {
-                var search = self.search ?? FeedSearch(for: request.since, in: machine)
+                var search =
+                    self.search ?? FeedSearch(request.stream, for: request.since, in: machine)
                 defer { self.search = search }
                 if let key = search.run(machine) { return .needs(key) }
                 if hasMissedStart, request.after != nil {
@@ -36,15 +37,16 @@ struct FeedScan {
     }
 
     private mutating func collect(_ machine: borrowing StateMachine) -> Scan {
+        let (stream, feed) = (request.stream, machine.feed(request.stream))
         while let range = remaining, !range.isEmpty, items.count < request.limit {
             let room = request.limit - items.count
-            let page = machine.feed.page(
+            let page = feed.page(
                 of: request.isDescending ? range.upperBound - 1 : range.lowerBound
             )
-            if let key = machine.unloadedFeedPage(page) { return .needs(key) }
-            let inPage = machine.feed.sequences(ofPage: page).clamped(to: range)
+            if let key = machine.unloadedFeedPage(page, of: stream) { return .needs(key) }
+            let inPage = feed.sequences(ofPage: page).clamped(to: range)
             let wanted = request.isDescending ? inPage.suffix(room) : inPage.prefix(room)
-            let found = machine.feedItems(page: page, in: wanted)
+            let found = machine.feedItems(page: page, in: wanted, of: stream)
             if request.isDescending {
                 items += found.reversed()
                 // Below a forgotten item all are forgotten.
@@ -69,6 +71,7 @@ struct FeedScan {
 
 /// Finds the first item that was decided at or after a time and is not forgotten, by bisecting the pages.
 struct FeedSearch {
+    private let stream: FeedStream
     private let time: LogTime
     /// The pages below `low` have no such item.
     private var low: UInt64 = 0
@@ -76,7 +79,8 @@ struct FeedSearch {
     private var high: UInt64?
     private(set) var result: UInt64 = 0
 
-    init(for time: LogTime?, in machine: borrowing StateMachine) {
+    init(_ stream: FeedStream, for time: LogTime?, in machine: borrowing StateMachine) {
+        self.stream = stream
         self.time = max(time ?? machine.retention.forgetMark, machine.retention.forgetMark)
     }
 
@@ -89,21 +93,23 @@ struct FeedSearch {
     ///
     /// - Returns: the record to load before it is run again; nil once `result` is final.
     mutating func run(_ machine: borrowing StateMachine) -> RecordKey? {
-        let tail = machine.feed.fullPages
+        let tail = machine.feed(stream).fullPages
         while low < high ?? tail {
             let page = low + ((high ?? tail) - low) / 2
-            if let key = machine.unloadedFeedPage(page) { return key }
+            if let key = machine.unloadedFeedPage(page, of: stream) { return key }
             if let first = first(in: page, machine) {
                 (high, result) = (page, first)
             } else {
                 low = page + 1
             }
         }
-        if high == nil { result = first(in: tail, machine) ?? machine.feed.count }
+        if high == nil { result = first(in: tail, machine) ?? machine.feed(stream).count }
         return nil
     }
 
     private func first(in page: UInt64, _ machine: borrowing StateMachine) -> UInt64? {
-        machine.feedItems(page: page, in: 0..<UInt64.max).first { $0.decidedAt >= time }?.sequence
+        machine.feedItems(page: page, in: 0..<UInt64.max, of: stream).first {
+            $0.decidedAt >= time
+        }?.sequence
     }
 }

@@ -7,12 +7,16 @@ package enum Query: Sendable {
     case attempts(AttemptFilter, cursor: SearchCursor?, limit: Int)
     /// The time is this node's, for a lock that ends by itself.
     case subject(String, at: LogTime)
-    /// The attempt that a call belongs to: the first one that named it.
-    case attemptOfCall(String)
+    /// The attempt that the fixed URL serves; a newer open can take the call over, so a local hit may be stale.
+    case attemptOfCall(String, mayBeStale: Bool = false)
     case evidence(EvidenceQuery)
+
+    /// The lowest level that can answer it.
+    var level: FeatureLevel { if case .feed(let range) = self { range.stream.level } else { .two } }
 }
 
 package struct FeedRange: Hashable, Sendable {
+    package var stream: FeedStream
     /// Both exclusive.
     package var after: UInt64?
     package var before: UInt64?
@@ -21,7 +25,8 @@ package struct FeedRange: Hashable, Sendable {
     package var isDescending = false
     package var limit: Int
 
-    package init(after: UInt64? = nil, limit: Int) {
+    package init(_ stream: FeedStream = .outcomes, after: UInt64? = nil, limit: Int) {
+        self.stream = stream
         self.after = after
         self.limit = limit
     }
@@ -56,8 +61,8 @@ package enum QueryReply: Sendable {
     case subject(SubjectView)
     case attemptOfCall(AttemptID?)
     case evidence(EvidenceReply)
-    /// The cluster has not activated level 2.
-    case needsUpgrade
+    /// The cluster has not activated this level.
+    case needsUpgrade(FeatureLevel)
     case unavailable(Unavailability)
 }
 

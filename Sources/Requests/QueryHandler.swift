@@ -4,7 +4,7 @@ internal import Verification
 
 /// The state machine of one query, run by both the server and the simulator.
 ///
-/// A query sees everything that was decided before it began (ReadIndex). Feed items and a call's attempt never change, so
+/// A query sees everything that was decided before it began (ReadIndex). Feed items never change, so
 /// those are served from the local state where that is enough, and also without a quorum.
 package struct QueryHandler {
     private enum Work {
@@ -44,9 +44,10 @@ package struct QueryHandler {
     package mutating func start(_ replica: inout ReplicaNode, at now: Instant) -> QueryReply? {
         guard replica.isServing else { return .unavailable(.notServing) }
         let mayRead = !isCurrent && !hasTriedRead
-        guard replica.machine.level > .one else {
+        guard replica.machine.level >= query.level else {
             return mayRead
-                ? read(&replica, now) : isCurrent ? .needsUpgrade : .unavailable(.undecided)
+                ? read(&replica, now)
+                : isCurrent ? .needsUpgrade(query.level) : .unavailable(.undecided)
         }
         switch query {
         case .attempts, .subject:
@@ -147,7 +148,7 @@ package struct QueryHandler {
         case (_, .subject(let subject, let time)):
             if machine.isUnloaded(.subject(subject)) { return .needs(.subject(subject)) }
             return .done(.subject(machine.subject(subject, at: time)))
-        case (_, .attemptOfCall(let call)):
+        case (_, .attemptOfCall(let call, _)):
             if machine.isUnloaded(.call(call)) { return .needs(.call(call)) }
             return .done(.attemptOfCall(machine.attemptIDs(ofCall: call).first))
         case (_, .feed), (_, .attempts), (_, .evidence):
@@ -163,7 +164,8 @@ package struct QueryHandler {
         case (.evidence(.file), _), (.evidence(.consistency), _),
             (.evidence(.obstacle(.noOwnKeys)), _):
             true
-        case (.forgotten, _), (.attemptOfCall(.some), _), (.unavailable, _): true
+        case (.attemptOfCall(.some), .attemptOfCall(_, let mayBeStale)): mayBeStale
+        case (.forgotten, _), (.unavailable, _): true
         default: false
         }
     }

@@ -278,6 +278,7 @@ package struct RequestHandler {
     ) -> RequestStep {
         callback.level = replica.machine.level
         if callback.level == .one { callback.origin.client = nil }
+        if callback.level < .three { callback.isNotification = false }
         if flows != nil { callback.requiredFlow = replica.machine.flow(of: attempt)?.name }
         let callback = callback
         self.callback = callback

@@ -34,7 +34,9 @@ package struct WebhookDispatcher {
     /// If the clock advances more than this between a turn and the end of a try, it has jumped.
     private static let maxTurnMilliseconds: UInt64 = 10_000
 
+    /// That of its state, which says what stream it sends.
     package let name: String
+    private let stream: FeedStream
     private let states: Set<AttemptState>
     private let schedule: [UInt32]
     private let context: UInt64
@@ -64,6 +66,7 @@ package struct WebhookDispatcher {
     /// Record loads are reported under `context`; their completions need no handling.
     package init(name: String, states: Set<AttemptState>, schedule: [UInt32], context: UInt64) {
         (self.name, self.states, self.schedule, self.context) = (name, states, schedule, context)
+        stream = FeedStream(ofWebhookState: name)
     }
 
     /// Call it before each turn of the replica, and a few times a second at least.
@@ -180,22 +183,21 @@ package struct WebhookDispatcher {
         upTo limit: UInt64,
         into deliveries: inout [Delivery]
     ) {
-        let end = min(limit, replica.machine.feed.count)
+        let feed = replica.machine.feed(stream)
+        let end = min(limit, feed.count)
         var capacity = Self.maxInFlight
         if session.state.retries.count >= Self.maxRetries {
             capacity = session.clocks.log >= session.lastTryAt + Self.probeMilliseconds ? 1 : 0
         }
         while session.next < end, session.inFlight.count < capacity {
-            let page = replica.machine.feed.sequences(
-                ofPage: replica.machine.feed.page(of: session.next)
-            )
+            let page = feed.sequences(ofPage: feed.page(of: session.next))
             let range = page.clamped(to: session.next..<end).prefix(
                 capacity - session.inFlight.count
             )
             guard let items = read(range, &session, &replica, now) else { return }
             session.state.skipped += UInt64(range.count - items.count)
             session.next = range.upperBound
-            for item in items where states.contains(item.state) {
+            for item in items where stream == .alerts || states.contains(item.state) {
                 // An earlier leader may have committed its failure ahead of the cursor.
                 if session.state.retries.contains(where: { $0.sequence == item.sequence }) {
                     continue
@@ -223,10 +225,10 @@ package struct WebhookDispatcher {
     )
         -> [FeedItem]?
     {
-        let page = replica.machine.feed.page(of: range.lowerBound)
-        guard let key = replica.machine.unloadedFeedPage(page) else {
+        let page = replica.machine.feed(stream).page(of: range.lowerBound)
+        guard let key = replica.machine.unloadedFeedPage(page, of: stream) else {
             session.loadAskedAt = nil
-            return replica.machine.feedItems(page: page, in: range)
+            return replica.machine.feedItems(page: page, in: range, of: stream)
         }
         if session.loadAskedAt.map({ $0.advanced(by: .milliseconds(200)) <= now }) ?? true {
             session.loadAskedAt = now

@@ -4,6 +4,8 @@ package enum AnsweredBy: UInt8, Hashable, Sendable, CaseIterable {
     case machine = 2
     case fax = 3
 
+    var isMachine: Bool { self != .human }
+
     /// The name used in timelines.
     package var name: String {
         switch self {
@@ -16,11 +18,40 @@ package enum AnsweredBy: UInt8, Hashable, Sendable, CaseIterable {
 
 /// The rules on which call gets through.
 extension AttemptRecord {
+    /// Whether the attempt serves a call: where keys are no secrets, the open's call is the only one.
+    func isEntitled(_ call: String?) -> Bool {
+        call == nil || namedCall == nil || call == namedCall || !needsPromptBeforeKey
+    }
+
+    /// The call that a verifying callback lets through; the callback is not recorded yet.
+    ///
+    /// Without `knowsAllCalls` there may be live calls that were not recorded.
+    func callToVerify(by callback: Callback, knowsAllCalls: Bool) -> String? {
+        guard needsPromptBeforeKey else {
+            return knowsAllCalls
+                ? callToVerify(named: callback.call, at: callbacks.count)
+                : callback.call ?? namedCall
+        }
+        if let call = callback.call, isEntitled(call) { return call }
+        guard let namedCall else {
+            let told = liveCalls(before: callbacks.count).filter(hasHeardRequest)
+            return told.count == 1 ? told[0] : nil
+        }
+        let hasEarned =
+            callback.event == .outcome ? callback.call == nil : hasHeardRequest(namedCall)
+        return hasEarned && !hangsUp(on: namedCall) ? namedCall : nil
+    }
+
     /// The call that a verifying callback lets through: its own, else the open's, else the only live one.
     ///
     /// `position` is that of the verifying callback, which need not be recorded yet.
-    func callToVerify(named call: String?, at position: Int) -> String? {
+    private func callToVerify(named call: String?, at position: Int) -> String? {
         if let call = call ?? namedCall { return call }
+        let live = liveCalls(before: position)
+        return live.count == 1 ? live[0] : nil
+    }
+
+    private func liveCalls(before position: Int) -> [String] {
         var live: [String] = []
         var ended: [String] = []
         for line in callbacks[..<position] where line.disposition == .accepted {
@@ -32,7 +63,7 @@ extension AttemptRecord {
             }
         }
         live.removeAll { ended.contains($0) || hangsUp(on: $0) }
-        return live.count == 1 ? live[0] : nil
+        return live
     }
 
     /// The one call that may go to the verified target.
@@ -52,6 +83,10 @@ extension AttemptRecord {
         isFallback: Bool,
         at requestLevel: FeatureLevel
     ) -> Reply {
+        guard isEntitled(call) else { return .turnedAway }
+        if level >= .three, hasReportedFraud(call), state == .verified || !isFallback {
+            return .fraudReceived
+        }
         if state == .verified, max(level, requestLevel) > .one,
             call == nil ? isEntry : call != callThatPassed
         {
@@ -65,13 +100,22 @@ extension AttemptRecord {
     func isMachine(_ call: String?) -> Bool {
         var isDetected = false
         for line in callbacks where line.call == call {
-            if line.event == .digits { return false }
-            if line.answeredBy == .machine || line.answeredBy == .fax { isDetected = true }
+            if line.event == .digits, line.check != .ignored { return false }
+            if line.answeredBy?.isMachine == true { isDetected = true }
         }
         return isDetected
     }
 
     func hangsUp(on call: String?) -> Bool {
-        flow.definition.call?.hangsUpOnMachine == true && isMachine(call)
+        guard flow.definition.call?.hangsUpOnMachine == true else { return false }
+        // A tone in a greeting can pass for a key, though not for a code.
+        guard needsPromptBeforeKey else { return isMachine(call) }
+        return callbacks.contains { $0.call == call && $0.answeredBy?.isMachine == true }
+    }
+
+    /// The same for the call of a callback that is not recorded yet.
+    func hangsUp(after callback: Callback) -> Bool {
+        callback.answeredBy?.isMachine == true && flow.definition.call?.hangsUpOnMachine == true
+            || hangsUp(on: callback.call)
     }
 }

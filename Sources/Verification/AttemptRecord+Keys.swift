@@ -11,14 +11,18 @@ package struct GeneratedCode: Hashable, Sendable {
 
 /// The rules for keys that are no guess at a code, in `speak` and `approve` flows.
 extension AttemptRecord {
-    /// The state that a new callback claims for the attempt.
-    func claim(of callback: Callback) -> AttemptState? {
-        if isKeyPress(callback) { return nil }
-        if isFraudKey(callback) { return .rejected }
+    /// How often one call can have the code read out.
+    static let maxCodeReadings = 10
+
+    var needsPromptBeforeKey: Bool { flow.definition.needsPromptBeforeKey }
+
+    /// The state that a new callback claims for the attempt; `check` is how its digits compared.
+    func claim(of callback: Callback, _ check: DigitsCheck?) -> AttemptState? {
+        if check == .fraud { return .rejected }
         return EventTable.claim(
             of: callback.event,
             outcome: callback.outcome,
-            digitsAreRight: isRight(callback.digits)
+            digitsAreRight: level == .one ? isRight(callback.digits) : check == .right
         )
     }
 
@@ -27,8 +31,69 @@ extension AttemptRecord {
         flow.definition.kind == .speak && callback.event == .digits && callback.isFromPlatform
     }
 
+    /// Whether digits are a key that needs a prompt, as opposed to a code.
+    func isKey(_ callback: Callback) -> Bool {
+        needsPromptBeforeKey && callback.event == .digits
+            && (flow.definition.kind == .approve || callback.isFromPlatform)
+    }
+
+    /// Whether a key means nothing: its call was not asked, or is being ended.
+    func isIgnored(_ callback: Callback) -> Bool {
+        isKey(callback)
+            && (!answersPrompt(callback) || hangsUp(after: callback)
+                || hasUsedUpReadings(callback.call))
+    }
+
+    /// A call that was taken for a machine can still report fraud, since detection can be wrong.
     func isFraudKey(_ callback: Callback) -> Bool {
-        fraudKey != nil && callback.event == .digits && callback.digits == fraudKey
+        guard fraudKey != nil, callback.event == .digits, callback.digits == fraudKey else {
+            return false
+        }
+        // A typed code of one digit may be the same digit.
+        return level < .three
+            || answersPrompt(callback) && (isKey(callback) || !isRight(callback.digits))
+    }
+
+    /// A platform's key has a step only if one of Verdict's gathers collected it, and not a menu before it.
+    private func answersPrompt(_ callback: Callback) -> Bool {
+        guard !callback.isFromPlatform || callback.sequence != nil else { return false }
+        return callbacks.contains {
+            $0.gavePrompt && $0.call == callback.call && $0.provider == callback.provider
+        }
+    }
+
+    /// Whether the response to a new callback has the flow's first prompt.
+    func givesPrompt(_ callback: Callback, _ check: DigitsCheck?, _ reply: Reply) -> Bool {
+        level >= .three && callback.call != nil && !callback.isNotification
+            && (callback.event == .answered || check == .ignored)
+            && reply == (flow.definition.kind == .confirm ? .wait : .gather)
+    }
+
+    func hasPrompted(_ call: String?) -> Bool {
+        callbacks.contains { $0.gavePrompt && $0.call == call }
+    }
+
+    /// Whether a call was told what it takes to verify the attempt: the code, or the request to approve.
+    func hasHeardRequest(_ call: String) -> Bool {
+        flow.definition.kind == .speak ? readings(to: call) > 0 : hasPrompted(call)
+    }
+
+    func hasUsedUpReadings(_ call: String?) -> Bool {
+        needsPromptBeforeKey && readings(to: call) >= Self.maxCodeReadings
+    }
+
+    private func readings(to call: String?) -> Int {
+        callbacks.count { $0.reply == .speak && $0.call == call && $0.disposition == .accepted }
+    }
+
+    func hasReportedFraud(_ call: String?) -> Bool {
+        firstFraudReport != nil && callbacks.contains { $0.check == .fraud && $0.call == call }
+    }
+
+    /// When the first fraud report was committed, even a late one.
+    var fraudReportedAt: LogTime? {
+        guard level == .two, fraudKey != nil else { return firstFraudReport }
+        return callbacks.first { $0.check == .fraud }?.at
     }
 
     /// A person who has heard the code may hang up before typing it, so the call's end starts no grace time.

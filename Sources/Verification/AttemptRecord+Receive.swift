@@ -28,27 +28,31 @@ extension AttemptRecord {
             return .decided(decision, isCounted: isCounted)
         }
         var check = check(callback)
-        var claim = claim(of: callback)
-        let isFree = check == nil || check == .duplicate || check == .keyPress
+        var claim = claim(of: callback, check)
+        let isFree = check == nil || check == .duplicate || check == .keyPress || check == .ignored
         if isSubjectLocked, !isFree, check != .fraud {
             (check, claim) = (.locked, .rejected)
         }
         let call = callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil
         // No bound blocks a decision. Tries and incomplete entries have bounds of their own.
         let isBounded =
-            level == .one || state != .open || claim == nil && isFree
+            (level == .one || state != .open || claim == nil && isFree)
+            && !isBoundedPerCall(callback, check)
+        let outsiderReply = state == .open ? reply(toOutsider: callback, check) : nil
         // Which calls are live decides who gets through. The bound on calls limits these lines.
         let endsCall =
             callback.event == .ended || callback.event == .digits && callback.status != nil
         let changesLiveCalls =
-            level > .one && state == .open && callback.event.isOfCall
+            level > .one && state == .open && callback.event.isOfCall && outsiderReply == nil
             && call.map { endsCall && calls[$0].progress.isLive } ?? true
         if isBounded, !changesLiveCalls, let refusal = refusal(ofLine: callback, limits: limits) {
             return .refused(refusal)
         }
         let disposition: Disposition
-        let reply: Reply
-        if state == .open {
+        var reply: Reply
+        if let outsiderReply {
+            (disposition, reply) = (.accepted, outsiderReply)
+        } else if state == .open {
             let hasRoomForCall = calls.count < limits.callsPerAttempt
             if isBounded, callback.event.isOfCall, call == nil, !hasRoomForCall {
                 return .refused(.tooManyCalls(limit: limits.callsPerAttempt))
@@ -61,24 +65,45 @@ extension AttemptRecord {
                 at: moment
             )
             if level > .one, state == .verified {
-                // At the bound there may be live calls that were not recorded.
-                verifiedCall =
-                    hasRoomForCall
-                    ? callToVerify(named: callback.call, at: callbacks.count)
-                    : callback.call ?? namedCall
+                verifiedCall = callToVerify(by: callback, knowsAllCalls: hasRoomForCall)
             }
+            if state != .open, !isEntitled(callback.call) { reply = .turnedAway }
+            if level >= .three, check == .fraud { reply = .fraudReceived }
         } else {
             disposition = EventTable.disposition(ofClaim: claim, decided: state)
-            reply = finalReply(
-                to: callback.call,
-                isEntry: callback.event == .digits,
-                isFallback: callback.isFallback,
-                at: callback.level
-            )
+            reply = lateReply(to: callback, check)
         }
         record(callback, disposition: disposition, check: check, reply: reply, at: moment)
         let answer = answer(toCallback: callbacks.count - 1)
         return .decided(Decision(disposition: disposition, answer: answer), isCounted: true)
+    }
+
+    /// A call's first fraud report and its readings of the code are recorded even if the attempt is full.
+    private func isBoundedPerCall(_ callback: Callback, _ check: DigitsCheck?) -> Bool {
+        guard level >= .three else { return false }
+        return check == .fraud && !hasReportedFraud(callback.call)
+            || check == .keyPress && state == .open && callback.status == nil
+    }
+
+    /// The reply to a callback that must not move an open attempt or its calls; `nil` for any other.
+    private func reply(toOutsider callback: Callback, _ check: DigitsCheck?) -> Reply? {
+        guard needsPromptBeforeKey, callback.event.isOfCall else { return nil }
+        if check == .ignored, callback.call == nil { return .gather }
+        // A code that was typed elsewhere is judged, whichever call its report names.
+        guard !isEntitled(callback.call), callback.event != .digits || isKey(callback) else {
+            return nil
+        }
+        return callback.event == .answered || callback.event == .digits ? .turnedAway : .nothing
+    }
+
+    private func lateReply(to callback: Callback, _ check: DigitsCheck?) -> Reply {
+        if level >= .three, check == .fraud { return .fraudReceived }
+        return finalReply(
+            to: callback.call,
+            isEntry: callback.event == .digits && !isCompact,
+            isFallback: callback.isFallback,
+            at: callback.level
+        )
     }
 
     /// The first line of a key; its mismatches come after it.
@@ -92,6 +117,12 @@ extension AttemptRecord {
             return .tooManyBytes(limit: limits.bytesPerAttempt)
         }
         return nil
+    }
+
+    /// Whether a bound may refuse the next request of a new call, which has under 4 KiB.
+    func isFull(_ limits: VerificationLimits) -> Bool {
+        calls.count >= limits.callsPerAttempt || callbacks.count >= limits.callbacksPerAttempt
+            || bytes + 4096 > limits.bytesPerAttempt
     }
 
     private mutating func mismatch(
@@ -153,6 +184,8 @@ extension AttemptRecord {
         // A level-1 record can store none of these.
         if level > .one { line.answeredBy = callback.answeredBy } else { line.origin.client = nil }
         if level > .one { line.publicOrigin = callback.publicOrigin }
+        line.gavePrompt = disposition != .mismatched && givesPrompt(callback, check, reply)
+        if level >= .three, check == .fraud { firstFraudReport = firstFraudReport ?? moment.time }
         callbacks.append(line)
         bytes += callback.variableBytes
         counts.callbacks += 1
@@ -197,13 +230,7 @@ extension AttemptRecord {
             return (.stale, asks ? step(after: callback) : .nothing)
         case .judge:
             let call = call ?? addCall(callback.call)
-            let reply = judge(
-                call: call,
-                claim,
-                check,
-                hasHungUp: callback.status != nil,
-                at: moment
-            )
+            let reply = judge(callback, call: call, claim, check, at: moment)
             // The caller hung up right after the last key.
             if level > .one, callback.status != nil, state == .open, calls[call].progress.isLive {
                 end(call, callback, at: moment)
@@ -254,10 +281,10 @@ extension AttemptRecord {
     }
 
     private mutating func judge(
+        _ callback: Callback,
         call: Int,
         _ claim: AttemptState?,
         _ check: DigitsCheck?,
-        hasHungUp: Bool,
         at moment: Moment
     ) -> Reply {
         calls[call].wasAnswered = true
@@ -267,6 +294,8 @@ extension AttemptRecord {
             isFraud = check == .fraud
             return .final
         }
+        let hasHungUp = callback.status != nil
+        if check == .ignored { return hasHungUp ? .nothing : step(after: callback) }
         if check == .keyPress {
             guard !hasHungUp else { return .nothing }
             graceEnds = nil
@@ -295,14 +324,13 @@ extension AttemptRecord {
 
     /// The step of a call that has been answered; the callback is not recorded yet.
     private func step(after callback: Callback) -> Reply {
-        let isMachine = callback.answeredBy == .machine || callback.answeredBy == .fax
-        if isMachine, flow.definition.call?.hangsUpOnMachine == true { return .hangup }
-        return currentStep(of: callback.call)
+        hangsUp(after: callback) ? .hangup : currentStep(of: callback.call)
     }
 
     /// What a live call of the open attempt does next.
     func currentStep(of call: String?) -> Reply {
-        if hangsUp(on: call) { return .hangup }
+        guard isEntitled(call) else { return .turnedAway }
+        if hangsUp(on: call) || hasUsedUpReadings(call) { return .hangup }
         return switch flow.definition.kind {
         case .code, .speak, .approve: holdsUnjudgedDigits ? .wait : .gather
         case .confirm: .wait
@@ -314,21 +342,24 @@ extension AttemptRecord {
     /// The decision on a callback of a key that is new, once the attempt is decided: what `receive` will say of
     /// it, or of the first one of its key if that comes into the log before.
     ///
-    /// - Returns: nil while the attempt is open, if the key is known, or if there is no room for another line.
+    /// - Returns: nil while the attempt is open, if the key is known, if there is no room for another line, or if a
+    ///   fraud report that is still on its way would change the answer.
     func lateDecision(on callback: Callback, limits: VerificationLimits) -> Decision? {
         let callback = identified(callback, limits: limits)
         guard state.isTerminal, position(of: callback.key) == nil,
             refusal(ofLine: callback, limits: limits) == nil
         else { return nil }
-        let claim = claim(of: callback)
+        let check = check(callback)
+        let reply = lateReply(to: callback, check)
+        if reply != .fraudReceived, level >= .three, fraudKey != nil, hasPrompted(callback.call) {
+            return nil
+        }
         return Decision(
-            disposition: EventTable.disposition(ofClaim: claim, decided: state),
-            answer: currentAnswer(
-                to: callback.call,
-                isEntry: callback.event == .digits && !isCompact,
-                isFallback: callback.isFallback,
-                at: callback.level
-            )
+            disposition: EventTable.disposition(
+                ofClaim: claim(of: callback, check),
+                decided: state
+            ),
+            answer: terminalAnswer(reply, to: callback.call)
         )
     }
 }

@@ -2,36 +2,49 @@ extension AttemptRecord {
     /// The answer that a callback got when it was first received, the same for ever.
     func answer(toCallback position: Int) -> Answer {
         let lines = callbacks.span
+        if position == verdict?.callback || state(before: position).isTerminal {
+            return terminalAnswer(lines[position].reply, to: lines[position].call)
+        }
         let prompt: Prompt =
             switch lines[position].check {
-            case nil, .right, .locked, .keyPress, .fraud: .first
+            case nil, .right, .locked, .keyPress, .fraud, .ignored: .first
             case .wrong, .duplicate: .retry
             case .incomplete: .incomplete
             }
-        var answer = answer(
+        var answer = openAnswer(
             lines[position].reply,
-            to: lines[position].call,
             prompt: prompt,
             index: lines[position].index,
             triesUsed: lines[position].triesUsed,
             lines: position + 1
         )
-        if answer.state == .open { answer.publicOrigin = lines[position].publicOrigin }
+        answer.publicOrigin = lines[position].publicOrigin
         return answer
     }
 
     /// The answer to a request that is not recorded, such as a poll: the outcome, or the step that the call is at.
+    ///
+    /// `isFull` says that the attempt may not be able to record another request.
     func currentAnswer(
         to call: String?,
-        isEntry: Bool = false,
         isFallback: Bool,
+        isFull: Bool = false,
         at requestLevel: FeatureLevel
     ) -> Answer {
-        answer(
-            state.isTerminal
-                ? finalReply(to: call, isEntry: isEntry, isFallback: isFallback, at: requestLevel)
-                : currentStep(of: call),
-            to: call,
+        guard state == .open else {
+            let reply = finalReply(
+                to: call,
+                isEntry: false,
+                isFallback: isFallback,
+                at: requestLevel
+            )
+            return terminalAnswer(reply, to: call)
+        }
+        var reply = currentStep(of: call)
+        // The prompt could not be recorded, so no key would ever count.
+        if isFull, reply == .gather, needsPromptBeforeKey, !hasPrompted(call) { reply = .failed }
+        return openAnswer(
+            reply,
             prompt: flow.definition.kind == .confirm ? .retry : .first,
             index: movedIndex,
             triesUsed: triesUsed,
@@ -39,18 +52,14 @@ extension AttemptRecord {
         )
     }
 
-    /// `lines` and `triesUsed` are the counts at the time of the answer.
-    private func answer(
+    /// The answer of an attempt that was open; `lines` and `triesUsed` are the counts at the time of the answer.
+    private func openAnswer(
         _ reply: Reply,
-        to call: String?,
         prompt: Prompt,
         index: EntryIndex,
         triesUsed: UInt8,
         lines: Int
     ) -> Answer {
-        if reply == .final || reply == .turnedAway || reply == .failed {
-            return terminalAnswer(reply, to: call)
-        }
         var rules: FlowDefinition { flow.definition }
         var answer = Answer(
             attempt: id,
@@ -61,7 +70,10 @@ extension AttemptRecord {
         )
         answer.variables = variables
         switch reply {
-        case .nothing, .final, .turnedAway, .failed: break
+        case .nothing, .final, .fraudReceived: break
+        case .turnedAway:
+            (answer.next, answer.prompt, answer.isCallVerified) = (.hangup, .otherCall, false)
+        case .failed: (answer.next, answer.prompt) = (.hangup, .error)
         case .hangup: answer.next = .hangup
         case .gather, .speak:
             answer.next = .gather(
@@ -81,7 +93,7 @@ extension AttemptRecord {
     }
 
     /// The answer of a decided attempt; a function of the attempt and the call alone.
-    private func terminalAnswer(_ reply: Reply, to call: String?) -> Answer {
+    func terminalAnswer(_ reply: Reply, to call: String?) -> Answer {
         guard let verdict else { fatalError("invariant broken: \(id) has no verdict") }
         var answer = Answer(
             attempt: id,
@@ -91,28 +103,41 @@ extension AttemptRecord {
             flow: flow.definition.digest
         )
         answer.variables = variables
+        answer.isFraud = isFraud && level >= .three
+        answer.acknowledgesFraud = reply == .fraudReceived
         if call != nil && level > .one || reply == .turnedAway {
-            answer.isCallVerified = state == .verified && reply != .turnedAway
+            answer.isCallVerified = state == .verified && (reply == .final || reply == .failed)
         }
-        guard reply == .final else {
-            answer.prompt = reply == .turnedAway ? .otherCall : .error
-            return answer
-        }
-        guard let target = targets.first(where: { $0.state == state }) else {
-            if isFraud { answer.prompt = .fraud }
-            if flow.definition.kind == .approve, state == .verified { answer.prompt = .approved }
-            return answer
-        }
-        answer.next = .redirect(url: target.url)
-        if let proofKey, let seconds = flow.definition.call?.proofSeconds {
-            answer.proof = Proof(
-                key: proofKey,
-                call: call ?? verifiedCall,
-                issuedAt: verdict.moment.time,
-                expiresAt: verdict.moment.time.advanced(bySeconds: seconds)
-            )
+        switch reply {
+        case .turnedAway: answer.prompt = .otherCall
+        case .failed: answer.prompt = .error
+        case .fraudReceived where state == .verified: answer.prompt = .lateFraud
+        default:
+            if reply == .fraudReceived { answer.prompt = .fraud }
+            if let target = targets.first(where: { $0.state == state }) {
+                answer.next = .redirect(url: target.url)
+                answer.proof = proof(for: call, decidedAt: verdict.moment.time)
+            } else if isFraud {
+                answer.prompt = .fraud
+            } else if flow.definition.kind == .approve, state == .verified {
+                answer.prompt = .approved
+            }
         }
         return answer
+    }
+
+    private func proof(for call: String?, decidedAt: LogTime) -> Proof? {
+        guard let proofKey, let seconds = flow.definition.call?.proofSeconds else { return nil }
+        var proof = Proof(
+            key: proofKey,
+            call: call ?? verifiedCall,
+            issuedAt: decidedAt,
+            expiresAt: decidedAt.advanced(bySeconds: seconds)
+        )
+        guard level >= .three else { return proof }
+        proof.flow = flow.definition.name
+        if !isCompact { proof.binding = Proof.binding(id, subject: subject, variables: variables) }
+        return proof
     }
 
     /// The attempt as it was when it was opened: the answer to its open, the same for ever.
@@ -142,6 +167,7 @@ extension AttemptRecord {
         view.outcome = outcome
         view.counts = counts
         view.isCompact = isCompact
+        view.fraudReportedAt = fraudReportedAt
         return view
     }
 

@@ -85,6 +85,9 @@ struct AttemptRecord: Sendable {
     var variables: [Variable] = []
     /// Its outcome's place in the feed; outlasts the retention time.
     var feedSequence: UInt64?
+    /// Only at level 3, where it outlasts the retention time; read `fraudReportedAt`.
+    var firstFraudReport: LogTime?
+    var fraudLockSeconds: UInt32 = 0
     /// Has the record passed by address; otherwise each call of a nonmutating method copies it (Swift 6.3).
     private var place: (any Sendable)?
 
@@ -111,6 +114,7 @@ struct AttemptRecord: Sendable {
         fraudKey = open.fraudKey
         language = open.language
         variables = open.variables
+        fraudLockSeconds = open.flowLimits.fraudLockSeconds
     }
 
     var triesLeft: UInt8 { maxTries > triesUsed ? maxTries - triesUsed : 0 }
@@ -163,6 +167,7 @@ struct AttemptRecord: Sendable {
         salt = .zero
         previousOfSubject = nil
         fraudKey = nil
+        fraudLockSeconds = 0
         language = nil
         variables = []
         targets = targets.filter { $0.state == state }
@@ -193,6 +198,8 @@ struct AttemptRecord: Sendable {
     /// name, and of the rest only what the caller stated. A definition or a default may have
     /// changed since, or be another one on another node, without the caller's doing.
     func differences(from other: OpenAttempt, flow otherFlow: FlowReference) -> [String] {
+        // A comparison would let another client test guesses of the code.
+        if level >= .three, origin.client != other.origin.client { return ["client"] }
         var names: [String] = []
         if namedCall != other.call { names.append("call") }
         if hasOtherChallenge(than: other, of: otherFlow.definition.kind) {

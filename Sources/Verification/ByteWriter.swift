@@ -32,6 +32,12 @@ extension [UInt8] {
         if let text { append(text: text) }
     }
 
+    /// 0, or 1 and the value.
+    mutating func append<Value>(optional value: Value?, _ encode: (inout [UInt8], Value) -> Void) {
+        append(value == nil ? 0 : 1)
+        if let value { encode(&self, value) }
+    }
+
     /// One byte, for a type that has no raw value 0.
     mutating func append(orZero value: (some RawRepresentable<UInt8>)?) {
         append(value?.rawValue ?? 0)

@@ -16,8 +16,14 @@ package enum Prompt: UInt8, Hashable, Sendable, CaseIterable {
     case code = 6
     /// The caller has approved, and there is no target to go to.
     case approved = 7
-    /// The caller has reported fraud, and there is no target to go to.
+    /// The caller has reported fraud.
     case fraud = 8
+    /// The caller has reported fraud, but the attempt was verified before.
+    case lateFraud = 9
+
+    fileprivate static func all(at level: FeatureLevel) -> ArraySlice<Prompt> {
+        allCases.prefix { level >= .three || $0 != .lateFraud }
+    }
 }
 
 /// A text and how it is spoken.
@@ -35,9 +41,10 @@ package struct Speech: Hashable, Sendable {
     }
 }
 
-/// What level 2 adds to a flow definition.
+/// What level 2 and later add to a flow definition.
 package struct CallSettings: Hashable, Sendable {
-    /// One for each `Prompt`, in the order of its raw values.
+    package private(set) var level: FeatureLevel
+    /// One for each `Prompt` of the level, in the order of its raw values.
     private var speeches: [Speech]
     /// How long a gather waits for the next key.
     package var timeoutSeconds: UInt8 = 10
@@ -51,12 +58,30 @@ package struct CallSettings: Hashable, Sendable {
     package var fraudKey = "9"
     /// Voices by the name of their platform, sorted; they replace that of a `Speech` in the flow's language.
     package var voices: [Variable] = []
+    /// Needs level 3; an `approve` flow always has a fraud key.
+    package var speakHasFraudKey = false
 
-    package init(speech: (Prompt) -> Speech) { speeches = Prompt.allCases.map(speech) }
+    package init(level: FeatureLevel = .two, speech: (Prompt) -> Speech) {
+        self.level = level
+        speeches = Prompt.all(at: level).map(speech)
+    }
 
     package subscript(prompt: Prompt) -> Speech {
         get { speeches[Int(prompt.rawValue)] }
         set { speeches[Int(prompt.rawValue)] = newValue }
+    }
+
+    fileprivate func has(_ prompt: Prompt) -> Bool { Int(prompt.rawValue) < speeches.count }
+
+    /// Without the settings that an older level lacks; `nil` at level 1.
+    package func reduced(to older: FeatureLevel) -> CallSettings? {
+        guard older < level else { return self }
+        guard older > .one else { return nil }
+        var reduced = CallSettings(level: older) { self[$0] }
+        (reduced.timeoutSeconds, reduced.hangsUpOnMachine) = (timeoutSeconds, hangsUpOnMachine)
+        (reduced.connectionOverrides, reduced.proofSeconds) = (connectionOverrides, proofSeconds)
+        (reduced.approveKey, reduced.fraudKey, reduced.voices) = (approveKey, fraudKey, voices)
+        return reduced
     }
 
     func encode(into bytes: inout [UInt8]) {
@@ -72,11 +97,13 @@ package struct CallSettings: Hashable, Sendable {
         bytes.append(text: approveKey)
         bytes.append(text: fraudKey)
         bytes.append(voices)
+        if level >= .three { bytes.append(speakHasFraudKey ? 1 : 0) }
     }
 
-    init(from reader: inout ByteReader) throws(CommandDecodeError) {
+    init(level: FeatureLevel, from reader: inout ByteReader) throws(CommandDecodeError) {
+        self.level = level
         var speeches: [Speech] = []
-        for _ in Prompt.allCases {
+        for _ in Prompt.all(at: level) {
             speeches.append(
                 Speech(
                     try reader.text("prompt"),
@@ -93,15 +120,23 @@ package struct CallSettings: Hashable, Sendable {
         approveKey = try reader.text("approve key")
         fraudKey = try reader.text("fraud key")
         voices = try reader.variables()
+        if level >= .three { speakHasFraudKey = try reader.flag("fraud key") }
     }
 }
 
 extension FlowDefinition {
-    package var level: FeatureLevel { call == nil ? .one : .two }
+    package var level: FeatureLevel { call?.level ?? .one }
+
+    /// Whether a call must hear its prompt to the end before a key counts.
+    ///
+    /// The keys of these flows are no secrets, so only the dialogue ties them to the caller.
+    package var needsPromptBeforeKey: Bool {
+        (kind == .approve || kind == .speak) && level >= .three
+    }
 
     /// What a call of this flow hears.
     package func speech(_ occasion: Prompt) -> Speech {
-        if let call { return call[occasion] }
+        if let call, call.has(occasion) { return call[occasion] }
         // Recorded responses of level-1 flows contain these texts, so they must never change.
         return switch occasion {
         case .first: Speech(prompt, language: language)
@@ -113,6 +148,10 @@ extension FlowDefinition {
         case .code: Speech("Your code is {code}. Press 1 to hear it again.")
         case .approved: Speech("Thank you. The request is approved.")
         case .fraud: Speech("Thank you. The request is stopped and reported as fraud.")
+        case .lateFraud:
+            Speech(
+                "Thank you. The request is reported as fraud, but it had already gone through. Please contact us."
+            )
         }
     }
 }

@@ -75,14 +75,16 @@ enum Reply: UInt8, Sendable {
     /// Gather digits; the step and the tries left follow from the tries used by then.
     case gather = 2
     case wait = 3
-    /// The attempt is verified for another call, or for none.
+    /// The attempt is meant or verified for another call, or verified for none.
     case turnedAway = 4
-    /// The target of the outcome has failed.
+    /// The target of the outcome has failed, or the attempt has no room for the call.
     case failed = 5
     /// A machine has answered, and the flow does not talk to machines.
     case hangup = 6
     /// Read the code out, then gather a key as `gather` does.
     case speak = 7
+    /// The caller has reported fraud.
+    case fraudReceived = 8
 }
 
 /// One line of an attempt's history: the first receipt of a callback, or of a mismatch.
@@ -110,6 +112,8 @@ struct CallbackRecord: Sendable {
     var check: DigitsCheck?
     var answeredBy: AnsweredBy?
     var publicOrigin: String?
+    /// The response had the flow's first prompt; only in attempts of level 3.
+    var gavePrompt = false
 
     init(
         _ callback: Callback,

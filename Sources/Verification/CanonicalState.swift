@@ -175,6 +175,7 @@ extension StateMachine {
             for cosigner in cosigners { cosigner.encode(into: &bytes) }
             bytes.append(counted: membership)
         }
+        if level >= .three { alerts.encode(into: &bytes) }
         guard isForManifest else { return }
         var digest: [UInt8] = []
         self.digest.save(into: &digest)
@@ -241,6 +242,7 @@ extension StateMachine {
             }
             membership = Array(try reader.counted())
         }
+        if level >= .three { alerts = try Feed(from: &reader) }
         digest = try StateDigest(saved: Array(try reader.counted()))
         switch try reader.byte() {
         case 0: break

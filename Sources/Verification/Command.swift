@@ -181,12 +181,16 @@ package struct OpenAttempt: Hashable, Sendable {
     /// Drawn by the receiving node; repeated opens do not compare it, nor the limit.
     package var salt = Salt.zero
     package var guessLimit = GuessLimit.unlimited
-    /// The keyed digest of the key that reports fraud; `challenge` is then that of the key that approves.
+    /// The keyed digest of the key that reports fraud.
     package var fraudKey: [UInt8]?
     /// As the caller asked for it; `flow` is the translation that was chosen.
     package var language: String?
     /// Sorted by name.
     package var variables: [Variable] = []
+    /// This and the next need level 3; repeated opens compare neither.
+    package var flowLimits = FlowLimits()
+    /// The client may use only some flows.
+    package var isClientLimited = false
 
     package init(
         attempt: AttemptID,
@@ -425,6 +429,8 @@ package struct Callback: Hashable, Sendable {
     package var requiredFlow: String?
     /// The origin of the URLs in the response, for a platform that needs absolute ones; a retry gets the same.
     package var publicOrigin: String?
+    /// The sender only gets an acknowledgement, so no caller hears the answer; needs level 3.
+    package var isNotification = false
 
     /// The provider of callbacks in Verdict's own form.
     package static let ownProvider = "verdict"

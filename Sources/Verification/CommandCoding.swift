@@ -226,6 +226,9 @@ extension OpenAttempt {
         bytes.append(counted: fraudKey ?? [])
         bytes.append(optionalText: language)
         bytes.append(variables)
+        guard level >= .three else { return }
+        flowLimits.encode(into: &bytes)
+        bytes.append(isClientLimited ? 1 : 0)
     }
 
     /// Skips through `encode`'s fields.
@@ -278,6 +281,9 @@ extension OpenAttempt {
         fraudKey = try reader.bytesOrEmpty()
         language = try reader.optionalText("language")
         variables = try reader.variables()
+        guard level >= .three else { return }
+        flowLimits = try FlowLimits(from: &reader)
+        isClientLimited = try reader.flag("limited client")
     }
 }
 
@@ -331,6 +337,7 @@ extension Callback {
         bytes.append(text: origin.client ?? "")
         bytes.append(optionalText: requiredFlow)
         bytes.append(optionalText: publicOrigin)
+        if level >= .three { bytes.append(isNotification ? 1 : 0) }
     }
 
     /// Skips through `encode`'s fields.
@@ -386,6 +393,7 @@ extension Callback {
         origin.client = try reader.textOrEmpty("client")
         requiredFlow = try reader.optionalText("required flow")
         publicOrigin = try reader.optionalText("public origin")
+        if level >= .three { isNotification = try reader.flag("notification") }
     }
 }
 

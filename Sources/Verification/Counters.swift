@@ -11,6 +11,8 @@ package enum RefusalKind: Int, Hashable, Sendable, CaseIterable {
     case detailsRemoved
     case tooOld
     case subjectLocked
+    case attemptLimit
+    case callInUse
 
     /// The name used in metrics.
     package var name: String {
@@ -26,6 +28,8 @@ package enum RefusalKind: Int, Hashable, Sendable, CaseIterable {
         case .detailsRemoved: "details_removed"
         case .tooOld: "too_old"
         case .subjectLocked: "subject_locked"
+        case .attemptLimit: "attempt_limit"
+        case .callInUse: "call_in_use"
         }
     }
 }
@@ -44,6 +48,8 @@ extension Refusal {
         case .detailsRemoved: .detailsRemoved
         case .tooOld: .tooOld
         case .subjectLocked: .subjectLocked
+        case .attemptLimit: .attemptLimit
+        case .callInUse: .callInUse
         }
     }
 }
@@ -68,9 +74,10 @@ package struct Counters: Hashable, Sendable {
 
     /// The counts as one row, the newest kinds last in each part.
     func rows(at level: FeatureLevel) -> [[UInt64]] {
-        [
-            attempts, dispositions,
-            level > .one ? refusals : Array(refusals[..<RefusalKind.subjectLocked.rawValue]),
+        let firstNewer: RefusalKind? =
+            level == .one ? .subjectLocked : level == .two ? .attemptLimit : nil
+        return [
+            attempts, dispositions, Array(refusals.prefix(firstNewer?.rawValue ?? refusals.count)),
             [undecodable, loggedPolls, ignoredRepeats, checkedDigests, uncheckedDigests],
         ]
     }

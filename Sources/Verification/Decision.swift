@@ -54,6 +54,10 @@ package struct Answer: Hashable, Sendable {
     package var gathersSymbols = false
     /// For a request that names a call of a decided attempt: whether that call passed.
     package var isCallVerified: Bool?
+    /// A fraud report has decided the attempt.
+    package var isFraud = false
+    /// This call has reported fraud, in time or not.
+    package var acknowledgesFraud = false
     /// To be signed and added to the redirect.
     package var proof: Proof?
     /// For the prompts.
@@ -75,22 +79,6 @@ package struct Answer: Hashable, Sendable {
         self.index = index
         self.next = next
         self.flow = flow
-    }
-}
-
-/// What a proof claims besides the attempt and its state.
-package struct Proof: Hashable, Sendable {
-    /// The ID of the signing key.
-    package var key: String
-    package var call: String?
-    package var issuedAt: LogTime
-    package var expiresAt: LogTime
-
-    package init(key: String, call: String?, issuedAt: LogTime, expiresAt: LogTime) {
-        self.key = key
-        self.call = call
-        self.issuedAt = issuedAt
-        self.expiresAt = expiresAt
     }
 }
 
@@ -132,8 +120,11 @@ package enum Refusal: Hashable, Sendable {
     case detailsRemoved
     /// The ID carries a time before which all is forgotten.
     case tooOld
-    /// The subject has had too many wrong codes in a row.
-    case subjectLocked
+    case subjectLocked(SubjectLock)
+    /// The subject has had as many attempts of the flow as it may have until this time.
+    case attemptLimit(FlowLimits.Window, until: LogTime)
+    /// An open attempt of another client and flow has named the call.
+    case callInUse
 }
 
 /// The result of applying one command.
@@ -205,6 +196,7 @@ package struct AttemptView: Hashable, Sendable {
     /// The language that its calls hear, if the open asked for one.
     package var language: String?
     package var variables: [Variable] = []
+    package var fraudReportedAt: LogTime?
 
     package init(
         attempt: AttemptID,
@@ -257,7 +249,7 @@ package struct TimelineEntry: Hashable, Sendable {
     package var claimed: ClaimedOutcome?
     package var check: DigitsCheck?
     package var answeredBy: AnsweredBy?
-    /// The attempt was verified, but not for this callback's call.
+    /// The attempt is meant or verified for another call.
     package var isTurnedAway = false
     /// Digits that a node received before the expiry, and that were committed after it.
     package var wasReceivedInTime = false

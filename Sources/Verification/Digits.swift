@@ -41,6 +41,8 @@ package enum DigitsCheck: UInt8, Hashable, Sendable, CaseIterable {
     case keyPress = 6
     /// The key that reports fraud.
     case fraud = 7
+    /// A key that answered no prompt, or came from a call that is being ended.
+    case ignored = 8
 
     /// The name used in timelines.
     package var name: String {
@@ -52,6 +54,7 @@ package enum DigitsCheck: UInt8, Hashable, Sendable, CaseIterable {
         case .locked: "locked"
         case .keyPress: "key_press"
         case .fraud: "fraud"
+        case .ignored: "ignored"
         }
     }
 }
@@ -62,6 +65,9 @@ extension AttemptRecord {
     static let maxIncompleteEntries = 3
     /// Other digits per key that may be told apart from a right code sent under that key.
     static let maxRevealingMismatches = 3
+    /// Entries per attempt that are compared after the decision, and how long after the expiry they may be received.
+    static let maxLateComparisons = 3
+    static let lateComparisonSeconds: UInt32 = 3600
 
     /// Whether digits match the challenge; a `confirm` flow has none.
     ///
@@ -76,8 +82,10 @@ extension AttemptRecord {
         guard level > .one, callback.event == .digits, flow.definition.kind != .confirm,
             challenge != nil
         else { return nil }
-        if isKeyPress(callback) { return .keyPress }
         if isFraudKey(callback) { return .fraud }
+        if isIgnored(callback) { return .ignored }
+        if isKeyPress(callback) { return .keyPress }
+        guard state == .open || mayCompareLate(callback) else { return nil }
         if isRight(callback.digits) { return .right }
         guard state == .open, position(of: callback.key) == nil else { return .wrong }
         if callbacks.contains(where: { $0.isSameEntry(as: callback) }) { return .duplicate }
@@ -90,19 +98,34 @@ extension AttemptRecord {
         return .wrong
     }
 
+    /// Late digits use no try, yet the timeline shows how they compared; so only a few are compared.
+    private func mayCompareLate(_ callback: Callback) -> Bool {
+        guard level >= .three, !isKey(callback) else { return true }
+        let end = expiresAt.advanced(bySeconds: Self.lateComparisonSeconds)
+        let compared = callbacks.count {
+            $0.disposition != .accepted && ($0.check == .right || $0.check == .wrong)
+        }
+        return compared < Self.maxLateComparisons
+            && callback.origin.receivedAt.milliseconds < end.milliseconds
+            && !callbacks.contains { $0.check == .locked }
+    }
+
     func incompleteEntries(before position: Int) -> Int {
         callbacks[..<position].count { $0.check == .incomplete }
     }
 
     /// Entries that led to a new gather without using a try.
     func freeEntries(before position: Int) -> Int {
-        callbacks[..<position].count { $0.check == .incomplete || $0.check == .keyPress }
+        callbacks[..<position].count {
+            $0.check == .incomplete || $0.check == .keyPress
+                || $0.check == .ignored && $0.reply == .gather
+        }
     }
 
     /// The callback as it is recorded, which differs only for digits under a key that has other digits.
     ///
     /// A platform never changes digits in a retry. Its call was sent to the same step again, so the digits are a new
-    /// entry and get a numbered key.
+    /// entry and get a numbered key. So does a fraud report, which must not be lost as a mismatch.
     ///
     /// If the key may have the right code, `repeated` confirms a guess. After a few guesses every further one is
     /// therefore treated as a retry. That must not depend on whether a late entry was right: its sender was not told.
@@ -111,22 +134,22 @@ extension AttemptRecord {
             let first = position(of: callback.key), callbacks[first].digits != callback.digits
         else { return callback }
         let numbered = callback.key.text + "."
+        let isReport = level >= .three && isFraudKey(callback)
+        let isNewEntry = callback.isFromPlatform || isReport
         let entries = callbacks[first...].filter {
-            $0.key == callback.key || callback.isFromPlatform && $0.key.text.hasPrefix(numbered)
+            $0.key == callback.key || isNewEntry && $0.key.text.hasPrefix(numbered)
         }
         var callback = callback
-        if let same = entries.first(where: { $0.digits == callback.digits }) {
+        if let same = entries.first(where: {
+            $0.digits == callback.digits && !(isReport && $0.disposition == .mismatched)
+        }) {
             callback.key = same.key
             return callback
         }
-        if callback.isFromPlatform {
-            callback.key = CallbackKey(logged: "\(numbered)\(entries.count + 1)")
-        }
+        if isNewEntry { callback.key = CallbackKey(logged: "\(numbered)\(entries.count + 1)") }
+        guard !isReport, !isKey(callback) else { return callback }
         let secret =
-            entries.first {
-                $0.disposition == .accepted && $0.check != .locked && $0.check != .keyPress
-                    && isRight($0.digits)
-            }
+            entries.first { $0.disposition == .accepted && mayBeCode($0) }
             ?? entries.last { $0.disposition == .late || $0.disposition == .contradicted }
         if let secret,
             entries.count > Self.maxRevealingMismatches
@@ -137,6 +160,12 @@ extension AttemptRecord {
         }
         return callback
     }
+
+    /// Whether an accepted entry is the code, or was not compared with it.
+    private func mayBeCode(_ line: CallbackRecord) -> Bool {
+        if level >= .three, line.check == nil || line.check == .locked { return line.digits != nil }
+        return line.check != .locked && line.check != .keyPress && isRight(line.digits)
+    }
 }
 
 extension CallbackRecord {
@@ -144,7 +173,8 @@ extension CallbackRecord {
     ///
     /// A key press cost no try, so its duplicate would be a free guess.
     fileprivate func isSameEntry(as other: Callback) -> Bool {
-        guard disposition == .accepted, check != .keyPress, call != nil, call == other.call,
+        guard disposition == .accepted, check != .keyPress, check != .ignored, call != nil,
+            call == other.call,
             digits != nil,
             digits == other.digits
         else { return false }

@@ -11,7 +11,9 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     package static let one = FeatureLevel(1)
     /// Release 0.2: only the verified call does.
     package static let two = FeatureLevel(2)
-    package static let newest = two
+    /// Release 0.3: a key counts only from the call that heard its prompt.
+    package static let three = FeatureLevel(3)
+    package static let newest = three
 
     package static func < (a: FeatureLevel, b: FeatureLevel) -> Bool { a.number < b.number }
     package var description: String { "\(number)" }

@@ -49,6 +49,6 @@ extension FlowDefinition {
             expirySeconds: expiry,
             waitSeconds: try reader.byte()
         )
-        if level > .one { call = try CallSettings(from: &reader) }
+        if level > .one { call = try CallSettings(level: level, from: &reader) }
     }
 }

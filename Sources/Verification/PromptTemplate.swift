@@ -2,8 +2,8 @@
 package enum PromptTemplate {
     /// Placeholders that Verdict fills itself.
     package static let code = "code"
-    package static let approveKey = "approve_key"
-    package static let fraudKey = "fraud_key"
+    fileprivate static let approveKey = "approve_key"
+    fileprivate static let fraudKey = "fraud_key"
 
     package static func isName(_ bytes: some Collection<UInt8>) -> Bool {
         (1...32).contains(bytes.count)
@@ -19,18 +19,19 @@ package enum PromptTemplate {
         return names
     }
 
-    /// The variables that an open has to supply for a flow.
-    package static func variables(of flow: FlowDefinition) -> [String] {
-        let own = flow.kind == .approve ? [approveKey, fraudKey] : []
-        return Prompt.allCases.flatMap { prompt in
+    /// The variables that an open has to supply for some prompts of a flow.
+    package static func variables(of flow: FlowDefinition, in prompts: [Prompt] = Prompt.allCases)
+        -> [String]
+    {
+        prompts.flatMap { prompt in
             names(in: flow.speech(prompt).text).filter {
-                !own.contains($0) && (prompt != .code || $0 != code)
+                flow.key(named: $0) == nil && (prompt != .code || $0 != code)
             }
         }
     }
 
     /// Replaces in one pass, so that a value is never read as a template; a name without a value stays as it is.
-    package static func fill(_ text: String, value: (String) -> String?) -> String {
+    fileprivate static func fill(_ text: String, value: (String) -> String?) -> String {
         guard text.utf8.contains(UInt8(ascii: "{")) else { return text }
         let parts = Array(text.utf8).split(
             separator: UInt8(ascii: "{"),
@@ -49,5 +50,30 @@ package enum PromptTemplate {
             bytes += part.dropFirst(name.count + 1)
         }
         return String(decoding: bytes, as: UTF8.self)
+    }
+}
+
+extension FlowDefinition {
+    /// A prompt as a call hears it; `code` is the text for `{code}`.
+    package func words(_ prompt: Prompt, variables: [Variable], code: String? = nil) -> String {
+        let text = speech(prompt).text
+        guard level > .one else { return text }
+        return PromptTemplate.fill(text) { name in
+            if name == PromptTemplate.code, let code { return code }
+            return key(named: name) ?? variables.first { $0.name == name }?.value
+        }
+    }
+
+    /// The key that reports fraud, if the flow has one.
+    package var fraudKey: String? {
+        kind == .approve || call?.speakHasFraudKey == true ? call?.fraudKey : nil
+    }
+
+    fileprivate func key(named name: String) -> String? {
+        switch name {
+        case PromptTemplate.approveKey where kind == .approve: call?.approveKey
+        case PromptTemplate.fraudKey: fraudKey
+        default: nil
+        }
     }
 }

@@ -49,6 +49,10 @@ extension AttemptRecord {
             client = callbacks[at].origin.client
             bytes.append(text: client ?? "")
         }
+        guard level >= .three else { return }
+        bytes.append(optional: firstFraudReport) { $0.append(fixed: $1.milliseconds) }
+        bytes.append(varint: UInt64(fraudLockSeconds))
+        for at in callbacks.indices { bytes.append(callbacks[at].gavePrompt ? 1 : 0) }
     }
 
     private func encodeDetails(into bytes: inout [UInt8]) {
@@ -153,6 +157,13 @@ extension AttemptRecord {
                 if try reader.flag("client") { client = try reader.textOrEmpty("client") }
                 callbacks[at].origin.client = client
             }
+        }
+        if level >= .three {
+            if try reader.flag("fraud report") {
+                firstFraudReport = LogTime(milliseconds: try reader.fixed())
+            }
+            fraudLockSeconds = try reader.number("fraud lock")
+            for at in callbacks.indices { callbacks[at].gavePrompt = try reader.flag("prompt") }
         }
         guard reader.remaining == 0 else { throw .trailingBytes(reader.remaining) }
     }
@@ -380,14 +391,6 @@ extension ByteReader {
 }
 
 extension [UInt8] {
-    fileprivate mutating func append<Value>(
-        optional value: Value?,
-        _ encode: (inout [UInt8], Value) -> Void
-    ) {
-        append(value == nil ? 0 : 1)
-        if let value { encode(&self, value) }
-    }
-
     fileprivate mutating func append(_ moment: Moment) {
         append(varint: moment.index.number)
         append(fixed: moment.time.milliseconds)

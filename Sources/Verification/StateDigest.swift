@@ -169,6 +169,7 @@ extension AttemptRecord {
         guard level > .one else { return }
         bytes.append(optionalText: verifiedCall)
         bytes.append(isFraud ? 1 : 0)
+        if level >= .three { bytes.append(varint: firstFraudReport?.milliseconds ?? 0) }
     }
 }
 

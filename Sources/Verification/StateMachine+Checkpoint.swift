@@ -205,7 +205,7 @@ extension StateMachine {
             let record = try IndexRecord(decoding: bytes)
             return record.isExpired(paging.durable)
                 ? .forgotten(decidedAt: record.time)
-                : .asItIs(decidedAt: record.time, isCompact: record.kind == .feedPage)
+                : .asItIs(decidedAt: record.time, isCompact: record.kind.isPage)
         }
         guard let decided = AttemptRecord.decidedAt(in: bytes) else {
             return .asItIs(decidedAt: nil, isCompact: false)

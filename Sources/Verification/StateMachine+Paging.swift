@@ -184,7 +184,7 @@ extension StateMachine {
         unloaded(hash(id), into: &places)
     }
 
-    /// The records to be loaded before an encoded command can be applied.
+    /// The records to be loaded before an encoded command can be applied; ask again once they are, as they may name more.
     package func unloaded(forCommand payload: [UInt8], into places: inout [RecordPlace]) {
         unloadedIndex(forCommand: payload, into: &places)
         guard !settled.isEmpty else { return }

@@ -28,6 +28,8 @@ package struct StateMachine: ~Copyable {
     /// The highest level that was activated.
     package internal(set) var level = FeatureLevel.one
     package internal(set) var feed = Feed()
+    /// Fraud reports and locks; it has the origin of `feed`.
+    package internal(set) var alerts = Feed()
     /// In the order of their registration.
     package internal(set) var webhooks: [WebhookState] = []
     /// The nodes that have published keys, in the order of publication.
@@ -127,6 +129,7 @@ package struct StateMachine: ~Copyable {
     package mutating func activate(_ wanted: FeatureLevel, at index: EntryIndex, time: LogTime) {
         _ = begin(index, time)
         if level == .one { feed.pageSize = limits.feedPage }
+        if level < .three, wanted >= .three { alerts.pageSize = limits.feedPage }
         level = max(level, wanted)
         let number = level.number
         digest.fold { $0.append(number) }
@@ -284,9 +287,10 @@ package struct StateMachine: ~Copyable {
             return .refused(.tooManyBytes(limit: limits.bytesPerAttempt))
         }
         var record = AttemptRecord(open, ordinal: openedCount, flow: flow, at: moment)
-        guard link(&record, under: open.guessLimit) else { return .refused(.subjectLocked) }
+        guard !isCallTaken(from: open, flow: flow) else { return .refused(.callInUse) }
+        if let refusal = link(&record, as: open) { return .refused(refusal) }
         let position = insert(record)
-        if let call = open.call { indexCall(call, of: position) }
+        if let call = open.call { indexCall(call, of: position, takesOver: open.level >= .three) }
         openedCount += 1
         willChange(position)
         deadlines.set(attempts[position].deadline, of: position)
@@ -315,6 +319,7 @@ package struct StateMachine: ~Copyable {
         willChange(position)
         let (state, deadline) = (attempts[position].state, attempts[position].deadline)
         let (tries, isLocked) = (attempts[position].triesUsed, isLockedOut(callback, at: position))
+        let wasReported = attempts[position].fraudReportedAt != nil
         let newCall = callback.call.flatMap { attempts[position].names(call: $0) ? nil : $0 }
         switch attempts[position].receive(
             callback,
@@ -331,7 +336,11 @@ package struct StateMachine: ~Copyable {
             }
             let isWrong = attempts[position].triesUsed > tries
             if isWrong || state == .open && attempts[position].state == .verified {
-                countGuess(of: position, isWrong: isWrong)
+                countGuess(of: position, isWrong: isWrong, at: moment)
+            }
+            if !wasReported, attempts[position].fraudReportedAt != nil {
+                raise(.fraudReported, for: position, at: moment)
+                lockAfterFraud(of: position, at: moment)
             }
             let newDeadline = attempts[position].deadline
             if newDeadline != deadline { deadlines.set(newDeadline, of: position) }
@@ -412,7 +421,9 @@ package struct StateMachine: ~Copyable {
         call: String? = nil,
         isFallback: Bool = false
     ) -> Answer? {
-        look(attempt) { $0.currentAnswer(to: call, isFallback: isFallback, at: level) }
+        look(attempt) {
+            $0.currentAnswer(to: call, isFallback: isFallback, isFull: $0.isFull(limits), at: level)
+        }
     }
 
     /// The flow definition that an attempt was opened with, whose level is the attempt's.

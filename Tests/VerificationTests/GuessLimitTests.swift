@@ -23,7 +23,7 @@ struct GuessLimitTests {
         #expect(decision?.answer.state == .rejected)
         #expect(script.timeline.compactMap(\.check) == [.wrong, .locked])
         let refused = script.open(number: 3, limit: limit)
-        #expect(refused == .refused(.subjectLocked))
+        #expect(refused == .refused(.subjectLocked(SubjectLock(.sharedFailures, endsAt: nil))))
         script.open(number: 4, subject: "bob", limit: limit)
         #expect(script.machine.state(of: Script.id(3)) == nil)
         #expect(script.machine.state(of: Script.id(4)) == .open)

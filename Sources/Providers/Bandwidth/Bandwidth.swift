@@ -146,7 +146,7 @@ package struct BandwidthProvider: Provider {
                         "terminatingDigits": gather.takesSymbols ? nil : "#",
                         "firstDigitTimeout": timeout, "interDigitTimeout": timeout,
                     ]
-                ) { speak(gather.prompt, &$0) }
+                ) { if let prompt = gather.prompt { speak(prompt, &$0) } }
             }
         }
     }

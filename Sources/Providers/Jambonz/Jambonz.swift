@@ -113,7 +113,7 @@ package struct JambonzProvider: Provider {
                 if !gather.takesSymbols { json.member("finishOnKey", "#") }
                 json.member("dtmfBargein", true)
                 json.member("actionHook", gather.action)
-                json.member("say") { say(gather.prompt, &$0) }
+                if let prompt = gather.prompt { json.member("say") { say(prompt, &$0) } }
             }
             json.endObject()
         }

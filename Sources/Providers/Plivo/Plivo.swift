@@ -121,7 +121,7 @@ package struct PlivoProvider: Provider {
                         // Plivo would write the digits to its logs.
                         "log": "false",
                     ]
-                ) { speak(gather.prompt, &$0) }
+                ) { if let prompt = gather.prompt { speak(prompt, &$0) } }
             }
         }
     }

@@ -18,6 +18,7 @@ extension Provider {
         let isAuthentic = try reader.checkToken()
         var callback = reader.callback()
         callback.isAuthentic = isAuthentic
+        if context.attempt == nil { callback.failedAttempt = reader.failedAttempt }
         callback.signer = report.signer
         callback.level = context.level
         if context.level > .one { callback.answeredBy = report.answeredBy }
@@ -64,6 +65,13 @@ private struct CallbackReader {
             throw .unauthenticated(.missingURLToken)
         }
         if attempt == nil, traits.authentication == .tokenOnly { return false }
+        guard isToken(token, of: attempt, query: query) else {
+            throw .unauthenticated(.urlTokenMismatch)
+        }
+        return true
+    }
+
+    private func isToken(_ token: [UInt8], of attempt: AttemptID?, query: Form) -> Bool {
         let expected =
             if let attempt, !StepQuery.isHandedOut(query) {
                 context.keys.urlToken(of: attempt)
@@ -75,10 +83,28 @@ private struct CallbackReader {
                     query: StepQuery.signedText(query)
                 )
             }
-        guard constantTimeEqual(token, Array(expected.utf8)) else {
-            throw .unauthenticated(.urlTokenMismatch)
+        return constantTimeEqual(token, Array(expected.utf8))
+    }
+
+    /// The path and the query of the URL that has failed.
+    private var failedURL: (path: ArraySlice<UInt8>, query: [UInt8])? {
+        guard let url = report.failedURL?.prefix(while: { $0 != UInt8(ascii: "#") }) else {
+            return nil
         }
-        return true
+        let path = url.prefix { $0 != UInt8(ascii: "?") }
+        return (path, Array(url.dropFirst(path.count + 1)))
+    }
+
+    /// The attempt that the failed URL names, if a request to that URL would have been authentic.
+    var failedAttempt: AttemptID? {
+        guard let (path, text) = failedURL,
+            let last = path.split(separator: UInt8(ascii: "/")).last,
+            let attempt = AttemptID(String(decoding: last, as: UTF8.self)),
+            paths(of: attempt).contains(where: path.ends), let query = try? Form(text)
+        else { return nil }
+        let token = Array(query.first(StepQuery.token) ?? [])
+        return traits.authentication == .signedURL || isToken(token, of: attempt, query: query)
+            ? attempt : nil
     }
 
     func callback() -> NormalizedCallback {
@@ -94,11 +120,19 @@ private struct CallbackReader {
                 // A caller is on the line: the call is told its current step.
                 callback = NormalizedCallback(call: report.call, event: .poll, wantsDocument: true)
                 if case .malformed(let field, _) = error { callback.unreadableField = field }
+                if context.level >= .three { callback.pollNumber = unreadableEntries }
             }
             callback.isLastResort =
                 callback.wantsDocument && (report.failedURL != nil || isMarkedFallback)
         }
         return callback
+    }
+
+    /// An entry that cannot be read counts as a silence, so that such a call ends too.
+    private var unreadableEntries: UInt32 {
+        guard let query = try? ownQuery() else { return 1 }
+        let count = (try? query.number("poll")) ?? (try? query.number("silent"))
+        return UInt32(clamping: count ?? 1)
     }
 
     private func progress(_ status: CallStatus) -> NormalizedCallback {
@@ -153,15 +187,11 @@ private struct CallbackReader {
     /// The call goes on from there; without that, the step's digits would be taken for those of the first one.
     private func ownQuery() throws(CallbackError) -> Form? {
         let own = try StepQuery.parse(request.query)
-        guard let failed = report.failedURL,
+        guard let (path, query) = failedURL,
             !["step", "poll", "digest"].contains(where: { own.count($0) > 0 })
         else { return own }
-        let url = failed.prefix { $0 != UInt8(ascii: "#") }
-        let path = url.prefix { $0 != UInt8(ascii: "?") }
-        guard ownPaths.contains(where: { path.suffix($0.utf8.count).elementsEqual($0.utf8) }) else {
-            return nil
-        }
-        do throws(FormError) { return try Form(Array(url.dropFirst(path.count + 1))) } catch {
+        guard ownPaths.contains(where: path.ends) else { return nil }
+        do throws(FormError) { return try Form(query) } catch {
             throw .malformed(field: "ErrorUrl", detail: error.description)
         }
     }
@@ -170,8 +200,11 @@ private struct CallbackReader {
     private var ownPaths: [String] {
         let own = String(request.path)
         guard context.level > .one, let attempt = context.attempt else { return [own] }
-        let fixed = "/v1/callbacks/\(name)"
-        return [own, fixed, "\(fixed)/\(attempt.text)", "/v1/\(name)/\(attempt.text)"]
+        return [own, "/v1/callbacks/\(name)"] + paths(of: attempt)
+    }
+
+    private func paths(of attempt: AttemptID) -> [String] {
+        ["/v1/callbacks/\(name)/\(attempt.text)", "/v1/\(name)/\(attempt.text)"]
     }
 
     private func step(_ query: Form) throws(CallbackError) -> NormalizedCallback {
@@ -206,7 +239,14 @@ private struct CallbackReader {
         callback.event = poll != nil || step != nil ? .poll : .answered
         callback.sequence = nil
         let silent = try query.number("silent")
-        callback.pollNumber = UInt32(poll ?? silent ?? 0)
+        let isFirstSilence = step != nil && context.level >= .three
+        callback.pollNumber = UInt32(poll ?? silent ?? (isFirstSilence ? 1 : 0))
         return callback
+    }
+}
+
+extension ArraySlice<UInt8> {
+    fileprivate func ends(with text: String) -> Bool {
+        suffix(text.utf8.count).elementsEqual(text.utf8)
     }
 }

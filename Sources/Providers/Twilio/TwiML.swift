@@ -21,7 +21,7 @@ enum TwiML {
                         "finishOnKey": gather.takesSymbols ? "" : nil,
                         "action": gather.action, "method": "POST",
                     ]
-                ) { say(gather.prompt, &$0) }
+                ) { if let prompt = gather.prompt { say(prompt, &$0) } }
             }
         }
     }

@@ -18,7 +18,7 @@ struct VoiceXMLDocument {
             case .pause(let seconds): pause = seconds
             case .gather(let asked):
                 gather = asked
-                prompts.append(asked.prompt)
+                if let prompt = asked.prompt { prompts.append(prompt) }
             case .next(let url): next = url
             case .leave(let url): target = url
             case .hangup: break
@@ -108,8 +108,9 @@ struct VoiceXMLDocument {
     }
 
     private func play(_ xml: inout XMLText) {
+        let bargeIn = gather != nil && gather?.prompt == nil ? "false" : nil
         for speech in prompts {
-            xml.element("prompt", ["xml:lang": speech.language]) { xml in
+            xml.element("prompt", ["xml:lang": speech.language, "bargein": bargeIn]) { xml in
                 guard let voice = speech.voiceName else { return xml.escape(speech.text) }
                 xml.element("voice", ["name": voice], text: speech.text)
             }
@@ -119,14 +120,16 @@ struct VoiceXMLDocument {
     /// Goes to the next step, or else returns to the calling page.
     private func proceed(_ xml: inout XMLText) {
         if let next { return submit(next, &xml) }
-        for (name, value) in [
-            ("state", script.result), ("attempt", script.attempt?.text ?? ""), ("url", target),
-        ] {
+        let results =
+            [
+                ("state", script.result), ("attempt", script.attempt?.text ?? ""), ("url", target),
+            ] + (script.isFraud ? [("reason", DigitsCheck.fraud.name)] : [])
+        for (name, value) in results {
             // An ECMAScript string; the values are visible ASCII.
             let escaped = value.map { $0 == "'" || $0 == "\\" ? "\\\($0)" : String($0) }.joined()
             xml.empty("var", ["name": name, "expr": "'\(escaped)'"])
         }
-        xml.empty("return", ["namelist": "state attempt url"])
+        xml.empty("return", ["namelist": results.map(\.0).joined(separator: " ")])
     }
 
     private func submit(_ url: String, namelist: String? = nil, _ xml: inout XMLText) {

@@ -26,7 +26,7 @@ enum NCCO {
                 }
             case .hangup: break verbs
             case .gather(let gather):
-                talk(gather.prompt, bargeIn: true, &json)
+                if let prompt = gather.prompt { talk(prompt, bargeIn: true, &json) }
                 json.object { json in
                     json.member("action", "input")
                     json.member("type", listOf: "dtmf")

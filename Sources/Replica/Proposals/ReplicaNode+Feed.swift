@@ -17,7 +17,10 @@ extension ReplicaNode {
                 ]
         }
         if machine.webhooks.count < WebhookState.maxEndpoints {
-            for name in configuration.state.webhooks where machine.webhook(name) == nil {
+            for name in configuration.state.webhooks
+            where machine.webhook(name) == nil
+                && FeedStream(ofWebhookState: name).level <= machine.level
+            {
                 commands.append(.webhook(WebhookCommand(.register, name: name)))
             }
         }

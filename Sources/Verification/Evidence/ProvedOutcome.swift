@@ -103,6 +103,8 @@ package struct ProvedTimeline: Hashable, Sendable {
 
     package var subject: String
     package var variables: [Variable]
+    /// `nil` for an attempt of level 2.
+    package var wording: ProvedWording?
     package var verifiedCall: String?
     package var opened: Stamp
     /// Up to the decision, in log order.
@@ -111,7 +113,9 @@ package struct ProvedTimeline: Hashable, Sendable {
     init(from reader: inout ByteReader) throws(CommandDecodeError) {
         _ = try Salt(from: &reader)
         subject = try reader.text("subject")
-        variables = try reader.variables()
+        var variables = try reader.variables()
+        wording = ProvedWording(takingFrom: &variables)
+        self.variables = variables
         verifiedCall = try reader.optionalText("verified call")
         opened = try Stamp(from: &reader)
         for _ in 0..<(try reader.count(ofAtLeast: 20)) {

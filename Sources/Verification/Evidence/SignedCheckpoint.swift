@@ -142,7 +142,8 @@ package struct SignedCheckpoint: Hashable, Sendable {
             let words = line.dropFirst(SignedCheckpoint.dash.count)
                 .split(separator: 0x20, omittingEmptySubsequences: false)
             guard line.starts(with: SignedCheckpoint.dash), words.count == 2,
-                let name = String(name: words[0]), let signature = Base64.decode(words[1])
+                !words[0].isEmpty, let name = String(validating: words[0], as: UTF8.self),
+                let signature = Base64.decode(words[1])
             else { throw EvidenceError(.format, "signature \(signatures.count + 1) is not valid") }
             signatures.append(NoteSignature(name: name, bytes: signature))
         }

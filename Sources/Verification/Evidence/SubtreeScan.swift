@@ -54,7 +54,11 @@ extension StateMachine {
             }
             var tree = before.suffix(from: subtree.lowerBound)
             guard subtree.upperBound > own.lowerBound else { return tree.hashes[0] }
-            let leaves = try leafHashes(subtree.clamped(to: own), ofPage: page, from: &reader)
+            let leaves = try leafHashes(
+                subtree.clamped(to: own),
+                inPageFrom: own.lowerBound,
+                from: &reader
+            )
             for leaf in leaves { tree.append(leaf) }
             return tree.root
         }

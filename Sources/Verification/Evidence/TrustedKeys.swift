@@ -39,9 +39,7 @@ package struct TrustedKeys: Sendable {
         Set(keys.compactMap { $0.node(of: origin)?.node }).count
     }
 
-    /// Checks every signature.
-    ///
-    /// A signed note's verifier would skip unknown keys. This one refuses them, so that no changed byte goes unnoticed.
+    /// Checks the signatures of the known keys; others are ignored, as c2sp.org/signed-note requires.
     package func verify(_ checkpoint: SignedCheckpoint) throws(EvidenceError) -> [ProvedSigner] {
         let origin = checkpoint.head.origin
         guard keys.contains(where: { $0.kind == .log && $0.name == origin }) else {
@@ -52,12 +50,12 @@ package struct TrustedKeys: Sendable {
         }
         var used: [VerifierKey] = []
         var signers: [ProvedSigner] = []
+        var hint = ""
         for signature in checkpoint.signatures {
             guard let key = keys.first(where: signature.names) else {
-                throw EvidenceError(
-                    .signatures,
-                    "\(signature.name) signed with an unknown key; after a rotation or a change of members, get a new keys file"
-                )
+                hint =
+                    "; a signature has an unknown key: after a rotation or a change of members, get a new keys file"
+                continue
             }
             guard checkpoint.head.isSigned(signature, by: key) else {
                 throw EvidenceError(.signatures, "the signature of \(key.name) does not hold")
@@ -66,21 +64,21 @@ package struct TrustedKeys: Sendable {
             // A cosignature does not cover the key's name, so a key counts once under any name.
             guard !used.contains(where: { $0.key == key.key }),
                 !signers.contains(where: { $0.node == owner?.node })
-            else { throw EvidenceError(.signatures, "\(key.name) signed twice") }
+            else { continue }
             used.append(key)
             guard let (node, region) = owner else { continue }
             let time = WallTime(milliseconds: min(signature.seconds, .max / 1000) * 1000)
             signers.append(ProvedSigner(node: node, region: region, signedAt: time))
         }
         guard used.contains(where: { $0.kind == .log && $0.name == origin }) else {
-            throw EvidenceError(.signatures, "the cluster's signature is missing")
+            throw EvidenceError(.signatures, "the cluster's signature is missing\(hint)")
         }
         let nodes = nodeCount(of: origin)
         let needed = quorum ?? nodes / 2 + 1
         guard signers.count >= needed else {
             throw EvidenceError(
                 .signatures,
-                "too few cosignatures: \(signers.count) of \(nodes) nodes signed, and \(needed) must"
+                "too few cosignatures: \(signers.count) of \(nodes) nodes signed, and \(needed) must\(hint)"
             )
         }
         return signers.sorted { $0.node < $1.node }

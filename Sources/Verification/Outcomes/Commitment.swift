@@ -43,13 +43,30 @@ extension AttemptRecord {
         bytes.reserveCapacity(128 + 192 * callbacks.count)
         salt.encode(into: &bytes)
         bytes.append(text: subject)
-        bytes.append(variables)
+        bytes.append(level >= .three ? variables + wording(lines: count).variables : variables)
         bytes.append(optionalText: verifiedCall)
         bytes.append(committed: opened, origin)
         bytes.append(varint: UInt64(count))
         let lines = callbacks.span
         for at in 0..<count { lines[at].commit(into: &bytes) }
         return bytes
+    }
+
+    private func wording(lines: Int) -> ProvedWording {
+        let flow = flow.definition
+        var calls: [String] = []
+        for line in callbacks[..<lines]
+        where line.gavePrompt && line.provider != Callback.ownProvider {
+            if let call = line.call, !calls.contains(call) { calls.append(call) }
+        }
+        let used = variables.isEmpty ? [] : PromptTemplate.variables(of: flow, in: [.first])
+        return ProvedWording(
+            flow: flow.name,
+            language: flow.speech(.first).language,
+            prompt: flow.words(.first, variables: variables),
+            spokenVariables: variables.map(\.name).filter(used.contains),
+            promptedCalls: calls
+        )
     }
 }
 
@@ -67,7 +84,8 @@ extension CallbackRecord {
         bytes.append(committed: occurredAt?.milliseconds)
         bytes.append(committed: status.map { UInt64($0.rawValue) })
         bytes.append(committed: outcome.map { UInt64($0.rawValue) })
-        bytes.append(orZero: check)
+        // Released verifiers know no such value, and the key was indeed not compared.
+        bytes.append(orZero: check == .ignored ? nil : check)
         bytes.append(orZero: answeredBy)
     }
 }

@@ -1,6 +1,6 @@
 internal import Digest
 
-/// One terminal outcome; it never changes, and is the same on every node.
+/// One terminal outcome, or one alert; it never changes, and is the same on every node.
 package struct FeedItem: Hashable, Sendable {
     /// Counted from 0 without gaps, in the order of the decisions.
     package var sequence: UInt64
@@ -8,7 +8,12 @@ package struct FeedItem: Hashable, Sendable {
     package var flow: String
     package var state: AttemptState
     package var index: EntryIndex
+    /// For an alert, when it was raised.
     package var decidedAt: LogTime
+    /// A fraud report caused the outcome or the lock; no part of the leaf.
+    package var isFraud = false
+    /// `nil` for an outcome.
+    package var alert: AlertType?
     /// The item as a Merkle leaf; docs/internals/formats.md has its bytes.
     package var leaf: [UInt8]
 }
@@ -26,6 +31,24 @@ package struct Feed: Sendable {
     fileprivate(set) var tree = MerkleFrontier()
 
     init() {}
+
+    /// - Returns: whether the page is full.
+    fileprivate mutating func append(_ entry: [UInt8]) -> Bool {
+        tail.append(contentsOf: entry)
+        count += 1
+        return count.isMultiple(of: pageSize)
+    }
+
+    /// Adds the full page's leaves to the tree, and starts the next page.
+    fileprivate mutating func finishPage(leaves: [Merkle.Hash]) -> FeedPageHead {
+        var head = FeedPageHead(frontier: tree.hashes)
+        for leaf in leaves.dropLast() { tree.append(leaf) }
+        for leaf in leaves.suffix(1) { tree.append(leaf) { head.completed.append($0) } }
+        let size = tail.count
+        tail = []
+        tail.reserveCapacity(size)
+        return head
+    }
 
     /// The origin as the feed and its checkpoints show it.
     package func originText(cluster: String) -> String {
@@ -102,15 +125,25 @@ struct FeedEntry {
     let state: AttemptState
     let flow: Int
     let attempt: ArraySlice<UInt8>
+    /// Empty in an alert.
     let commitment: ArraySlice<UInt8>
+    let isFraud: Bool
+    let alert: AlertType?
 
-    static func encode(_ record: AttemptRecord, at moment: Moment, into bytes: inout [UInt8]) {
+    /// From level 3 on, the state's byte also has the alert's type in bits 4 to 6, and fraud in bit 7.
+    static func encode(
+        _ record: AttemptRecord,
+        alert: AlertType? = nil,
+        isFraud: Bool,
+        at moment: Moment,
+        into bytes: inout [UInt8]
+    ) {
         bytes.append(varint: moment.index.number)
         bytes.append(fixed: moment.time.milliseconds)
-        bytes.append(record.state.rawValue)
+        bytes.append(record.state.rawValue | (alert?.rawValue ?? 0) << 4 | (isFraud ? 0x80 : 0))
         bytes.append(varint: UInt64(record.flow.number))
         bytes.append(text: record.id.text)
-        bytes.append(counted: record.commitment)
+        bytes.append(counted: alert == nil ? record.commitment : [])
     }
 
     init(from reader: inout ByteReader) throws(CommandDecodeError) {
@@ -118,7 +151,11 @@ struct FeedEntry {
             index: EntryIndex(try reader.varint()),
             time: LogTime(milliseconds: try reader.fixed())
         )
-        state = try reader.raw("state")
+        let byte = try reader.byte()
+        (isFraud, alert) = (byte & 0x80 != 0, AlertType(rawValue: byte >> 4 & 7))
+        guard let state = AttemptState(rawValue: byte & 0x0f), alert != nil || byte & 0x70 == 0
+        else { throw .invalid(field: "state") }
+        self.state = state
         flow = try reader.number("flow")
         attempt = try reader.counted()
         commitment = try reader.counted()
@@ -143,28 +180,35 @@ struct FeedEntry {
 }
 
 extension StateMachine {
+    package func feed(_ stream: FeedStream) -> Feed { stream == .outcomes ? feed : alerts }
+
     /// Appends the outcome of an attempt that has just been decided.
     mutating func appendToFeed(_ position: Int) {
         guard level > .one, let moment = attempts[position].verdict?.moment else { return }
-        let start = feed.tail.count
-        FeedEntry.encode(attempts[position], at: moment, into: &feed.tail)
-        digest.fold { [entry = feed.tail[start...]] in $0.append(contentsOf: entry) }
+        var entry: [UInt8] = []
+        entry.reserveCapacity(128)
+        let isFraud = attempts[position].isFraud && level >= .three
+        FeedEntry.encode(attempts[position], isFraud: isFraud, at: moment, into: &entry)
         if attempts[position].level > .one { attempts[position].feedSequence = feed.count }
-        feed.count += 1
-        if feed.count.isMultiple(of: feed.pageSize) { finishPage(at: moment.time) }
+        append(entry, to: .outcomes, at: moment.time)
     }
 
-    private mutating func finishPage(at time: LogTime) {
-        let (entries, page) = (feed.tail, feed.fullPages - 1)
-        var head = FeedPageHead(frontier: feed.tree.hashes)
+    mutating func append(_ entry: [UInt8], to stream: FeedStream, at time: LogTime) {
+        digest.fold { $0.append(contentsOf: entry) }
+        let isFull = stream == .outcomes ? feed.append(entry) : alerts.append(entry)
+        if isFull { finishPage(of: stream, at: time) }
+    }
+
+    private mutating func finishPage(of stream: FeedStream, at time: LogTime) {
+        let (entries, page) = (feed(stream).tail, feed(stream).fullPages - 1)
+        let all = feed(stream).sequences(ofPage: page)
         let leaves = decodeChecked(entries[...]) { reader throws(CommandDecodeError) in
-            try leafHashes(feed.sequences(ofPage: page), ofPage: page, from: &reader)
+            try leafHashes(all, inPageFrom: all.lowerBound, from: &reader)
         }
-        for leaf in leaves.dropLast() { feed.tree.append(leaf) }
-        for leaf in leaves.suffix(1) { feed.tree.append(leaf) { head.completed.append($0) } }
-        feed.tail = []
-        feed.tail.reserveCapacity(entries.count)
-        putIndex(.feedPage(page), time: time) {
+        let head =
+            stream == .outcomes
+            ? feed.finishPage(leaves: leaves) : alerts.finishPage(leaves: leaves)
+        putIndex(.page(page, of: stream), time: time) {
             $0.append(hashes: head.frontier)
             $0.append(hashes: head.completed)
             $0.append(contentsOf: entries)
@@ -174,10 +218,14 @@ extension StateMachine {
     /// Reads a loaded page, or the unfinished one; `nil` if it is forgotten.
     func readFeedPage<Value>(
         _ page: UInt64,
+        of stream: FeedStream = .outcomes,
         _ read: (FeedPageHead, inout ByteReader) throws(CommandDecodeError) -> Value
     ) -> Value? {
+        let feed = feed(stream)
         let isFull = page < feed.fullPages
-        guard let bytes = isFull ? indexValue(.feedPage(page)) : feed.tail[...] else { return nil }
+        guard let bytes = isFull ? indexValue(.page(page, of: stream)) : feed.tail[...] else {
+            return nil
+        }
         return decodeChecked(bytes) { reader throws(CommandDecodeError) in
             let head =
                 isFull ? try FeedPageHead(from: &reader) : FeedPageHead(frontier: feed.tree.hashes)
@@ -186,12 +234,16 @@ extension StateMachine {
     }
 
     /// Hashes some leaves of a page, whose items `reader` is at.
-    func leafHashes(_ wanted: Range<UInt64>, ofPage page: UInt64, from reader: inout ByteReader)
+    func leafHashes(
+        _ wanted: Range<UInt64>,
+        inPageFrom first: UInt64,
+        from reader: inout ByteReader
+    )
         throws(CommandDecodeError) -> [Merkle.Hash]
     {
         var hashes: [Merkle.Hash] = []
         var prefixed: [UInt8] = [0]
-        for sequence in feed.sequences(ofPage: page).lowerBound..<wanted.upperBound {
+        for sequence in first..<wanted.upperBound {
             let entry = try FeedEntry(from: &reader)
             guard sequence >= wanted.lowerBound else { continue }
             guard entry.flow < flowList.count else { throw .invalid(field: "feed") }
@@ -204,18 +256,22 @@ extension StateMachine {
     }
 
     /// The record that has to be loaded before a page is read, if any.
-    package func unloadedFeedPage(_ page: UInt64) -> RecordKey? {
-        page < feed.fullPages && isUnloaded(.feedPage(page)) ? .feedPage(page) : nil
+    package func unloadedFeedPage(_ page: UInt64, of stream: FeedStream = .outcomes) -> RecordKey? {
+        let key = RecordKey.page(page, of: stream)
+        return page < feed(stream).fullPages && isUnloaded(key) ? key : nil
     }
 
     /// The items of one page within a range, without the forgotten ones, which are always the oldest.
-    package func feedItems(page: UInt64, in range: Range<UInt64>) -> [FeedItem] {
-        let wanted = feed.sequences(ofPage: page).clamped(to: range)
+    package func feedItems(page: UInt64, in range: Range<UInt64>, of stream: FeedStream = .outcomes)
+        -> [FeedItem]
+    {
+        let own = feed(stream).sequences(ofPage: page)
+        let wanted = own.clamped(to: range)
         guard !wanted.isEmpty else { return [] }
-        return readFeedPage(page) { _, reader throws(CommandDecodeError) in
+        return readFeedPage(page, of: stream) { _, reader throws(CommandDecodeError) in
             var items: [FeedItem] = []
             items.reserveCapacity(wanted.count)
-            for sequence in feed.sequences(ofPage: page).lowerBound..<wanted.upperBound {
+            for sequence in own.lowerBound..<wanted.upperBound {
                 let entry = try FeedEntry(from: &reader)
                 guard sequence >= wanted.lowerBound, entry.moment.time >= retention.forgetMark
                 else { continue }
@@ -247,6 +303,8 @@ extension FeedItem {
             state: entry.state,
             index: entry.moment.index,
             decidedAt: entry.moment.time,
+            isFraud: entry.isFraud,
+            alert: entry.alert,
             leaf: leaf
         )
     }

@@ -40,7 +40,7 @@ struct IndexRecord: Sendable {
         switch kind {
         case .subject: _ = try SubjectRecord(from: &reader)
         case .call: _ = try CallAttempts(from: &reader)
-        case .feedPage:
+        case .feedPage, .alertPage:
             _ = try FeedPageHead(from: &reader)
             while reader.remaining > 0 { _ = try FeedEntry(from: &reader) }
         }
@@ -56,7 +56,7 @@ struct IndexRecord: Sendable {
 
     /// Subjects and calls are details; the feed lasts as long as the outcomes.
     func isExpired(_ retention: Retention) -> Bool {
-        time < retention.forgetMark || kind != .feedPage && time < retention.detailsMark
+        time < retention.forgetMark || !kind.isPage && time < retention.detailsMark
     }
 }
 

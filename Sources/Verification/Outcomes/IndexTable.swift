@@ -202,7 +202,7 @@ struct IndexTable: Sendable {
                     hash: slots[position].hash,
                     ordinal: record.ordinal,
                     decidedAt: record.time,
-                    isCompact: record.kind == .feedPage,
+                    isCompact: record.kind.isPage,
                     end: encoded.bytes.count
                 )
             )

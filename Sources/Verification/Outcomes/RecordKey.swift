@@ -3,7 +3,7 @@ package enum RecordKey: Sendable {
     case attempt(AttemptID)
     case subject(String)
     case call(String)
-    case feedPage(UInt64)
+    case page(UInt64, of: FeedStream)
 }
 
 /// The key of an index record, as bytes, because strings that differ in their bytes can be equal.
@@ -12,6 +12,9 @@ struct IndexKey: Sendable {
         case subject = 1
         case call = 2
         case feedPage = 3
+        case alertPage = 4
+
+        var isPage: Bool { self == .feedPage || self == .alertPage }
     }
 
     let kind: Kind
@@ -21,10 +24,10 @@ struct IndexKey: Sendable {
         IndexKey(kind: .subject, bytes: Array(text.utf8))
     }
     static func call(_ text: String) -> IndexKey { IndexKey(kind: .call, bytes: Array(text.utf8)) }
-    static func feedPage(_ number: UInt64) -> IndexKey {
+    static func page(_ number: UInt64, of stream: FeedStream) -> IndexKey {
         var bytes: [UInt8] = []
         bytes.append(varint: number)
-        return IndexKey(kind: .feedPage, bytes: bytes)
+        return IndexKey(kind: stream == .outcomes ? .feedPage : .alertPage, bytes: bytes)
     }
 }
 
@@ -43,7 +46,7 @@ extension RecordKey {
         case .attempt: nil
         case .subject(let text): .subject(text)
         case .call(let text): .call(text)
-        case .feedPage(let number): .feedPage(number)
+        case .page(let number, let stream): .page(number, of: stream)
         }
     }
 }

@@ -1,4 +1,4 @@
-/// The attempts that have named a call ID, oldest first.
+/// The attempts that have named a call ID: the one that the fixed URL serves, then the others, oldest first.
 struct CallAttempts {
     /// Beyond this the second oldest goes: the first one stays the call's own.
     static let limit = 32
@@ -25,7 +25,7 @@ package struct SearchHit: Sendable {
 
 /// Finding attempts by call, by subject and while open.
 extension StateMachine {
-    /// The attempts that have named a call, oldest first; its record must be loaded.
+    /// The attempts that have named a call, first the one that the fixed URL serves; its record must be loaded.
     package func attemptIDs(ofCall call: String) -> [AttemptID] {
         indexValue(.call(call)).map { decodeChecked($0, CallAttempts.init(from:)).attempts } ?? []
     }
@@ -61,13 +61,27 @@ extension StateMachine {
         return newest.map { attempts[$0.position].hit }
     }
 
+    /// Whether an open would take the fixed URL from an open attempt of a flow that its client may not use.
+    func isCallTaken(from open: OpenAttempt, flow: FlowReference) -> Bool {
+        guard open.isClientLimited, let call = open.call, let id = attemptIDs(ofCall: call).first,
+            let position = position(of: id)
+        else { return false }
+        return attempts[position].state == .open && attempts[position].level >= .three
+            && attempts[position].namedCall == call
+            && attempts[position].origin.client != open.origin.client
+            && attempts[position].flow.definition.name != flow.definition.name
+    }
+
     /// Adds an attempt to the record of a call that it names for the first time.
-    mutating func indexCall(_ call: String, of position: Int) {
+    ///
+    /// With `takesOver`, the fixed URL serves this attempt from now on.
+    mutating func indexCall(_ call: String, of position: Int, takesOver: Bool = false) {
         guard attempts[position].level > .one else { return }
         var record = CallAttempts()
         record.attempts = attemptIDs(ofCall: call).filter { $0 != attempts[position].id }
         if record.attempts.count == CallAttempts.limit { record.attempts.remove(at: 1) }
         record.attempts.append(attempts[position].id)
+        if takesOver { record.attempts.swapAt(0, record.attempts.count - 1) }
         putIndex(.call(call), time: max(time, attempts[position].expiresAt), record.encode)
     }
 }

@@ -22,7 +22,7 @@ extension StateMachine {
         value.reserveCapacity(64)
         encode(&value)
         index.put(key, hash, time: time, value: value, retention)
-        if key.kind != .feedPage { digest.fold { $0.append(contentsOf: value) } }
+        if !key.kind.isPage { digest.fold { $0.append(contentsOf: value) } }
     }
 
     private func readUnloaded(_ hash: UInt64) -> [(place: RecordPlace, record: IndexRecord)] {
@@ -90,10 +90,11 @@ extension StateMachine {
         }
         if let call = names.call { index.unloaded(hash(.call, call), into: &places) }
         if let subject = names.subject { index.unloaded(hash(.subject, subject), into: &places) }
-        // Only an open attempt changes its subject's count, and those are always in memory.
+        // An open attempt is always in memory. A decided one, whose fraud report can lock, has to be loaded first.
         guard let text = names.judgedAttempt,
             let id = AttemptID(String(decoding: text, as: UTF8.self)),
-            let position = position(of: id), attempts[position].state == .open,
+            let position = position(of: id),
+            attempts[position].state == .open || attempts[position].fraudLockSeconds > 0,
             !attempts[position].subject.isEmpty
         else { return }
         index.unloaded(hash(IndexKey.subject(attempts[position].subject)), into: &places)

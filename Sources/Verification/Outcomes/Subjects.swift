@@ -1,41 +1,4 @@
-/// How many wrong codes in a row lock a subject; each open carries its node's setting.
-package struct GuessLimit: Hashable, Sendable {
-    /// 0: no limit.
-    package var failures: UInt32
-    /// 0: until an operator unlocks the subject.
-    package var lockSeconds: UInt32
-
-    package static let unlimited = GuessLimit(failures: 0, lockSeconds: 0)
-
-    package init(failures: UInt32, lockSeconds: UInt32) {
-        self.failures = failures
-        self.lockSeconds = lockSeconds
-    }
-
-    func encode(into bytes: inout [UInt8]) {
-        bytes.append(varint: UInt64(failures))
-        bytes.append(varint: UInt64(lockSeconds))
-    }
-
-    init(from reader: inout ByteReader) throws(CommandDecodeError) {
-        self.init(
-            failures: try reader.number("guess limit"),
-            lockSeconds: try reader.number("lock time")
-        )
-    }
-}
-
-package struct SubjectView: Hashable, Sendable {
-    /// Wrong codes since the last verification or unlock.
-    package var failures: UInt32 = 0
-    package var isLocked = false
-    /// Set if the lock ends by itself.
-    package var lockedUntil: LogTime?
-    /// The start of the chain of its attempts.
-    package var newestAttempt: AttemptID?
-}
-
-/// An operator resets a subject's count.
+/// An operator ends all locks of a subject and resets its counts.
 package struct Unlock: Hashable, Sendable {
     package var subject: String
     package var request: RequestID
@@ -46,108 +9,92 @@ package struct Unlock: Hashable, Sendable {
     }
 }
 
-struct SubjectRecord {
-    var newestAttempt: AttemptID
-    /// That of the newest open.
-    var limit: GuessLimit
-    var failures: UInt32 = 0
-    var lastFailureAt = LogTime(milliseconds: 0)
-    /// An unlock that is proposed twice must not erase the failures in between.
-    var lastUnlock: RequestID?
-
-    init(newestAttempt: AttemptID, limit: GuessLimit) {
-        self.newestAttempt = newestAttempt
-        self.limit = limit
-    }
-
-    func view(at time: LogTime) -> SubjectView {
-        var view = SubjectView(failures: failures, newestAttempt: newestAttempt)
-        guard limit.failures > 0, failures >= limit.failures else { return view }
-        if limit.lockSeconds > 0 {
-            let end = lastFailureAt.advanced(bySeconds: limit.lockSeconds)
-            guard time < end else { return SubjectView(newestAttempt: newestAttempt) }
-            view.lockedUntil = end
-        }
-        view.isLocked = true
-        return view
-    }
-
-    func encode(into bytes: inout [UInt8]) {
-        bytes.append(text: newestAttempt.text)
-        limit.encode(into: &bytes)
-        bytes.append(varint: UInt64(failures))
-        bytes.append(varint: lastFailureAt.milliseconds)
-        bytes.append(lastUnlock == nil ? 0 : 1)
-        if let lastUnlock { bytes.append(lastUnlock) }
-    }
-
-    init(from reader: inout ByteReader) throws(CommandDecodeError) {
-        newestAttempt = try reader.attempt()
-        limit = try GuessLimit(from: &reader)
-        failures = try reader.number("failures")
-        lastFailureAt = LogTime(milliseconds: try reader.varint())
-        lastUnlock = try reader.flag("unlock") ? try reader.request() : nil
-    }
-}
-
 extension StateMachine {
     /// A subject's count as of a time, which may be ahead of the log's; its record must be loaded.
     package func subject(_ subject: String, at time: LogTime) -> SubjectView {
-        subjectRecord(subject)?.view(at: max(time, self.time)) ?? SubjectView()
+        subjectRecord(subject, at: max(time, self.time))?.view ?? SubjectView()
     }
 
-    private func subjectRecord(_ subject: String) -> SubjectRecord? {
-        guard !subject.isEmpty else { return nil }
-        return indexValue(.subject(subject)).map { decodeChecked($0, SubjectRecord.init(from:)) }
+    /// As it is stored, or as of a time.
+    private func subjectRecord(_ subject: String, at time: LogTime? = nil) -> SubjectRecord? {
+        guard !subject.isEmpty, let value = indexValue(.subject(subject)) else { return nil }
+        var record = decodeChecked(value, SubjectRecord.init(from:))
+        if let time { record.advance(to: time) }
+        return record
     }
 
-    /// Makes a new attempt its subject's newest, unless the subject is locked.
-    ///
-    /// - Returns: false if it is locked.
-    mutating func link(_ attempt: inout AttemptRecord, under limit: GuessLimit) -> Bool {
-        guard attempt.level > .one, !attempt.subject.isEmpty else { return true }
-        let known = subjectRecord(attempt.subject)
-        var record = known ?? SubjectRecord(newestAttempt: attempt.id, limit: limit)
+    /// Makes a new attempt its subject's newest, unless a limit refuses it.
+    mutating func link(_ attempt: inout AttemptRecord, as open: OpenAttempt) -> Refusal? {
+        guard attempt.level > .one, !attempt.subject.isEmpty else { return nil }
         // A lock that has ended stays ended, whatever the new limit says.
-        record.failures = record.view(at: time).failures
-        record.limit = limit
-        let view = record.view(at: time)
-        if !view.isLocked {
+        let known = subjectRecord(attempt.subject, at: time)
+        var record = known ?? SubjectRecord(newestAttempt: attempt.id, limit: open.guessLimit)
+        let (flow, window) = (attempt.flow.definition.name, open.flowLimits.maxAttempts)
+        record.adoptLimits(of: open, flow: flow, at: time)
+        var refusal = record.lock(of: flow).map(Refusal.subjectLocked)
+        if refusal == nil, open.level >= .three,
+            let end = record.countOpen(of: flow, within: window, at: time), let window
+        {
+            refusal = .attemptLimit(window, until: end)
+        }
+        if refusal == nil {
             attempt.previousOfSubject = known?.newestAttempt
             record.newestAttempt = attempt.id
-            record.failures = view.failures
         }
-        // A refused open writes too, so that a changed limit applies to reads and open attempts as well.
-        putIndex(.subject(attempt.subject), time: attempt.expiresAt, record.encode)
-        return !view.isLocked
+        // A refused open writes a changed limit, so that it applies to reads and open attempts as well.
+        if refusal == nil || open.level < .three || record != known {
+            let keptFor = max(attempt.expiresAt, time.advanced(bySeconds: window?.seconds ?? 0))
+            putIndex(.subject(attempt.subject), time: keptFor, record.encode)
+        }
+        return refusal
     }
 
     /// Whether a callback's digits must not be judged.
     func isLockedOut(_ callback: Callback, at position: Int) -> Bool {
         callback.event == .digits && attempts[position].state == .open
             && attempts[position].level > .one
-            && subject(attempts[position].subject, at: time).isLocked
+            && subjectRecord(attempts[position].subject, at: time)?
+                .lock(of: attempts[position].flow.definition.name) != nil
     }
 
-    /// Counts a wrong code, or resets the count after a verification; only an operator or time ends a lock.
-    mutating func countGuess(of position: Int, isWrong: Bool) {
+    /// Counts a wrong code, or resets the flow's count after a verification; only an operator or time ends a lock.
+    mutating func countGuess(of position: Int, isWrong: Bool, at moment: Moment) {
         // A key of an `approve` flow neither guesses a secret nor proves one.
-        guard attempts[position].fraudKey == nil else { return }
-        let subject = attempts[position].subject
-        guard attempts[position].level > .one, var record = subjectRecord(subject) else { return }
-        let view = record.view(at: time)
-        guard !view.isLocked, isWrong || record.failures > 0 else { return }
-        record.failures = isWrong ? min(view.failures, .max - 1) + 1 : 0
-        if isWrong { record.lastFailureAt = time }
+        guard attempts[position].flow.definition.kind != .approve else { return }
+        let (subject, flow) = (attempts[position].subject, attempts[position].flow.definition.name)
+        guard attempts[position].level > .one, let stored = subjectRecord(subject) else { return }
+        var record = stored
+        record.advance(to: time)
+        guard record.lock(of: flow) == nil else { return }
+        if isWrong {
+            record.countFailure(in: level >= .three ? flow : nil, at: time)
+        } else {
+            record.countSuccess(in: flow)
+        }
+        guard record != stored else { return }
         putIndex(.subject(subject), time: time, record.encode)
+        if record.lock(of: flow) != nil { raise(.subjectLocked, for: position, at: moment) }
+    }
+
+    /// Locks the subject in every flow, if the reported attempt's flow says so.
+    mutating func lockAfterFraud(of position: Int, at moment: Moment) {
+        let (subject, seconds) = (attempts[position].subject, attempts[position].fraudLockSeconds)
+        guard seconds > 0, !subject.isEmpty else { return }
+        var record =
+            subjectRecord(subject, at: time)
+            ?? SubjectRecord(newestAttempt: attempts[position].id, limit: .unlimited)
+        let (end, wasLocked) = (time.advanced(bySeconds: seconds), record.isFraudLocked)
+        record.lockForFraud(until: end)
+        // The record must outlast the lock, however short the retention time is.
+        putIndex(.subject(subject), time: end, record.encode)
+        if !wasLocked { raise(.subjectLocked, isFraud: true, for: position, at: moment) }
     }
 
     mutating func apply(_ unlock: Unlock) {
         guard var record = subjectRecord(unlock.subject), record.lastUnlock != unlock.request else {
             return
         }
-        record.failures = 0
-        record.lastUnlock = unlock.request
+        record.unlock(by: unlock.request)
         putIndex(.subject(unlock.subject), time: time, record.encode)
     }
 }

@@ -135,10 +135,16 @@ package struct WebhookCommand: Hashable, Sendable {
 extension StateMachine {
     package func webhook(_ name: String) -> WebhookState? { webhooks.first { $0.name == name } }
 
+    private func stream(of name: String) -> FeedStream {
+        level >= .three ? FeedStream(ofWebhookState: name) : .outcomes
+    }
+
     mutating func apply(_ command: WebhookCommand) {
         guard let at = webhooks.firstIndex(where: { $0.name == command.name }) else {
             if command.action == .register, webhooks.count < WebhookState.maxEndpoints {
-                webhooks.append(WebhookState(name: command.name, cursor: feed.count))
+                webhooks.append(
+                    WebhookState(name: command.name, cursor: feed(stream(of: command.name)).count)
+                )
             }
             return
         }
@@ -152,5 +158,20 @@ extension StateMachine {
                 $0.append(varint: number)
             }
         }
+    }
+}
+
+/// Each stream has its own sequence, so an endpoint that changes its stream must not keep its cursor.
+extension FeedStream {
+    /// No endpoint's name has a slash.
+    private static let alertPrefix = "alerts/"
+
+    package init(ofWebhookState name: String) {
+        self = name.utf8.starts(with: FeedStream.alertPrefix.utf8) ? .alerts : .outcomes
+    }
+
+    /// The name under which the state keeps an endpoint's progress.
+    package func webhookState(of endpoint: String) -> String {
+        self == .alerts ? FeedStream.alertPrefix + endpoint : endpoint
     }
 }

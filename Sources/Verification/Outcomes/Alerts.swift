@@ -1,0 +1,43 @@
+/// One of the two gapless sequences that consumers follow; they share pages, paging and webhooks.
+package enum FeedStream: String, Hashable, Sendable, CaseIterable {
+    case outcomes, alerts
+
+    /// The lowest level that has it.
+    package var level: FeatureLevel { self == .alerts ? .three : .two }
+}
+
+/// An event other than an outcome that other systems have to act on.
+package enum AlertType: UInt8, Hashable, Sendable {
+    /// Once per attempt, also after its decision.
+    case fraudReported = 1
+    /// The attempt has caused a lock of its subject.
+    case subjectLocked = 2
+
+    package var name: String {
+        switch self {
+        case .fraudReported: "fraud_reported"
+        case .subjectLocked: "subject_locked"
+        }
+    }
+}
+
+extension StateMachine {
+    /// `isFraud` says that a fraud report is the cause of a lock.
+    mutating func raise(
+        _ alert: AlertType,
+        isFraud: Bool = false,
+        for position: Int,
+        at moment: Moment
+    ) {
+        guard level >= .three else { return }
+        var entry: [UInt8] = []
+        FeedEntry.encode(
+            attempts[position],
+            alert: alert,
+            isFraud: isFraud,
+            at: moment,
+            into: &entry
+        )
+        append(entry, to: .alerts, at: moment.time)
+    }
+}

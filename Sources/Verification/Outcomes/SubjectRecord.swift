@@ -1,0 +1,238 @@
+/// Why a subject cannot be verified, and for how long.
+package struct SubjectLock: Hashable, Sendable {
+    package enum Cause: Hashable, Sendable {
+        /// Wrong codes in the flows that have no limit of their own.
+        case sharedFailures
+        case failures(flow: String)
+        case fraud
+    }
+
+    package var cause: Cause
+    /// `nil` if only an operator ends it.
+    package var endsAt: LogTime?
+
+    package init(_ cause: Cause, endsAt: LogTime?) { (self.cause, self.endsAt) = (cause, endsAt) }
+}
+
+package struct SubjectView: Hashable, Sendable {
+    /// Wrong codes since the last verification in their flow, or the last unlock.
+    package var failures: UInt32 = 0
+    /// Those of them whose flow is known, in the order in which the flows were first counted.
+    package var flowFailures: [(flow: String, count: UInt32)] {
+        counts.map { ($0.flow, $0.failures) }
+    }
+    package var locks: [SubjectLock] = []
+    /// The start of the chain of its attempts.
+    package var newestAttempt: AttemptID?
+    fileprivate var counts: [SubjectRecord.FlowCount] = []
+
+    init() {}
+
+    package var isLocked: Bool { !locks.isEmpty }
+    /// Set if all locks end by themselves.
+    package var lockedUntil: LogTime? { locks.longest?.endsAt }
+}
+
+extension [SubjectLock] {
+    fileprivate var longest: SubjectLock? {
+        self.max { $0.endsAt?.milliseconds ?? .max < $1.endsAt?.milliseconds ?? .max }
+    }
+}
+
+/// A subject's wrong codes, locks and recent attempts.
+struct SubjectRecord: Equatable {
+    /// Needs level 3.
+    fileprivate struct FlowCount: Hashable {
+        let flow: String
+        /// That of the flow's newest open; without one, the failures count towards the shared limit.
+        var ownLimit: GuessLimit?
+        var failures: UInt32 = 0
+        var lastFailureAt = LogTime(milliseconds: 0)
+        /// When the attempts within the flow's window were opened, oldest first.
+        var opens: [LogTime] = []
+
+        var lock: SubjectLock? {
+            ownLimit?.lock(.failures(flow: flow), failures: failures, lastAt: lastFailureAt)
+        }
+    }
+
+    var newestAttempt: AttemptID
+    /// An unlock that is proposed twice must not erase the failures in between.
+    private(set) var lastUnlock: RequestID?
+    /// That of the newest open.
+    private var sharedLimit: GuessLimit
+    /// Counted before level 3, so their flow is not known.
+    private var oldFailures: UInt32 = 0
+    /// Of those that count towards the shared limit.
+    private var lastFailureAt = LogTime(milliseconds: 0)
+    private var fraudLockEnds: LogTime?
+    private var flows: [FlowCount] = []
+
+    init(newestAttempt: AttemptID, limit: GuessLimit) {
+        self.newestAttempt = newestAttempt
+        sharedLimit = limit
+    }
+
+    // MARK: Locks
+
+    private var sharedLock: SubjectLock? {
+        let failures = flows.reduce(oldFailures) { $1.ownLimit == nil ? $0 &+ $1.failures : $0 }
+        return sharedLimit.lock(.sharedFailures, failures: failures, lastAt: lastFailureAt)
+    }
+
+    private var fraudLock: SubjectLock? { fraudLockEnds.map { SubjectLock(.fraud, endsAt: $0) } }
+
+    var isFraudLocked: Bool { fraudLockEnds != nil }
+
+    /// The lock that keeps a flow's attempts from being verified for longest.
+    func lock(of flow: String) -> SubjectLock? {
+        let count = flows.first { $0.flow == flow && $0.ownLimit != nil }
+        guard fraudLockEnds != nil else { return count.map(\.lock) ?? sharedLock }
+        return [fraudLock, count.map(\.lock) ?? sharedLock].compactMap(\.self).longest
+    }
+
+    /// Removes the locks that have ended, with their counts; call it before anything else.
+    mutating func advance(to time: LogTime) {
+        func hasEnded(_ lock: SubjectLock?) -> Bool { lock?.endsAt.map { $0 <= time } ?? false }
+        let isSharedOver = hasEnded(sharedLock)
+        if isSharedOver { oldFailures = 0 }
+        if hasEnded(fraudLock) { fraudLockEnds = nil }
+        for at in flows.indices
+        where flows[at].ownLimit == nil ? isSharedOver : hasEnded(flows[at].lock) {
+            flows[at].failures = 0
+        }
+    }
+
+    var view: SubjectView {
+        var view = SubjectView()
+        view.failures = flows.reduce(oldFailures) { $0 &+ $1.failures }
+        view.counts = flows.filter { $0.failures > 0 }
+        view.locks = ([fraudLock, sharedLock] + flows.map(\.lock)).compactMap(\.self)
+        view.newestAttempt = newestAttempt
+        return view
+    }
+
+    // MARK: Changes
+
+    private mutating func update(_ flow: String, _ change: (inout FlowCount) -> Void) {
+        let known = flows.firstIndex { $0.flow == flow }
+        var count = known.map { flows[$0] } ?? FlowCount(flow: flow)
+        change(&count)
+        if let known { flows.remove(at: known) }
+        guard count.ownLimit != nil || count.failures > 0 || !count.opens.isEmpty else { return }
+        flows.insert(count, at: known ?? flows.count)
+    }
+
+    /// Takes over the limits that an open carries.
+    mutating func adoptLimits(of open: OpenAttempt, flow: String, at time: LogTime) {
+        sharedLimit = open.guessLimit
+        if open.level >= .three { update(flow) { $0.ownLimit = open.flowLimits.guessLimit } }
+        advance(to: time)
+    }
+
+    /// Counts a new attempt, unless the window is full.
+    ///
+    /// - Returns: when the window has room again; `nil` if the attempt was counted.
+    mutating func countOpen(of flow: String, within window: FlowLimits.Window?, at time: LogTime)
+        -> LogTime?
+    {
+        guard let window else {
+            update(flow) { $0.opens = [] }
+            return nil
+        }
+        let recent = (flows.first { $0.flow == flow }?.opens ?? []).filter {
+            $0.advanced(bySeconds: window.seconds) > time
+        }
+        guard recent.count < window.count else {
+            return (recent.suffix(Int(window.count)).first ?? time).advanced(
+                bySeconds: window.seconds
+            )
+        }
+        update(flow) { $0.opens = recent + [time] }
+        return nil
+    }
+
+    /// `flow` is `nil` below level 3.
+    mutating func countFailure(in flow: String?, at time: LogTime) {
+        var isShared = true
+        if let flow {
+            update(flow) {
+                ($0.failures, $0.lastFailureAt) = (min($0.failures, .max - 1) + 1, time)
+                isShared = $0.ownLimit == nil
+            }
+        } else {
+            oldFailures = min(oldFailures, .max - 1) + 1
+        }
+        if isShared { lastFailureAt = time }
+    }
+
+    /// A success says nothing about the secrets of other flows (NIST SP 800-63B-4, 3.2.2).
+    mutating func countSuccess(in flow: String) {
+        if !flows.contains(where: { $0.flow == flow && $0.ownLimit != nil }) { oldFailures = 0 }
+        update(flow) { $0.failures = 0 }
+    }
+
+    mutating func lockForFraud(until end: LogTime) {
+        fraudLockEnds = max(end, fraudLockEnds ?? end)
+    }
+
+    mutating func unlock(by request: RequestID) {
+        (oldFailures, fraudLockEnds, lastUnlock) = (0, nil, request)
+        for flow in flows.map(\.flow) { update(flow) { $0.failures = 0 } }
+    }
+
+    // MARK: Coding
+
+    func encode(into bytes: inout [UInt8]) {
+        bytes.append(text: newestAttempt.text)
+        sharedLimit.encode(into: &bytes)
+        bytes.append(varint: UInt64(oldFailures))
+        bytes.append(varint: lastFailureAt.milliseconds)
+        bytes.append(optional: lastUnlock) { $0.append($1) }
+        // Without these, the record is one of level 2.
+        guard fraudLockEnds != nil || !flows.isEmpty else { return }
+        bytes.append(optional: fraudLockEnds) { $0.append(varint: $1.milliseconds) }
+        for count in flows {
+            bytes.append(text: count.flow)
+            bytes.append(optional: count.ownLimit) { $1.encode(into: &$0) }
+            bytes.append(varint: UInt64(count.failures))
+            bytes.append(varint: count.lastFailureAt.milliseconds)
+            bytes.append(varint: UInt64(count.opens.count))
+            for time in count.opens { bytes.append(varint: time.milliseconds) }
+        }
+    }
+
+    init(from reader: inout ByteReader) throws(CommandDecodeError) {
+        newestAttempt = try reader.attempt()
+        sharedLimit = try GuessLimit(from: &reader)
+        oldFailures = try reader.number("failures")
+        lastFailureAt = LogTime(milliseconds: try reader.varint())
+        lastUnlock = try reader.flag("unlock") ? try reader.request() : nil
+        guard reader.remaining > 0 else { return }
+        if try reader.flag("fraud lock") {
+            fraudLockEnds = LogTime(milliseconds: try reader.varint())
+        }
+        while reader.remaining > 0 {
+            var count = FlowCount(flow: try reader.text("flow"))
+            if try reader.flag("guess limit") { count.ownLimit = try GuessLimit(from: &reader) }
+            count.failures = try reader.number("failures")
+            count.lastFailureAt = LogTime(milliseconds: try reader.varint())
+            for _ in 0..<(try reader.count(ofAtLeast: 1)) {
+                count.opens.append(LogTime(milliseconds: try reader.varint()))
+            }
+            flows.append(count)
+        }
+    }
+}
+
+extension GuessLimit {
+    fileprivate func lock(_ cause: SubjectLock.Cause, failures count: UInt32, lastAt: LogTime)
+        -> SubjectLock?
+    {
+        guard failures > 0, count >= failures else { return nil }
+        return SubjectLock(
+            cause,
+            endsAt: lockSeconds > 0 ? lastAt.advanced(bySeconds: lockSeconds) : nil
+        )
+    }
+}
