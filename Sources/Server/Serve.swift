@@ -277,7 +277,7 @@ private func replicaConfiguration(
     replica.state.cacheBytes = configuration.state.cacheBytes
     replica.state.retention = configuration.state.retention
     replica.state.feedOrigin = randomNumber()
-    replica.state.webhooks = configuration.webhooks.map(\.name)
+    replica.state.webhooks = configuration.webhooks.map(\.stateName)
     var placement = PlacementSettings()
     placement.moves = configuration.movesLeader
     placement.stableFor = configuration.leaderStableFor

@@ -35,6 +35,7 @@ struct Attempt: Decodable, Sendable {
     var language: String?
     var variables: [String: String]?
     var outcome: Outcome?
+    var fraud_reported_at: String?
     var counts: Counts?
 
     var table: String {
@@ -52,6 +53,7 @@ struct Attempt: Decodable, Sendable {
             if !origin.isEmpty { rows.append(("from", origin.joined(separator: ", "))) }
             rows.append(("verified call", outcome.verified_call))
         }
+        rows.append(("fraud reported", fraud_reported_at))
         if let counts {
             rows.append(
                 (
@@ -121,6 +123,7 @@ package struct Timeline: Decodable, Sendable {
 extension Timeline.Entry {
     private static let entries = [
         "locked": "subject locked", "key_press": "asked for the code", "fraud": "reported fraud",
+        "ignored": "key ignored",
     ]
 
     fileprivate var notes: String {

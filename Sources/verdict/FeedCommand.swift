@@ -2,27 +2,48 @@ import Glibc
 import HTTP
 import Server
 
-/// Prints the feed, and moves to another node when one fails.
+/// Prints the feed or the alerts, and moves to another node when one fails.
 struct FeedCommand {
-    static let command = Command(
-        name: "feed",
-        summary: "print outcomes in the order in which they were decided",
-        details: """
-            Prints one line per outcome: sequence, time, state, flow and attempt. If a node fails, the next one
-            continues without a gap or a duplicate. Exits 1 if the cursor is refused or the feed's origin changes,
-            as it does after a restore, and 3 if no node responds. Once started, --follow outlasts an outage.
-            """,
-        options: [
-            .init(name: "--follow", help: "keep waiting for new outcomes"),
-            .init(name: "--after", value: "N", help: "start after this sequence number"),
-            .init(name: "--since", value: "TIME", help: "start at this RFC 3339 time"),
-            .init(name: "--limit", value: "N", help: "stop after this many outcomes"),
-            .init(name: "--json", help: "print one JSON object per line"),
-        ] + ClusterClient.options
-    ) { arguments throws(CommandFailure) in
-        var feed = try FeedCommand(arguments)
-        try feed.run()
-        return .done
+    static let all = [
+        command(
+            "feed",
+            of: "outcome",
+            summary: "print outcomes in the order in which they were decided",
+            columns: "state, flow, attempt and any reason"
+        ),
+        command(
+            "alerts",
+            of: "alert",
+            summary: "print fraud reports and locks in the order in which they happened",
+            columns: "type, flow, attempt and any reason"
+        ),
+    ]
+
+    /// `name` is the route's too.
+    private static func command(_ name: String, of item: String, summary: String, columns: String)
+        -> Command
+    {
+        Command(
+            name: name,
+            summary: summary,
+            details: """
+                Prints one line per \(item): sequence, time, \(columns).
+                If a node fails, the next one continues without a gap or a duplicate. Exits 1 if the cursor is refused or
+                the feed's origin changes, as it does after a restore, and 3 if no node responds. Once started, --follow
+                outlasts an outage.
+                """,
+            options: [
+                .init(name: "--follow", help: "keep waiting for new \(item)s"),
+                .init(name: "--after", value: "N", help: "start after this sequence number"),
+                .init(name: "--since", value: "TIME", help: "start at this RFC 3339 time"),
+                .init(name: "--limit", value: "N", help: "stop after this many \(item)s"),
+                .init(name: "--json", help: "print one JSON object per line"),
+            ] + ClusterClient.options
+        ) { arguments throws(CommandFailure) in
+            var feed = try FeedCommand(path: "/v1/\(name)", arguments)
+            try feed.run()
+            return .done
+        }
     }
 
     /// A node that is cut off has no news, so a follower asks the next one after this many seconds.
@@ -30,34 +51,41 @@ struct FeedCommand {
 
     private struct Page: Decodable { var items: [Item] }
 
+    /// An alert has `type` and `at`; an outcome has the other optional members.
     private struct Item: Decodable {
         var sequence: UInt64
+        var type: String?
         var attempt: String
         var flow: String
-        var state: String
-        var index: UInt64
-        var decided_at: String
-        var leaf: String
+        var state: String?
+        var reason: String?
+        var index: UInt64?
+        var decided_at: String?
+        var leaf: String?
+        var at: String?
 
         var line: String {
-            "\(sequence)  \(decided_at)  \(state.padded(to: 9))  \(flow)  \(attempt)"
+            let what = state?.padded(to: 9) ?? type
+            return ["\(sequence)", decided_at ?? at, what, flow, attempt, reason].compactMap(\.self)
+                .joined(separator: "  ")
         }
 
         var json: String {
             var json = JSONText()
+            func add(_ members: KeyValuePairs<String, String?>) {
+                for case (let name, let value?) in members { json.member(name, value) }
+            }
             json.beginObject()
             json.member("sequence", sequence)
-            json.member("attempt", attempt)
-            json.member("flow", flow)
-            json.member("state", state)
-            json.member("index", index)
-            json.member("decided_at", decided_at)
-            json.member("leaf", leaf)
+            add(["type": type, "attempt": attempt, "flow": flow, "state": state, "reason": reason])
+            if let index { json.member("index", index) }
+            add(["decided_at": decided_at, "leaf": leaf, "at": at])
             json.endObject()
             return String(decoding: json.bytes, as: UTF8.self)
         }
     }
 
+    private let path: String
     private let client: ClusterClient
     private let token: String
     private let follows: Bool
@@ -68,7 +96,8 @@ struct FeedCommand {
     private var origin: String?
     private var nodeIndex = 0
 
-    private init(_ arguments: Arguments) throws(CommandFailure) {
+    private init(path: String, _ arguments: Arguments) throws(CommandFailure) {
+        self.path = path
         follows = arguments.has("--follow")
         printsJSON = arguments.has("--json")
         remaining = try arguments.integer("--limit", 1...Int.max) ?? Int.max
@@ -104,7 +133,7 @@ struct FeedCommand {
 
     private mutating func read(limit: Int) throws(CommandFailure) -> [Item] {
         let wait = follows ? FeedCommand.waitSeconds : 0
-        let reply = try ask("/v1/feed?limit=\(limit)&wait=\(wait)\(cursor)", wait: wait)
+        let reply = try ask("\(path)?limit=\(limit)&wait=\(wait)\(cursor)", wait: wait)
         if let seen = reply.headers.first("verdict-feed-origin") {
             if let origin, origin != seen {
                 throw CommandFailure(

@@ -80,6 +80,7 @@ struct LocalCluster {
                       prompt: "Drücken Sie {approve_key}, um {amount} an {payee} zu zahlen, oder {fraud_key}, um Betrug zu melden.",
                       approved_prompt: "Danke. Die Zahlung ist freigegeben.",
                       fraud_prompt: "Danke. Die Zahlung ist gestoppt.",
+                      late_fraud_prompt: "Danke für Ihre Meldung. Die Zahlung war schon freigegeben. Bitte rufen Sie uns an.",
                       hold_prompt: "Bitte warten Sie einen Moment.",
                       other_call_prompt: "Dieser Anruf konnte nicht bestätigt werden.",
                       error_prompt: "Bitte versuchen Sie es später noch einmal.",

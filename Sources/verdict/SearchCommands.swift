@@ -22,14 +22,32 @@ enum SearchCommands {
     }
 
     private struct SubjectState: Decodable {
+        struct Lock: Decodable {
+            var reason: String
+            var flow: String?
+            var until: String?
+        }
         var subject: String
         var failures: UInt32
         var locked: Bool
         var locked_until: String?
+        // Release 0.2.0 sends none of these.
+        var locks: [Lock]?
+        var failures_by_flow: [String: UInt32]?
+        var audit_id: String?
 
         var table: String {
             let lock = locked ? "yes, until \(locked_until ?? "it is unlocked")" : "no"
-            return "subject   \(subject)\nfailures  \(failures)\nlocked    \(lock)"
+            let counts = (failures_by_flow ?? [:]).sorted(by: <).map { "  \($1) in \($0)" }
+            let causes = (locks ?? []).map {
+                "  for \($0.reason)\($0.flow.map { " in \($0)" } ?? ""), until \($0.until ?? "it is unlocked")"
+            }
+            let lines =
+                ["subject   \(subject)", "failures  \(failures)"] + counts + ["locked    \(lock)"]
+                + causes
+            return (lines + [audit_id.map { "audit ID  \($0)" }].compactMap(\.self)).joined(
+                separator: "\n"
+            )
         }
     }
 
@@ -64,7 +82,7 @@ enum SearchCommands {
     private static let show = Command(
         name: "subject show",
         operands: ["SUBJECT"],
-        summary: "show a subject's wrong codes in a row, and its lock",
+        summary: "show a subject's wrong codes in a row, and its locks",
         options: [.json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
         let path = "/v1/subjects/" + (try subject(arguments.operands[0], arguments))
@@ -76,7 +94,7 @@ enum SearchCommands {
     private static let unlock = Command(
         name: "subject unlock",
         operands: ["SUBJECT"],
-        summary: "end a subject's lock and reset its count of wrong codes",
+        summary: "end a subject's locks and reset its counts of wrong codes",
         options: [.json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
         let path = "/v1/subjects/" + (try subject(arguments.operands[0], arguments)) + "/unlock"

@@ -30,8 +30,9 @@ enum UpgradeCommands {
     ) { arguments throws(CommandFailure) in
         let client = try ClusterClient(arguments)
         let before = UpgradeSummary(try ask(client))
-        // Level 1 lacks the route.
-        guard let asked = before.nodes.first(where: { $0.supported_level ?? 0 > 1 }) else {
+        // A node activates its own level, so only the newest release can finish. Level 1 lacks the route.
+        let newest = max(2, before.nodes.compactMap(\.supported_level).max() ?? 0)
+        guard let asked = before.nodes.first(where: { $0.supported_level == newest }) else {
             throw CommandFailure(.no, "nothing was activated: \(before.laggards(below: 2))")
         }
         let reply = try client.post(

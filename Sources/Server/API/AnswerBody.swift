@@ -16,6 +16,9 @@ package enum AnswerBody {
         json.member("index", answer.index.number)
         json.key("next")
         write(answer.next, proof: proof, to: &json)
+        if answer.isFraud { json.member("reason", DigitsCheck.fraud.name) }
+        if answer.acknowledgesFraud { json.member("fraud_reported", true) }
+        // The Asterisk recipe expects it last.
         if let isVerified = answer.isCallVerified { json.member("call_verified", isVerified) }
         json.endObject()
         return json.bytes

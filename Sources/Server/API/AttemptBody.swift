@@ -45,10 +45,7 @@ package enum AttemptBody {
             for variable in view.variables { json.member(variable.name, variable.value) }
             json.endObject()
         }
-        if let outcome = view.outcome {
-            json.key("outcome")
-            write(outcome, to: &json)
-        }
+        writeResults(of: view, to: &json)
         json.key("counts")
         json.beginObject()
         json.member("callbacks", view.counts.callbacks)
@@ -68,11 +65,18 @@ package enum AttemptBody {
         json.member("state", view.state.name)
         json.member("terminal", true)
         json.member("details", false)
+        writeResults(of: view, to: &json)
+        json.endObject()
+    }
+
+    private static func writeResults(of view: AttemptView, to json: inout JSONText) {
         if let outcome = view.outcome {
             json.key("outcome")
             write(outcome, to: &json)
         }
-        json.endObject()
+        if let time = view.fraudReportedAt {
+            json.member("fraud_reported_at", milliseconds: time.milliseconds)
+        }
     }
 
     private static func write(_ outcome: Outcome, to json: inout JSONText) {

@@ -76,14 +76,23 @@ package struct BodyReader {
                 "language": body.language != nil, "variables": !body.variables.isEmpty,
             ]
             if let field = needs.first(where: \.value)?.key {
-                throw .upgradeNotFinished(field: field)
+                throw .upgradeNotFinished(.two, field: field)
             }
+        }
+        if definition.level < .three, configured.needsLevelThree {
+            throw .upgradeNotFinished(.three, field: "flow")
+        }
+        if configured.protections.requiresSubject, subject.isBlank {
+            throw .invalid(field: "subject", "is required by the flow")
         }
         // Prompts that were written before there were variables may have braces for other reasons.
         if isNewKind || !body.variables.isEmpty,
             let missing = PromptTemplate.variables(of: definition).first(where: { name in
                 !body.variables.contains {
-                    $0.name == name && !$0.value.utf8.allSatisfy { $0 <= 0x20 }
+                    // An older attempt's open may be repeated, and must pass again.
+                    $0.name == name
+                        && !(definition.level >= .three
+                            ? $0.value.isBlank : $0.value.utf8.allSatisfy { $0 <= 0x20 })
                 }
             })
         {
@@ -117,11 +126,10 @@ package struct BodyReader {
             open.salt = salt
             open.language = body.language
             open.variables = body.variables
-            if definition.kind == .approve {
-                open.fraudKey = definition.call.map {
-                    keys.digest(Array($0.fraudKey.utf8), of: attempt)
-                }
-            }
+            open.fraudKey = definition.fraudKey.map { keys.digest(Array($0.utf8), of: attempt) }
+            open.flowLimits = configured.protections.limits
+        } else {
+            open.origin.client = nil
         }
         return Opening(open: open, flow: definition)
     }

@@ -11,28 +11,36 @@ package struct ConfiguredFlow: Sendable {
     package var hasProof: Bool
     /// The same flow in other languages, each a definition of its own in the log.
     package var translations: [FlowDefinition]
+    package var protections: FlowProtections
 
     package init(
         definition: FlowDefinition,
         targets: [Target],
         hasProof: Bool = false,
-        translations: [FlowDefinition] = []
+        translations: [FlowDefinition] = [],
+        protections: FlowProtections = FlowProtections()
     ) {
         self.definition = definition
         self.targets = targets
         self.hasProof = hasProof
         self.translations = translations
+        self.protections = protections
     }
 
     /// The definition nearest to a language, without the settings that a level lacks.
     ///
     /// A language without a translation gets the flow's own, so that a customer's locale cannot stop a verification.
     func definition(in language: String?, at level: FeatureLevel) -> FlowDefinition {
-        guard definition.level <= level else {
-            var older = definition
-            older.call = nil
-            return older.withDigest
-        }
+        let nearest = level > .one ? definition(in: language) : definition
+        return nearest.level <= level ? nearest : nearest.reduced(to: level).withDigest
+    }
+
+    /// Whether it has a protection that an attempt of level 2 would silently go without.
+    var needsLevelThree: Bool {
+        protections.limits != FlowLimits() || definition.call?.speakHasFraudKey == true
+    }
+
+    private func definition(in language: String?) -> FlowDefinition {
         guard let language else { return definition }
         let all = [definition] + translations
         return all.first { $0.language.lowercased() == language.lowercased() }
@@ -42,6 +50,13 @@ package struct ConfiguredFlow: Sendable {
 }
 
 extension FlowDefinition {
+    /// Without the settings that an older level lacks; its digest is still to be set.
+    func reduced(to level: FeatureLevel) -> FlowDefinition {
+        var older = self
+        older.call = call?.reduced(to: level)
+        return older
+    }
+
     /// With the digest by which the log names it.
     var withDigest: FlowDefinition {
         var named = self

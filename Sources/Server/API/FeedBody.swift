@@ -7,12 +7,18 @@ extension FeedItem {
     func write(into json: inout JSONText) {
         json.beginObject()
         json.member("sequence", sequence)
+        if let alert { json.member("type", alert.name) }
         json.member("attempt", attempt.text)
         json.member("flow", flow)
-        json.member("state", state.name)
-        json.member("index", index.number)
-        json.member("decided_at", milliseconds: decidedAt.milliseconds)
-        json.member("leaf", Base64.string(leaf))
+        if alert == nil { json.member("state", state.name) }
+        if isFraud { json.member("reason", DigitsCheck.fraud.name) }
+        if alert == nil {
+            json.member("index", index.number)
+            json.member("decided_at", milliseconds: decidedAt.milliseconds)
+            json.member("leaf", Base64.string(leaf))
+        } else {
+            json.member("at", milliseconds: decidedAt.milliseconds)
+        }
         json.endObject()
     }
 }
@@ -22,12 +28,17 @@ extension FeedItem {
 /// It keeps the last result, because readers at the end of the feed all get the same items.
 struct FeedRenderer {
     private struct Rendered {
-        var first: UInt64?
-        var last: UInt64?
-        var bytes: [UInt8]
+        private let first: FeedItem?
+        private let last: UInt64?
+        let bytes: [UInt8]
 
+        init(_ items: [FeedItem], as bytes: [UInt8]) {
+            (first, last, self.bytes) = (items.first, items.last?.sequence, bytes)
+        }
+
+        /// Sequences alone would not tell an alert from an outcome.
         func shows(_ items: [FeedItem]) -> Bool {
-            first == items.first?.sequence && last == items.last?.sequence
+            first == items.first && last == items.last?.sequence
         }
     }
 
@@ -45,11 +56,7 @@ struct FeedRenderer {
         for item in items { item.write(into: &json) }
         json.endArray()
         json.endObject()
-        lastPage = Rendered(
-            first: items.first?.sequence,
-            last: items.last?.sequence,
-            bytes: json.bytes
-        )
+        lastPage = Rendered(items, as: json.bytes)
         return json.bytes
     }
 
@@ -64,11 +71,7 @@ struct FeedRenderer {
             bytes.append(contentsOf: json.bytes)
             bytes.append(contentsOf: "\n\n".utf8)
         }
-        lastEvents = Rendered(
-            first: items.first?.sequence,
-            last: items.last?.sequence,
-            bytes: bytes
-        )
+        lastEvents = Rendered(items, as: bytes)
         return bytes
     }
 }

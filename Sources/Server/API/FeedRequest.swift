@@ -2,7 +2,7 @@ internal import HTTP
 internal import Requests
 internal import Verification
 
-/// The parameters of `GET /v1/feed`.
+/// The parameters of `GET /v1/feed` and `GET /v1/alerts`.
 struct FeedRequest {
     static let eventStreamType = "text/event-stream"
     private static let names = [
@@ -17,7 +17,7 @@ struct FeedRequest {
     /// The parameter or header that holds the cursor.
     private(set) var cursorField: String
 
-    init(_ request: Request) throws(Problem) {
+    init(_ request: Request, for stream: FeedStream) throws(Problem) {
         let query = try FeedRequest.parameters(of: request)
         func number(_ name: String, _ range: ClosedRange<UInt64> = 0...UInt64.max)
             throws(Problem) -> UInt64?
@@ -26,6 +26,7 @@ struct FeedRequest {
             return try wholeNumber(text, in: range, field: name)
         }
         range = FeedRange(
+            stream,
             after: try number("after"),
             limit: Int(try number("limit", 1...1000) ?? 100)
         )

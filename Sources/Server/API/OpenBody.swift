@@ -101,3 +101,18 @@ package enum BodyLimits {
             }
     }
 }
+
+extension String {
+    /// Whether a voice would say nothing for it, and a screen show nothing.
+    var isBlank: Bool {
+        let brailleBlank: Unicode.Scalar = "\u{2800}"
+        return unicodeScalars.allSatisfy {
+            switch $0.properties.generalCategory {
+            case .control, .format, .spaceSeparator, .lineSeparator, .paragraphSeparator,
+                .nonspacingMark, .enclosingMark, .privateUse:
+                true
+            default: $0.properties.isDefaultIgnorableCodePoint || $0 == brailleBlank
+            }
+        }
+    }
+}

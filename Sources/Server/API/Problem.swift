@@ -30,6 +30,8 @@ package struct Problem: Error, Hashable, Sendable {
     package var retryAfter: UInt32?
     /// The bound that was reached.
     package var limit: Int?
+    /// When a lock ends, in milliseconds since the Unix epoch.
+    package var lockedUntil: UInt64?
     /// The sequence of the first feed item that is not forgotten.
     package var oldest: UInt64?
     /// Headers that the status asks for besides `Retry-After`.
@@ -65,6 +67,7 @@ package struct Problem: Error, Hashable, Sendable {
             json.endArray()
         }
         if let limit { json.member("limit", limit) }
+        if let lockedUntil { json.member("locked_until", milliseconds: lockedUntil) }
         if let oldest { json.member("oldest", oldest) }
         if let leader { json.member("leader", leader) }
         if let retryAfter { json.member("retry_after", retryAfter) }

@@ -21,6 +21,8 @@ extension Problem.Kind {
     static let cursorForgotten = Self("cursor-forgotten", 410, "The cursor is too old")
     static let tooOld = Self("too-old", 410, "The ID is too old")
     static let subjectLocked = Self("subject-locked", 429, "The subject is locked")
+    static let attemptLimit = Self("attempt-limit", 429, "Too many attempts for this subject")
+    static let callInUse = Self("call-in-use", 409, "The call belongs to another attempt")
     static let notWaiting = Self("not-waiting", 409, "The node does not wait to be let in")
     static let otherNode = Self("other-node", 409, "Another node has to be asked")
     static let stateNeeded = Self("state-needed", 409, "This node's state is needed")
@@ -72,7 +74,8 @@ extension Problem.Kind {
         diskStalled, quarantined, notAdmitted, flowNotReady, tooManyAttempts, tooManyFlows,
         diskFull, intakeFull, unknownBackup, noBackupNow, notHandedOver, stateNeeded, malformed,
         upgradeNotFinished, upgradeRefused, noSigningKey, subjectLocked, notDecided, noEvidence,
-        unknownMember, memberRefused, memberUnreachable, changePending, notCaughtUp,
+        unknownMember, memberRefused, memberUnreachable, changePending, notCaughtUp, attemptLimit,
+        callInUse,
     ]
 }
 
@@ -193,10 +196,13 @@ extension Problem {
         )
     }
 
-    static func tooManyWaiting(limit: Int) -> Problem {
+    static func tooManyWaiting(limit: Int, isShare: Bool) -> Problem {
         var problem = overloaded(retryAfter: 1)
         problem.detail =
-            "the node has reached its limit of waiting requests and streams; try another node, or raise limits.waiting_requests"
+            (isShare
+                ? "a client that is limited to flows may take only half of the free places for waiting requests"
+                : "the node has reached its limit of waiting requests and streams")
+            + "; try another node, or raise limits.waiting_requests"
         problem.limit = limit
         return problem
     }
@@ -333,10 +339,10 @@ extension Problem {
         busy(.noBackupNow, "\(reason); try another node", 5, leader: nil)
     }
 
-    package static func upgradeNotFinished(field: String?) -> Problem {
+    package static func upgradeNotFinished(_ level: FeatureLevel, field: String?) -> Problem {
         var problem = Problem(
             .upgradeNotFinished,
-            "this needs feature level 2; upgrade every node, then run verdict upgrade finish"
+            "this needs feature level \(level); upgrade every node, then run verdict upgrade finish"
         )
         problem.field = field
         return problem
@@ -413,7 +419,9 @@ extension Problem {
     }
 
     /// A command that stands in the log but was not carried out.
-    package init(_ refusal: Refusal) {
+    ///
+    /// `time` is the log's, from which the wait for a limit is counted.
+    package init(_ refusal: Refusal, at time: LogTime = LogTime(milliseconds: 0)) {
         switch refusal {
         case .unknownAttempt: self = .unknownAttempt
         case .unknownFlow:
@@ -443,11 +451,14 @@ extension Problem {
                 .detailsRemoved,
                 "the attempt's details were removed after the retention period; read its outcome with GET"
             )
-        case .subjectLocked:
+        case .subjectLocked(let lock): self.init(lock, at: time)
+        case .attemptLimit(let window, let end): self.init(window, endingAt: end, at: time)
+        case .callInUse:
             self.init(
-                .subjectLocked,
-                "the subject has had too many wrong codes in a row; an operator can unlock it"
+                .callInUse,
+                "an open attempt of another client and flow has named this call; wait for its outcome, or leave call out"
             )
+            field = "call"
         case .tooOld:
             self.init(
                 .tooOld,

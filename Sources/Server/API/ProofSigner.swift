@@ -77,6 +77,9 @@ package struct ProofSigner {
         claims.member("attempt", answer.attempt.text)
         if let call = proof.call { claims.member("call", call) }
         claims.member("state", answer.state.name)
+        if answer.isFraud { claims.member("reason", DigitsCheck.fraud.name) }
+        if let flow = proof.flow { claims.member("flow", flow) }
+        if let binding = proof.binding { claims.member("binding", binding) }
         claims.member("iat", proof.issuedAt.milliseconds / 1000)
         claims.member("exp", proof.expiresAt.milliseconds / 1000)
         claims.endObject()

@@ -18,6 +18,7 @@ package enum Route: Hashable, Sendable {
     case checkpointKeys
     case consistency
     case feed
+    case alerts
     case findAttempts
     /// The subject is as the path has it, still percent-encoded.
     case showSubject(String)
@@ -82,6 +83,7 @@ package enum Route: Hashable, Sendable {
         case .checkpointKeys: .checkpointKeys
         case .consistency: .consistency
         case .feed: .feed
+        case .alerts: .alerts
         case .findAttempts: .findAttempts
         case .showSubject: .showSubject
         case .unlockSubject: .unlockSubject
@@ -120,7 +122,7 @@ package enum Route: Hashable, Sendable {
 /// The rows of the API's table; also the label `route` of the metrics.
 package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case openAttempt, showAttempt, callback, platformCallback, timeline
-    case inboundCallback, feed, findAttempts, showSubject, unlockSubject
+    case inboundCallback, feed, alerts, findAttempts, showSubject, unlockSubject
     case evidence, checkpoint, checkpointKeys, consistency
     case webhooks, replayWebhook, pauseWebhook, resumeWebhook, discardDeadLetters
     case cluster, handOver, readmit, rebuild, finishUpgrade, proofKeys
@@ -141,6 +143,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .checkpointKeys: "checkpoint_keys"
         case .consistency: "consistency"
         case .feed: "feed"
+        case .alerts: "alerts"
         case .findAttempts: "find_attempts"
         case .showSubject: "show_subject"
         case .unlockSubject: "unlock_subject"
@@ -186,7 +189,8 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .endBackup, .removeMember: ["DELETE"]
         case .platformCallback, .inboundCallback: ["GET", "POST"]
         case .showAttempt, .timeline, .cluster, .showBackup, .backupFile, .backupLog, .livez,
-            .readyz, .routez, .metrics, .proofKeys, .feed, .findAttempts, .showSubject, .webhooks,
+            .readyz, .routez, .metrics, .proofKeys, .feed, .alerts, .findAttempts, .showSubject,
+            .webhooks,
             .console, .consoleFile, .evidence, .checkpoint, .checkpointKeys, .consistency, .members:
             ["GET"]
         }
@@ -204,6 +208,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .checkpointKeys: "/v1/checkpoint/keys"
         case .consistency: "/v1/checkpoint/consistency"
         case .feed: "/v1/feed"
+        case .alerts: "/v1/alerts"
         case .findAttempts: "/v1/attempts"
         case .showSubject: "/v1/subjects/{subject}"
         case .unlockSubject: "/v1/subjects/{subject}/unlock"
@@ -242,7 +247,8 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .openAttempt: [.open]
         // The body's event says which.
         case .callback: [.report, .decide]
-        case .showAttempt, .timeline, .cluster, .feed, .findAttempts, .showSubject, .webhooks,
+        case .showAttempt, .timeline, .cluster, .feed, .alerts, .findAttempts, .showSubject,
+            .webhooks,
             .evidence, .checkpoint, .consistency, .members:
             [.read]
         case .handOver, .readmit, .rebuild, .beginBackup, .showBackup, .endBackup, .backupFile,
@@ -259,7 +265,8 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     /// Whether a request may limit how long it is held.
     var takesHoldLimit: Bool {
         switch self {
-        case .openAttempt, .callback, .showAttempt, .timeline, .feed, .findAttempts, .showSubject,
+        case .openAttempt, .callback, .showAttempt, .timeline, .feed, .alerts, .findAttempts,
+            .showSubject,
             .evidence, .checkpoint, .consistency:
             true
         default: false
@@ -355,6 +362,8 @@ extension Route {
             default: return .unknown
             }
         case "feed" where rest.isEmpty && !path.hasSuffixSlash: return fixed(.feed, method, .get)
+        case "alerts" where rest.isEmpty && !path.hasSuffixSlash:
+            return fixed(.alerts, method, .get)
         case "subjects" where !rest.isEmpty && !path.hasSuffixSlash:
             let subject = String(nextSegment(of: &rest))
             if rest.isEmpty { return fixed(.showSubject(subject), method, .get) }

@@ -1,4 +1,5 @@
 import HTTP
+import Providers
 import Verification
 
 /// A subject in URLs and in responses.
@@ -27,7 +28,7 @@ enum Subject {
         return text
     }
 
-    static func body(_ subject: String, _ view: SubjectView) -> [UInt8] {
+    static func body(_ subject: String, _ view: SubjectView, keys: AttemptKeys) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
         json.member("subject", subject)
@@ -36,7 +37,62 @@ enum Subject {
         if let end = view.lockedUntil {
             json.member("locked_until", milliseconds: end.milliseconds)
         }
+        json.key("locks")
+        json.beginArray()
+        for lock in view.locks { write(lock, to: &json) }
+        json.endArray()
+        json.key("failures_by_flow")
+        json.beginObject()
+        for (flow, count) in view.flowFailures { json.member(flow, count) }
+        json.endObject()
+        json.member("audit_id", keys.auditID(ofSubject: subject))
         json.endObject()
         return json.bytes
+    }
+
+    private static func write(_ lock: SubjectLock, to json: inout JSONText) {
+        json.beginObject()
+        json.member("reason", lock.cause == .fraud ? DigitsCheck.fraud.name : "failures")
+        if case .failures(let flow) = lock.cause { json.member("flow", flow) }
+        if let end = lock.endsAt { json.member("until", milliseconds: end.milliseconds) }
+        json.endObject()
+    }
+}
+
+/// Refused opens name the limit, and when it ends.
+extension Problem {
+    init(_ lock: SubjectLock, at time: LogTime) {
+        let cause =
+            switch lock.cause {
+            case .sharedFailures: "has had too many wrong codes in a row (subjects.max_failures)"
+            case .failures(let flow):
+                "has had too many wrong codes in a row (flows.\(flow).max_failures)"
+            case .fraud: "is locked after a fraud report (fraud_lock_seconds)"
+            }
+        let end = lock.endsAt.map {
+            "the lock ends at \(RFC3339.string(milliseconds: $0.milliseconds)), or"
+        }
+        self.init(
+            .subjectLocked,
+            "the subject \(cause); \(end ?? "the lock ends only") when an operator unlocks it"
+        )
+        lockedUntil = lock.endsAt?.milliseconds
+        retryAfter = lock.endsAt?.seconds(after: time)
+    }
+
+    init(_ window: FlowLimits.Window, endingAt end: LogTime, at time: LogTime) {
+        self.init(
+            .attemptLimit,
+            "the flow's max_attempts allows a subject \(window.count) attempts in \(window.seconds) seconds; "
+                + "the next one can be opened at \(RFC3339.string(milliseconds: end.milliseconds))"
+        )
+        (limit, retryAfter) = (Int(window.count), end.seconds(after: time))
+    }
+}
+
+extension LogTime {
+    /// Rounded up, and at least 1.
+    fileprivate func seconds(after time: LogTime) -> UInt32 {
+        max(1, UInt32(clamping: (milliseconds - min(milliseconds, time.milliseconds) + 999) / 1000))
     }
 }

@@ -29,17 +29,21 @@ extension NodeConfiguration {
         if guessLimit.lockSeconds != NodeConfiguration.defaultGuessLimit.lockSeconds {
             values["subjects.lock_seconds"] = ["\(guessLimit.lockSeconds)"]
         }
+        func levelTwo(_ flow: FlowDefinition) -> String {
+            Hex.string(flow.reduced(to: .two).canonicalBytes)
+        }
         for flow in flows {
             values["flows.\(flow.name)"] =
-                [Hex.string(flow.definition.canonicalBytes), "\(flow.hasProof)"]
+                [levelTwo(flow.definition), "\(flow.hasProof)"]
                 + flow.targets.map { "\($0.state.rawValue) \($0.url)" }
-                + flow.translations.map { Hex.string($0.canonicalBytes) }
+                + flow.translations.map(levelTwo) + flow.newerSettings + flow.protections.canonical
         }
         for webhook in webhooks {
-            values["webhooks.\(webhook.name)"] = [
-                "\(webhook.states.map(\.rawValue).sorted())", "\(webhook.retrySchedule)",
-                "\(webhook.timeoutSeconds)", "\(webhook.authority != nil)",
-            ]
+            values["webhooks.\(webhook.name)"] =
+                [
+                    "\(webhook.states.map(\.rawValue).sorted())", "\(webhook.retrySchedule)",
+                    "\(webhook.timeoutSeconds)", "\(webhook.authority != nil)",
+                ] + (webhook.stream == .outcomes ? [] : [webhook.stream.rawValue])
         }
         return values.mapValues { shortened(SHA256.hash(of: Array(joined($0).utf8))) }
     }

@@ -5,14 +5,22 @@ import Verification
 extension FlowSettings {
     /// Reads the voice and the prompts for `language` from a flow, or from an entry of its `languages`.
     mutating func readPrompts(_ fields: FieldReader) {
-        let standard = FlowSettings(name: name, kind: kind)
+        var standard = FlowSettings(name: name, kind: kind)
+        if call?.speakHasFraudKey == true {
+            standard.prompt += " Press {fraud_key} if you did not ask for it."
+            standard.retryPrompt = standard.prompt
+            newerSettings.append("fraud_key")
+        }
+        if fields.has(Prompt.lateFraud.setting) {
+            newerSettings.append(fields.text(Prompt.lateFraud.setting))
+        }
         prompt = fields.string("prompt", default: standard.prompt, problem: problem(in: .first))
         retryPrompt = fields.string(
             "retry_prompt",
             default: standard.retryPrompt,
             problem: problem(in: .retry)
         )
-        var settings = call ?? CallSettings(speech: levelOneDefinition.speech)
+        var settings = call ?? CallSettings(level: .newest, speech: levelOneDefinition.speech)
         let (voice, voices) = FlowSettings.readVoices(fields)
         settings.voices = voices
         for occasion in Prompt.allCases {
@@ -29,6 +37,10 @@ extension FlowSettings {
             isChecked ? nil : problem(in: occasion)($0)
         }
         guard text.isEmpty else { return own(text) }
+        // The flow's own words are better than English ones.
+        if occasion == .lateFraud, fields.has(Prompt.fraud.setting) {
+            return own(fields.text(Prompt.fraud.setting))
+        }
         let asksAgain = occasion == .retry || occasion == .incomplete
         // A caller who has pressed another key hears the request again.
         if asksAgain, kind == .approve { return own(prompt) }
@@ -39,7 +51,7 @@ extension FlowSettings {
         guard LanguageTag.primary(language) != "en" else { return own(standard) }
         // Asking again in the caller's language is better than explaining in English.
         let repeatsPrompt = asksAgain && fields.has("prompt")
-        if occasion.isHeard(in: kind) {
+        if occasion.isHeard(in: kind) || occasion == .fraud && call?.speakHasFraudKey == true {
             fields.document.warn(
                 fields.path.appending(occasion.setting),
                 "has no translation for \(language); callers hear "
@@ -102,6 +114,7 @@ extension Prompt {
         case .code: "code_prompt"
         case .approved: "approved_prompt"
         case .fraud: "fraud_prompt"
+        case .lateFraud: "late_fraud_prompt"
         }
     }
 
@@ -112,6 +125,8 @@ extension Prompt {
         case .incomplete: kind == .code
         case .code: kind == .speak
         case .approved, .fraud: kind == .approve
+        // Its default is `fraud_prompt`, which gets the warning.
+        case .lateFraud: false
         }
     }
 }

@@ -31,6 +31,9 @@ package struct FlowSettings: Hashable, Sendable {
     package var call: CallSettings?
     /// The definitions for other languages; their digests are still to be set.
     package var translations: [FlowDefinition] = []
+    package var protections = FlowProtections()
+    /// The settings of level 3 that the definitions hold and the configuration sets, for fingerprints.
+    var newerSettings: [String] = []
 
     package init(name: String, kind: FlowKind) {
         self.name = name
@@ -54,7 +57,7 @@ package struct FlowSettings: Hashable, Sendable {
     /// What goes into the log; its digest is still to be set.
     package var definition: FlowDefinition {
         var definition = levelOneDefinition
-        definition.call = call ?? CallSettings(speech: definition.speech)
+        definition.call = call ?? CallSettings(level: .newest, speech: definition.speech)
         return definition
     }
 
@@ -76,12 +79,16 @@ package struct FlowSettings: Hashable, Sendable {
 
 extension FlowSettings {
     /// Reads the `flows` of a configuration, sorted by name.
-    static func read(_ flows: FieldReader, allowing targets: TargetAllowList) -> [FlowSettings] {
+    static func read(
+        _ flows: FieldReader,
+        allowing targets: TargetAllowList,
+        guessLimit: GuessLimit
+    ) -> [FlowSettings] {
         flows.names.map { name in
             if !isName(name) {
                 flows.report(name, "a flow's name must be 1–64 of A-Z a-z 0-9 . _ : -")
             }
-            return read(flows.object(name), name: name, allowing: targets)
+            return read(flows.object(name), name: name, allowing: targets, guessLimit: guessLimit)
         }
     }
 
@@ -92,7 +99,8 @@ extension FlowSettings {
     private static func read(
         _ fields: FieldReader,
         name: String,
-        allowing allowed: TargetAllowList
+        allowing allowed: TargetAllowList,
+        guessLimit: GuessLimit
     ) -> FlowSettings {
         var flow = FlowSettings(
             name: name,
@@ -110,7 +118,14 @@ extension FlowSettings {
         flow.hasProof = fields.flag("proof", default: false)
         flow.call = readCallSettings(fields, kind: flow.kind)
         flow.readPrompts(fields)
-        flow.translations = readTranslations(fields.object("languages"), of: flow)
+        flow.readTranslations(fields.object("languages"))
+        flow.protections = FlowProtections(reading: fields, shared: guessLimit)
+        if flow.protections.limits.fraudLockSeconds > 0, flow.definition.fraudKey == nil {
+            fields.document.warn(
+                fields.path.appending("fraud_lock_seconds"),
+                "has no effect, since the flow has no fraud_key"
+            )
+        }
 
         let targets = fields.object("targets")
         for stateName in targets.names {
@@ -130,33 +145,47 @@ extension FlowSettings {
         return flow
     }
 
-    private static func readTranslations(_ languages: FieldReader, of flow: FlowSettings)
-        -> [FlowDefinition]
-    {
-        var known = [flow.language.lowercased()]
-        return languages.names.map { language in
-            if let problem = languageProblem(language) { languages.report(language, problem) }
+    private mutating func readTranslations(_ languages: FieldReader) {
+        var known = [language.lowercased()]
+        for language in languages.names {
+            if let problem = Self.languageProblem(language) { languages.report(language, problem) }
             if known.contains(language.lowercased()) {
                 languages.report(language, "is a language that the flow already has")
             }
             known.append(language.lowercased())
-            var translated = flow
+            var translated = self
             translated.language = language
             let prompts = languages.object(language)
             if !prompts.has("prompt") { prompts.report("prompt", "is required") }
             translated.readPrompts(prompts)
             prompts.close()
-            // A caller must not approve an amount that only the other languages state.
-            if Set(PromptTemplate.variables(of: translated.definition))
-                != Set(PromptTemplate.variables(of: flow.definition))
-            {
-                languages.document.warn(
-                    prompts.path,
-                    "uses other {variables} than the flow's own prompts"
-                )
+            if let problem = variablesProblem(of: translated.definition) {
+                languages.document.warn(prompts.path, problem)
             }
-            return translated.definition
+            translations.append(translated.definition)
+            newerSettings = translated.newerSettings
         }
+    }
+
+    /// A caller must not approve an amount that only the other languages, or only other prompts, state.
+    private func variablesProblem(of translation: FlowDefinition) -> String? {
+        func names(in one: FlowDefinition, notIn other: FlowDefinition, _ prompts: [Prompt])
+            -> [String]
+        {
+            Set(PromptTemplate.variables(of: one, in: prompts))
+                .subtracting(PromptTemplate.variables(of: other, in: prompts)).map { "{\($0)}" }
+        }
+        let missing = Set(
+            [[.first], Prompt.allCases].flatMap { names(in: definition, notIn: translation, $0) }
+        )
+        let extra = Set(
+            [[.first], Prompt.allCases].flatMap { names(in: translation, notIn: definition, $0) }
+        )
+        let findings = [("leaves out", missing), ("adds", extra)].filter { !$1.isEmpty }
+            .map { "\($0) \($1.sorted().joined(separator: ", "))" }
+        return findings.isEmpty
+            ? nil
+            : "uses other {variables} than the flow's own prompts: it \(findings.joined(separator: " and "))"
     }
 
     private static func languageProblem(_ text: String) -> String? {
@@ -168,7 +197,7 @@ extension FlowSettings {
     }
 
     private static func readCallSettings(_ fields: FieldReader, kind: FlowKind) -> CallSettings {
-        var call = CallSettings { _ in Speech("") }
+        var call = CallSettings(level: .newest) { _ in Speech("") }
         call.timeoutSeconds = UInt8(
             fields.integer("timeout", 1...120, default: Int(call.timeoutSeconds))
         )
@@ -185,6 +214,14 @@ extension FlowSettings {
         call.proofSeconds = UInt32(
             fields.integer("proof_expires_in", 10...86_400, default: Int(call.proofSeconds))
         )
+        if kind == .speak {
+            call.speakHasFraudKey = fields.has("fraud_key")
+            call.fraudKey = fields.string("fraud_key", default: call.fraudKey) {
+                keyProblem($0)
+                    ?? ($0 == "1"
+                        ? "must not be 1, which the default prompts name for the code" : nil)
+            }
+        }
         guard kind == .approve else { return call }
         call.approveKey = fields.string(
             "approve_key",

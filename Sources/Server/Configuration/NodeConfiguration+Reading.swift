@@ -44,7 +44,14 @@ extension NodeConfiguration {
                 ? "must be a URL such as https://bank.example/ivr/, without a query" : nil
         }
         allowedTargets = TargetAllowList(prefixes.compactMap { .init($0.text) })
-        flows = FlowSettings.read(fields.object("flows"), allowing: allowedTargets)
+        let subjects = fields.object("subjects")
+        guessLimit = GuessLimit(reading: subjects, default: NodeConfiguration.defaultGuessLimit)
+        subjects.close()
+        flows = FlowSettings.read(
+            fields.object("flows"),
+            allowing: allowedTargets,
+            guessLimit: guessLimit
+        )
         if !flows.contains(where: { $0.name == FlowSettings.unnamed }) {
             flows.append(FlowSettings(name: FlowSettings.unnamed, kind: .code))
             flows.sort { $0.name < $1.name }
@@ -55,7 +62,6 @@ extension NodeConfiguration {
         limits = Limits(reading: fields.object("limits"))
         log = Log(reading: fields.object("log"))
         state = State(reading: fields.object("state"))
-        guessLimit = GuessLimit(reading: fields.object("subjects"))
         let journal = fields.object("journal")
         journalSegmentBytes = journal.integer("segment_mib", 1...1024, default: 64) * 1024 * 1024
         journalReserveBytes =
@@ -260,20 +266,6 @@ extension NodeConfiguration.State {
             default: checkpointAttempts
         )
         cacheBytes = fields.integer("cache_mib", 0...1_048_576, default: 128) * 1024 * 1024
-        fields.close()
-    }
-}
-
-extension GuessLimit {
-    fileprivate init(reading fields: FieldReader) {
-        let usual = NodeConfiguration.defaultGuessLimit
-        let failures = fields.integer("max_failures", 0...1_000_000, default: Int(usual.failures))
-        let seconds = fields.integer(
-            "lock_seconds",
-            0...31_536_000,
-            default: Int(usual.lockSeconds)
-        )
-        self.init(failures: UInt32(failures), lockSeconds: UInt32(seconds))
         fields.close()
     }
 }

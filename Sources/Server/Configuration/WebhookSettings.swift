@@ -15,12 +15,16 @@ package struct WebhookSettings: Sendable {
     package let origin: WebOrigin
     /// Path and query, either of which may hold a token.
     package let target: String
+    package let stream: FeedStream
     package let states: Set<AttemptState>
     /// Seconds before each retry.
     package let retrySchedule: [UInt32]
     /// The PEM file of the authorities to trust; nil for the system's.
     package let authority: String?
     package let timeoutSeconds: Int
+
+    /// The name under which the replicated state has its progress.
+    var stateName: String { stream.webhookState(of: name) }
 
     /// Sorted by name.
     static func read(_ section: FieldReader) -> [WebhookSettings] {
@@ -51,6 +55,17 @@ package struct WebhookSettings: Sendable {
         }.map(\.text)
         if fields.count(of: "states") == 0 {
             fields.report("states", "must name a state; leave it out to send all outcomes")
+        }
+        stream = fields.choice(
+            "stream",
+            ["outcomes": .outcomes, "alerts": .alerts],
+            default: FeedStream.outcomes
+        )
+        if stream == .alerts, fields.has("states") {
+            fields.report(
+                "states",
+                "selects outcomes, so it cannot be combined with the stream alerts"
+            )
         }
         let schedule = Self.schedule(in: fields)
         let authority = fields.string("ca", default: "", problem: pathProblem)

@@ -4,7 +4,7 @@ import Replica
 import Requests
 import Verification
 
-/// `GET /v1/feed`: pages, long polls and server-sent events.
+/// `GET /v1/feed` and `GET /v1/alerts`: pages, long polls and server-sent events.
 extension NodeLoop {
     /// Carries the origin also where the body does not: on streams and on refused cursors.
     private static let originHeader = "Verdict-Feed-Origin"
@@ -16,8 +16,8 @@ extension NodeLoop {
         replica.machine.feed.originText(cluster: configuration.cluster)
     }
 
-    func serveFeed(_ request: Request, _ exchange: Exchange) throws(Problem) {
-        let feed = try FeedRequest(request)
+    func serveFeed(_ stream: FeedStream, _ request: Request, _ exchange: Exchange) throws(Problem) {
+        let feed = try FeedRequest(request, for: stream)
         exchange.allowWait(feed.wait)
         try readPage(feed, request, exchange, isCurrent: false)
     }
@@ -37,7 +37,7 @@ extension NodeLoop {
                     try beginStream(feed.range, items, next: next, request, exchange)
                 } else if items.isEmpty, mayWait(exchange) {
                     try admitReader(.page(feed), request, exchange)
-                    wakeReader(of: exchange, atItem: next)
+                    wakeReader(of: exchange, atItem: next, of: feed.range.stream)
                 } else {
                     let origin = feedOrigin
                     var response = json(readers.renderer.page(items, origin: origin))
@@ -65,8 +65,13 @@ extension NodeLoop {
         return refusal
     }
 
-    private func wakeReader(of exchange: Exchange, atItem sequence: UInt64) {
-        readers.wake(exchange.context, atItem: sequence, of: replica.machine.feed.count)
+    private func wakeReader(of exchange: Exchange, atItem sequence: UInt64, of stream: FeedStream) {
+        readers.wake(
+            exchange.context,
+            atItem: sequence,
+            of: stream,
+            count: replica.machine.feed(stream).count
+        )
     }
 
     // MARK: Streams
@@ -80,7 +85,7 @@ extension NodeLoop {
     ) throws(Problem) {
         if request.method != .head { try admitReader(.stream(range), request, exchange) }
         let time = now.nanoseconds(since: exchange.startedAt)
-        metrics.answered(.feed, status: 200, nanoseconds: time)
+        metrics.answered(exchange.route?.kind ?? .feed, status: 200, nanoseconds: time)
         http.beginStream(
             to: exchange.context,
             headers: [
@@ -94,7 +99,7 @@ extension NodeLoop {
         }
         // Some proxies and clients pass the head on only with the first bytes of the body.
         exchange.waitsUntil = now
-        send(items, next: next, exchange)
+        send(items, next: next, of: range.stream, exchange)
     }
 
     func continueStream(_ range: FeedRange, _ exchange: Exchange) throws(Problem) {
@@ -106,13 +111,20 @@ extension NodeLoop {
             guard case .feed(let items, let next) = reply,
                 !items.isEmpty || !replica.isWithoutQuorum(at: now)
             else { return endStream(exchange) }
-            send(items, next: next, exchange)
+            send(items, next: next, of: range.stream, exchange)
         }
     }
 
-    private func send(_ items: [FeedItem], next: UInt64, _ exchange: Exchange) {
+    private func send(
+        _ items: [FeedItem],
+        next: UInt64,
+        of stream: FeedStream,
+        _ exchange: Exchange
+    ) {
         if let last = items.last, let reader = readers[exchange.context] {
-            reader.kind = .stream(FeedRange(after: last.sequence, limit: FeedRequest.streamBatch))
+            reader.kind = .stream(
+                FeedRange(stream, after: last.sequence, limit: FeedRequest.streamBatch)
+            )
         }
         if !items.isEmpty || !mayWait(exchange) {
             let bytes =
@@ -120,7 +132,7 @@ extension NodeLoop {
             http.write(bytes, toStream: exchange.context)
             exchange.waitsUntil = now.advanced(by: NodeLoop.keepAliveInterval)
         }
-        wakeReader(of: exchange, atItem: next)
+        wakeReader(of: exchange, atItem: next, of: stream)
     }
 
     func endStream(_ exchange: Exchange) {

@@ -56,21 +56,21 @@ extension NodeLoop {
         if received.isIgnored, let acknowledgement = exchange.acknowledgement {
             return answer(exchange, acknowledgement)
         }
-        // A call that can move does not wait for a quorum, so a miss in the local state proves nothing.
-        let isLocal = shouldMove(exchange)
+        if let attempt = received.failedAttempt {
+            return serveInbound(name, attempt, request, exchange)
+        }
+        // Without a quorum, the call may belong to an attempt that this node does not know yet.
+        guard !shouldMove(exchange) else { return holdOn(exchange) }
         // A poll may wait once more, and both waits must fit the platform's timeout.
         let maxHold = received.wantsDocument ? provider.traits.maxHold / 4 : provider.traits.maxHold
-        run(.attemptOfCall(received.call), isCurrent: isLocal, maxHold: maxHold, exchange) {
+        let query = Query.attemptOfCall(received.call, mayBeStale: !received.wantsDocument)
+        run(query, maxHold: maxHold, exchange) {
             [unowned self] reply, exchange in
             switch reply {
-            case .attemptOfCall(let attempt?):
-                exchange.platformAttempt = attempt
-                needsTurn = true
-                serve(.inboundCallback(provider: name), request, exchange)
+            case .attemptOfCall(let attempt?): serveInbound(name, attempt, request, exchange)
             case .unavailable(.notServing) where replica.quarantine != nil && !replica.isRebuilding:
                 answer(exchange, problem(reply).response)
             case .unavailable(let reason): holdOn(exchange, else: reason)
-            case _ where isLocal: holdOn(exchange)
             case .attemptOfCall(nil) where !received.isAuthentic:
                 // Whoever has no token must not learn which calls exist.
                 answer(exchange, denySignature(.urlTokenMismatch, of: name, exchange).response)
@@ -78,6 +78,17 @@ extension NodeLoop {
             default: answer(exchange, problem(reply).response)
             }
         }
+    }
+
+    private func serveInbound(
+        _ name: String,
+        _ attempt: AttemptID,
+        _ request: Request,
+        _ exchange: Exchange
+    ) {
+        exchange.platformAttempt = attempt
+        needsTurn = true
+        serve(.inboundCallback(provider: name), request, exchange)
     }
 
     private func provider(named name: String, _ exchange: Exchange) throws(Problem) -> any Provider

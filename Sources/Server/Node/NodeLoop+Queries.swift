@@ -45,7 +45,7 @@ extension NodeLoop {
     func problem(_ reply: QueryReply) -> Problem {
         switch reply {
         case .unavailable(let reason): problem(reason)
-        case .needsUpgrade: .upgradeNotFinished(field: nil)
+        case .needsUpgrade(let level): .upgradeNotFinished(level, field: nil)
         default: fatalError("invariant broken: a query's reply was not handled")
         }
     }
@@ -55,7 +55,9 @@ extension NodeLoop {
         throws(Problem)
     {
         guard replica.isServing else { throw problem(.notServing) }
-        guard replica.machine.level >= command.level else { throw .upgradeNotFinished(field: nil) }
+        guard replica.machine.level >= command.level else {
+            throw .upgradeNotFinished(command.level, field: nil)
+        }
         guard
             case .taken = replica.submit(
                 command,

@@ -30,7 +30,8 @@ extension NodeLoop {
         case .timeline(let attempt, let entries?):
             answer(exchange, json(TimelineBody.bytes(attempt, entries)))
         case .attempt(nil), .timeline(_, nil): answer(exchange, Problem.unknownAttempt.response)
-        case .refused(let refusal): answer(exchange, Problem(refusal).response)
+        case .refused(let refusal):
+            answer(exchange, Problem(refusal, at: replica.machine.time).response)
         case .notFound(let refusal):
             metrics.refused(refusal)
             answer(exchange, Problem(refusal).response)

@@ -82,19 +82,21 @@ extension NodeLoop {
     func opening(_ attempt: AttemptID, _ request: Request, _ exchange: Exchange) throws(Problem)
         -> RequestHandler.Operation
     {
-        if let repeated = repeatedOpen(attempt, request) { return repeated }
+        var origin = makeOrigin()
+        origin.client = exchange.client?.name
+        if let repeated = repeatedOpen(attempt, request, origin) { return repeated }
         do {
             var opening = try bodies.open(
                 attempt,
                 request,
-                origin: makeOrigin(),
+                origin: origin,
                 level: replica.machine.level,
                 signingKey: signer.currentKey,
                 salt: salts.next()
             )
-            if opening.open.level > .one {
-                opening.open.origin.client = exchange.client?.name
-                opening.open.guessLimit = configuration.guessLimit
+            if opening.open.level > .one { opening.open.guessLimit = configuration.guessLimit }
+            if opening.open.level >= .three {
+                opening.open.isClientLimited = exchange.client?.flows != nil
             }
             return .open(opening.open, opening.flow)
         } catch {
@@ -112,7 +114,8 @@ extension NodeLoop {
     /// The open, if it repeats a known one: its flow, targets or signing key may have left the configuration since.
     ///
     /// The handler answers it from the local state, so these unchecked values never reach the log.
-    private func repeatedOpen(_ attempt: AttemptID, _ request: Request) -> RequestHandler.Operation?
+    private func repeatedOpen(_ attempt: AttemptID, _ request: Request, _ origin: Origin)
+        -> RequestHandler.Operation?
     {
         guard let flow = replica.machine.flow(of: attempt) else { return nil }
         let reader = BodyReader(
@@ -124,7 +127,7 @@ extension NodeLoop {
             keys: bodies.keys
         )
         guard
-            let opening = try? reader.open(attempt, request, origin: makeOrigin(), signingKey: ""),
+            let opening = try? reader.open(attempt, request, origin: origin, signingKey: ""),
             replica.machine.knownAnswer(to: opening.open) != nil
         else { return nil }
         return .open(opening.open, flow)

@@ -35,7 +35,7 @@ extension NodeLoop {
             guard case .subject(let view) = reply else {
                 return answer(exchange, problem(reply).response)
             }
-            answer(exchange, json(Subject.body(subject, view)))
+            answer(exchange, json(Subject.body(subject, view, keys: bodies.keys)))
         }
     }
 }

@@ -12,7 +12,8 @@ extension NodeLoop {
                 definition: flow.definition.withDigest,
                 targets: flow.targets,
                 hasProof: flow.hasProof,
-                translations: flow.translations.map(\.withDigest)
+                translations: flow.translations.map(\.withDigest),
+                protections: flow.protections
             )
         }
         return flows

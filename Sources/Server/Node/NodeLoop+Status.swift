@@ -233,6 +233,7 @@ extension NodeLoop {
         gauges.stateScrub = Gauges.Scrub(replica.stateScrubCounts)
         gauges.connections = UInt64(http.connectionCount)
         gauges.feedItems = replica.machine.feed.count
+        gauges.alerts = replica.machine.alerts.count
         gauges.waitingRequests = UInt64(readers.count)
         gauges.waitingRequestsLimit = UInt64(waitingLimit)
         gauges.waitingProposals = UInt64(replica.forwardedCount)

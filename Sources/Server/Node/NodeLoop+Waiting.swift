@@ -22,10 +22,13 @@ extension NodeLoop {
         http.watch(exchange.context)
         guard readers[exchange.context] == nil else { return }
         guard !isLeaving else { throw .stopping(retryAfter: 1) }
-        guard readers.count < waitingLimit else { throw .tooManyWaiting(limit: waitingLimit) }
+        let reader = WaitingReader(kind, request, exchange, since: now)
+        guard readers.hasPlace(for: reader, limit: waitingLimit) else {
+            throw .tooManyWaiting(limit: waitingLimit, isShare: readers.count < waitingLimit)
+        }
         // From here `waitsUntil` has the limit; a passed deadline would fail the final read.
         exchange.holdLimit = nil
-        readers.insert(WaitingReader(kind, request, exchange, since: now))
+        readers.insert(reader)
     }
 
     /// Whether a request that has nothing to report yet has time left.
@@ -46,7 +49,8 @@ extension NodeLoop {
 
     /// Serves the readers that have something to do; it runs after an iteration's other output is sent.
     func serveReaders(isSweepDue: Bool) {
-        readers.wake(feedCount: replica.machine.feed.count)
+        readers.wake(atEndOf: .outcomes, count: replica.machine.feed.count)
+        readers.wake(atEndOf: .alerts, count: replica.machine.alerts.count)
         while let context = http.nextWoken() { readers.wake(context) }
         guard readers.count > 0 else { return }
         if isSweepDue || isLeaving { sweepReaders() }

@@ -9,8 +9,8 @@ extension NodeLoop {
         webhooks.endpoints.map {
             WebhookStatus(
                 settings: $0.settings,
-                state: replica.machine.webhook($0.settings.name),
-                feedCount: replica.machine.feed.count,
+                state: replica.machine.webhook($0.settings.stateName),
+                feedCount: replica.machine.feed($0.settings.stream).count,
                 delivered: $0.delivered,
                 failed: $0.failed
             )
@@ -41,11 +41,11 @@ extension NodeLoop {
     }
 
     func replayWebhook(_ name: String, _ request: Request, _ exchange: Exchange) throws(Problem) {
-        try requireWebhook(name)
+        let stream = try requireWebhook(name).stream
         guard let from = try Self.replayStart(in: request) else {
             return try changeWebhook(name, .replayDeadLetters, exchange)
         }
-        let range = FeedRange(after: from == 0 ? nil : from - 1, limit: 1)
+        let range = FeedRange(stream, after: from == 0 ? nil : from - 1, limit: 1)
         run(.feed(range), exchange) { [unowned self] reply, exchange in
             do throws(Problem) {
                 try changeWebhook(name, .rewind(to: try rewindTarget(reply)), exchange)
@@ -76,8 +76,11 @@ extension NodeLoop {
     func changeWebhook(_ name: String, _ action: WebhookState.Action, _ exchange: Exchange)
         throws(Problem)
     {
-        try requireWebhook(name)
-        try commit(.webhook(WebhookCommand(action, name: name)), exchange) {
+        let settings = try requireWebhook(name)
+        guard !replica.isServing || replica.machine.level >= settings.stream.level else {
+            throw .upgradeNotFinished(settings.stream.level, field: nil)
+        }
+        try commit(.webhook(WebhookCommand(action, name: settings.stateName)), exchange) {
             [unowned self] exchange in
             guard let status = webhookStatuses.first(where: { $0.settings.name == name }),
                 status.state != nil
@@ -96,9 +99,10 @@ extension NodeLoop {
         }
     }
 
-    private func requireWebhook(_ name: String) throws(Problem) {
-        guard configuration.webhooks.contains(where: { $0.name == name }) else {
+    private func requireWebhook(_ name: String) throws(Problem) -> WebhookSettings {
+        guard let settings = configuration.webhooks.first(where: { $0.name == name }) else {
             throw Problem(.unknownWebhook, "this node's configuration has no webhook of that name")
         }
+        return settings
     }
 }

@@ -206,7 +206,7 @@ final class NodeLoop {
         http.flush()
         peers.flush()
         serveReaders(isSweepDue: nextSweepAt <= now)
-        if webhooks.send(secrets, feedCount: replica.machine.feed.count, at: now, wall: wall) {
+        if webhooks.send(secrets, itemCount: replica.machine.itemCount, at: now, wall: wall) {
             needsTurn = true
         }
         if nextSweepAt <= now { sweep() }

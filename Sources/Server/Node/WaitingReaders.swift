@@ -19,12 +19,22 @@ final class WaitingReader {
     /// Its handler has taken over again, and may wait for the disk.
     var isAnswering = false
     fileprivate var isQueued = false
+    fileprivate let limitedClient: String?
 
     init(_ kind: Kind, _ request: Request, _ exchange: Exchange, since: Instant) {
         self.kind = kind
         self.request = request
         self.exchange = exchange
         self.since = since
+        limitedClient = exchange.client.flatMap { $0.flows == nil ? nil : $0.name }
+    }
+
+    fileprivate var stream: FeedStream? {
+        switch kind {
+        case .attempt: nil
+        case .page(let request): request.range.stream
+        case .stream(let range): range.stream
+        }
     }
 
     var isStream: Bool { if case .stream = kind { true } else { false } }
@@ -32,11 +42,17 @@ final class WaitingReader {
 
 /// A node's waiting readers by context, and the queue of those that have something to do.
 struct WaitingReaders {
+    private struct StreamEnd {
+        var count: UInt64 = 0
+        var waiting: Set<UInt64> = []
+    }
+
     var renderer = FeedRenderer()
     private var readers: [UInt64: WaitingReader] = [:]
     private var byAttempt = HeldPolls()
-    private var atEndOfFeed: Set<UInt64> = []
-    private var feedCount: UInt64 = 0
+    private var ends: [FeedStream: StreamEnd] = [:]
+    /// Places that clients which are limited to flows hold, by their names.
+    private var limitedClients: [String: Int] = [:]
     private var queue: ArraySlice<UInt64> = []
 
     var count: Int { readers.count }
@@ -46,7 +62,13 @@ struct WaitingReaders {
 
     subscript(context: UInt64) -> WaitingReader? { readers[context] }
 
+    /// A client that is limited to flows never holds more places than it leaves to the others.
+    func hasPlace(for reader: WaitingReader, limit: Int) -> Bool {
+        (reader.limitedClient.flatMap { limitedClients[$0] } ?? 0) < limit - count
+    }
+
     mutating func insert(_ reader: WaitingReader) {
+        if let client = reader.limitedClient { limitedClients[client, default: 0] += 1 }
         readers[reader.exchange.context] = reader
         guard case .attempt(let attempt) = reader.kind else { return }
         byAttempt.hold(reader.exchange.context, for: attempt, until: .distantFuture)
@@ -57,20 +79,27 @@ struct WaitingReaders {
         guard !readers.isEmpty, let reader = readers.removeValue(forKey: context) else {
             return nil
         }
-        atEndOfFeed.remove(context)
+        if let client = reader.limitedClient { limitedClients[client]? -= 1 }
+        if let stream = reader.stream { ends[stream]?.waiting.remove(context) }
         if case .attempt(let attempt) = reader.kind { byAttempt.remove(context, for: attempt) }
         return reader
     }
 
-    /// Queues a reader once the feed, which has `count` items, has the item `sequence`.
-    mutating func wake(_ context: UInt64, atItem sequence: UInt64, of count: UInt64) {
-        if sequence < count { wake(context) } else { atEndOfFeed.insert(context) }
+    /// Queues a reader once the stream, which has `count` items, has the item `sequence`.
+    mutating func wake(
+        _ context: UInt64,
+        atItem sequence: UInt64,
+        of stream: FeedStream,
+        count: UInt64
+    ) {
+        guard sequence >= count else { return wake(context) }
+        ends[stream, default: StreamEnd(count: count)].waiting.insert(context)
     }
 
     mutating func wake(_ context: UInt64) {
         guard let reader = readers[context], !reader.isQueued else { return }
         reader.isQueued = true
-        atEndOfFeed.remove(context)
+        if let stream = reader.stream { ends[stream]?.waiting.remove(context) }
         queue.append(context)
     }
 
@@ -79,13 +108,11 @@ struct WaitingReaders {
         for context in byAttempt.take(decided: attempts) { wake(context) }
     }
 
-    mutating func wake(feedCount count: UInt64) {
-        guard count != feedCount else { return }
-        feedCount = count
-        guard !atEndOfFeed.isEmpty else { return }
-        let woken = atEndOfFeed
-        atEndOfFeed = []
-        for context in woken { wake(context) }
+    /// Queues the readers at the end of a stream, if it has grown to `count` items.
+    mutating func wake(atEndOf stream: FeedStream, count: UInt64) {
+        guard let end = ends[stream], end.count != count else { return }
+        ends[stream] = nil
+        for context in end.waiting { wake(context) }
     }
 
     /// The reader that has been queued for longest.

@@ -20,14 +20,22 @@ struct AuditLog {
     }
 
     /// Written before the action, which may outlast its connection or the process.
-    func operatorAction(_ route: RouteKind, node: UInt32?, by client: String, from remote: String?)
-    {
+    ///
+    /// `subject` is a subject's audit ID.
+    func operatorAction(
+        _ route: RouteKind,
+        subject: String?,
+        node: UInt32?,
+        by client: String,
+        from remote: String?
+    ) {
         log.info(
             "audit",
             "operator action requested",
             [
                 "client": .text(client), "route": .text(route.name),
                 "target_node": .text(node.map(String.init) ?? "-"), "remote": .text(remote ?? "-"),
+                "subject": .text(subject ?? "-"),
             ]
         )
     }

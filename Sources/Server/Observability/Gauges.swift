@@ -70,6 +70,7 @@ package struct Gauges: Sendable {
     package var attempts: UInt64 = 0
     package var connections: UInt64 = 0
     package var feedItems: UInt64 = 0
+    package var alerts: UInt64 = 0
     /// Requests with `wait`, and event streams.
     package var waitingRequests: UInt64 = 0
     package var waitingRequestsLimit: UInt64 = 0

@@ -40,7 +40,7 @@ package struct Metrics {
 
     package var dispositions = Counters<DispositionLabel>()
     package var outcomes = Counters<OutcomeLabel>()
-    package var refusals = Counters<RefusalLabel>()
+    package var refusals = Counters<RefusalKind>()
     package var opened: UInt64 = 0
     package var polls: UInt64 = 0
     /// Calls that were told to hold on and ask again.
@@ -116,7 +116,7 @@ package struct Metrics {
         }
     }
 
-    package mutating func refused(_ refusal: Refusal) { refusals[RefusalLabel(refusal)] += 1 }
+    package mutating func refused(_ refusal: Refusal) { refusals[refusal.kind] += 1 }
 }
 
 /// Requests by route and status.
@@ -179,43 +179,6 @@ package enum OutcomeLabel: Int, CaseIterable, Sendable {
         case .unreachable: self = .unreachable
         case .expired: self = .expired
         case .cancelled: self = .cancelled
-        }
-    }
-}
-
-/// `Refusal` as a label.
-package enum RefusalLabel: Int, CaseIterable, Sendable {
-    case unknownAttempt, unknownFlow, openedDifferently
-    case tooManyAttempts, tooManyCalls, tooManyCallbacks, tooManyBytes, tooManyFlows
-    case detailsRemoved, tooOld, subjectLocked
-    init(_ refusal: Refusal) {
-        switch refusal {
-        case .unknownAttempt: self = .unknownAttempt
-        case .unknownFlow: self = .unknownFlow
-        case .openedDifferently: self = .openedDifferently
-        case .tooManyAttempts: self = .tooManyAttempts
-        case .tooManyCalls: self = .tooManyCalls
-        case .tooManyCallbacks: self = .tooManyCallbacks
-        case .tooManyBytes: self = .tooManyBytes
-        case .tooManyFlows: self = .tooManyFlows
-        case .detailsRemoved: self = .detailsRemoved
-        case .tooOld: self = .tooOld
-        case .subjectLocked: self = .subjectLocked
-        }
-    }
-    var name: String {
-        switch self {
-        case .unknownAttempt: "unknown_attempt"
-        case .unknownFlow: "unknown_flow"
-        case .openedDifferently: "opened_differently"
-        case .tooManyAttempts: "too_many_attempts"
-        case .tooManyCalls: "too_many_calls"
-        case .tooManyCallbacks: "too_many_callbacks"
-        case .tooManyBytes: "too_many_bytes"
-        case .tooManyFlows: "too_many_flows"
-        case .detailsRemoved: "details_removed"
-        case .tooOld: "too_old"
-        case .subjectLocked: "subject_locked"
         }
     }
 }

@@ -6,6 +6,11 @@ extension Metrics {
             "Length of the feed at this node, including forgotten items."
         )
         text.gauge(
+            "verdict_alerts",
+            gauges.alerts,
+            "Fraud reports and locks in the alert stream at this node, including forgotten ones."
+        )
+        text.gauge(
             "verdict_waiting_requests",
             gauges.waitingRequests,
             "Requests held by their wait parameter, and open event streams."

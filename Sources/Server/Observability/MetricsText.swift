@@ -1,3 +1,4 @@
+internal import Verification
 extension Metrics {
     /// Everything in the Prometheus text format.
     package func text(_ gauges: Gauges) -> [UInt8] {
@@ -136,7 +137,7 @@ extension Metrics {
             .counter,
             help: "Commands refused by the state machine, by reason."
         )
-        for label in RefusalLabel.allCases {
+        for label in RefusalKind.allCases {
             text.sample([("reason", label.name)], refusals[label])
         }
     }

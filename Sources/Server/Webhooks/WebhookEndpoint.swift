@@ -38,7 +38,7 @@ final class WebhookEndpoint {
         self.budget = budget
         self.log = log
         dispatcher = WebhookDispatcher(
-            name: settings.name,
+            name: settings.stateName,
             states: settings.states,
             schedule: settings.retrySchedule,
             context: context
@@ -60,7 +60,7 @@ final class WebhookEndpoint {
     func dispatch(_ replica: inout ReplicaNode, at now: Instant, wall: WallTime) {
         spent = 0
         var current: Epoch?
-        if replica.isCurrentLeader, let state = replica.machine.webhook(settings.name) {
+        if replica.isCurrentLeader, let state = replica.machine.webhook(settings.stateName) {
             current = Epoch(term: replica.raft.currentTerm, revision: state.revision)
         }
         if current != epoch {

@@ -14,7 +14,7 @@ enum WebhookMessage {
     ) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
-        json.member("type", "attempt.\(item.state.name)")
+        json.member("type", item.alert.map { "alert.\($0.name)" } ?? "attempt.\(item.state.name)")
         json.member("timestamp", milliseconds: item.decidedAt.milliseconds)
         json.key("data")
         item.write(into: &json)

@@ -10,7 +10,7 @@ final class WebhookSender {
     private static let budget: UInt64 = 2_000_000
 
     let endpoints: [WebhookEndpoint]
-    /// The length of the feed that the dispatchers have seen.
+    /// The number of items that the dispatchers have seen.
     private var dispatchedCount: UInt64 = 0
 
     /// The connections that all endpoints together may have, out of a process's `descriptors`.
@@ -61,18 +61,23 @@ final class WebhookSender {
 
     /// Call it between applying entries and the replica's turn, which sends the dispatchers' proposals.
     func dispatch(_ replica: inout ReplicaNode, at now: Instant, wall: WallTime) {
-        dispatchedCount = replica.machine.feed.count
+        dispatchedCount = replica.machine.itemCount
         for endpoint in endpoints { endpoint.dispatch(&replica, at: now, wall: wall) }
     }
 
     /// Call it after clients and peers have been written to, so that they never wait for a webhook.
     ///
     /// - Returns: whether another iteration is due at once.
-    func send(_ secrets: Secrets, feedCount: UInt64, at now: Instant, wall: WallTime) -> Bool {
-        var hasWork = !endpoints.isEmpty && feedCount != dispatchedCount
+    func send(_ secrets: Secrets, itemCount: UInt64, at now: Instant, wall: WallTime) -> Bool {
+        var hasWork = !endpoints.isEmpty && itemCount != dispatchedCount
         for endpoint in endpoints where endpoint.send(secrets, at: now, wall: wall) {
             hasWork = true
         }
         return hasWork
     }
+}
+
+extension StateMachine {
+    /// The items of both streams.
+    var itemCount: UInt64 { feed.count + alerts.count }
 }

@@ -19,6 +19,7 @@ struct WebhookStatus: Sendable {
         json.beginObject()
         json.member("name", settings.name)
         json.member("destination", settings.origin.description)
+        json.member("stream", settings.stream.rawValue)
         json.member("registered", state != nil)
         json.member("paused", state?.isPaused ?? false)
         json.member("cursor", cursor)

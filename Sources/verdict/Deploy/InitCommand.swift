@@ -172,8 +172,17 @@ private struct DeploymentPlan {
               // Keep the rest equal on all nodes.
               allowed_targets: [\(targets.map(\.debugDescription).joined(separator: ", "))],
               flows: {
-                login: { kind: "code", digits: 6, tries: 3, proof: true },
-                app: { kind: "confirm", proof: true },
+                // The limits apply to opens that name a subject; require_subject refuses all others.
+                login: {
+                  kind: "code", digits: 6, tries: 3, proof: true,
+                  max_attempts: { count: 5, seconds: 600 }, max_failures: 5, lock_seconds: 900,
+                },
+                app: { kind: "confirm", proof: true, max_attempts: { count: 5, seconds: 600 } },
+                payment: {
+                  kind: "approve", proof: true, require_subject: true,
+                  prompt: "You are paying {amount} to {payee}. Press {approve_key} to approve, or {fraud_key} if you did not ask for this.",
+                  max_attempts: { count: 5, seconds: 600 }, fraud_lock_seconds: 86400,
+                },
               },
             }
 

@@ -45,8 +45,15 @@ struct EvidenceReport: Encodable {
     /// The number of nodes that have keys.
     var nodes: Int
     // The rest needs a timeline.
+    var reason: String?
     var subject: String?
     var variables: [String: String]?
+    // These five need an attempt of level 3.
+    var flow: String?
+    var language: String?
+    var prompt: String?
+    var spoken_variables: [String]?
+    var prompted_calls: [String]?
     var verified_call: String?
     /// `callback` or `deadline`.
     var decided_by: String?
@@ -68,14 +75,29 @@ struct EvidenceReport: Encodable {
         (subject, verified_call) = (details.subject, details.verifiedCall)
         variables = Dictionary(details.variables.map { ($0.name, $0.value) }) { first, _ in first }
         deciding_callback = outcome.decidingCallback.map { Entry($0) }
+        if outcome.decidingCallback?.check == .fraud { reason = DigitsCheck.fraud.name }
+        if let wording = details.wording {
+            (flow, language, prompt) = (wording.flow, wording.language, wording.prompt)
+            (spoken_variables, prompted_calls) = (wording.spokenVariables, wording.promptedCalls)
+        }
         decided_by = deciding_callback == nil ? "deadline" : "callback"
         timeline = [Entry("opened", details.opened)] + details.callbacks.map { Entry($0) }
     }
 
     var text: String {
-        var rows: [(String, String?)] = [("subject", subject.flatMap { $0.isEmpty ? nil : $0 })]
-        rows += (variables ?? [:]).sorted { $0.key < $1.key }.map { ("{\($0.key)}", $0.value) }
+        var rows: [(String, String?)] = [
+            ("reason", reason), ("flow", flow),
+            ("subject", subject.flatMap { $0.isEmpty ? nil : $0 }),
+        ]
+        for (name, value) in (variables ?? [:]).sorted(by: <) {
+            let isSilent = spoken_variables?.contains(name) == false
+            rows.append(("{\(name)}\(isSilent ? ", not in the prompt" : "")", value))
+        }
+        let listeners = prompted_calls.map {
+            $0.isEmpty ? "no call by Verdict" : $0.joined(separator: ", ")
+        }
         rows += [
+            ("language", language), ("prompt", prompt), ("spoken to", listeners),
             ("decided by", deciding_callback?.summary ?? decided_by.map { "a \($0)" }),
             ("call", deciding_callback?.call), ("verified call", verified_call),
             ("flow digest", flow_digest),

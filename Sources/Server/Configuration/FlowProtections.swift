@@ -1,0 +1,46 @@
+package import Verification
+
+private let year = 31_536_000
+
+/// What a flow does to protect its subjects; all of it is off unless set.
+package struct FlowProtections: Hashable, Sendable {
+    package var limits = FlowLimits()
+    package var requiresSubject = false
+
+    package init() {}
+
+    /// `shared` supplies the half of a guess limit that the flow leaves out.
+    init(reading fields: FieldReader, shared: GuessLimit) {
+        if let window = fields.optionalObject("max_attempts") {
+            limits.maxAttempts = FlowLimits.Window(
+                count: UInt32(window.integer("count", 1...1000)),
+                seconds: UInt32(window.integer("seconds", 1...year))
+            )
+            window.close()
+        }
+        let own = GuessLimit(reading: fields, default: shared)
+        if fields.has("max_failures") || fields.has("lock_seconds") { limits.guessLimit = own }
+        limits.fraudLockSeconds = UInt32(
+            fields.integer("fraud_lock_seconds", 0...year, default: 0)
+        )
+        requiresSubject = fields.flag("require_subject", default: false)
+    }
+
+    /// For fingerprints; empty while nothing is set.
+    var canonical: [String] {
+        [
+            limits.maxAttempts.map { "max_attempts \($0.count) \($0.seconds)" },
+            limits.guessLimit.map { "max_failures \($0.failures) \($0.lockSeconds)" },
+            limits.fraudLockSeconds > 0 ? "fraud_lock_seconds \(limits.fraudLockSeconds)" : nil,
+            requiresSubject ? "require_subject" : nil,
+        ].compactMap(\.self)
+    }
+}
+
+extension GuessLimit {
+    init(reading fields: FieldReader, default usual: GuessLimit) {
+        let failures = fields.integer("max_failures", 0...1_000_000, default: Int(usual.failures))
+        let seconds = fields.integer("lock_seconds", 0...year, default: Int(usual.lockSeconds))
+        self.init(failures: UInt32(failures), lockSeconds: UInt32(seconds))
+    }
+}
