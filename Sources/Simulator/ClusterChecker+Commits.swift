@@ -137,10 +137,11 @@ extension ClusterChecker {
         }
         if let membership = facts.entry.membership { members.committed = membership }
         if facts.entry.kind == .activation {
-            if !mayActivate {
+            let level = FeatureLevel(facts.entry.payload[0])
+            if level > allowedLevel {
                 fail("rollback", "\(id) activates a level that nobody asked for", at: now)
             }
-            model.activatedAt = min(model.activatedAt, id.index.number)
+            model.activations.append((level, id.index.number))
         }
         if let command, command.level > model.level {
             fail("rollback", "\(id) is of level \(command.level), which is not active", at: now)

@@ -44,7 +44,7 @@ struct ClusterChecker {
     /// What is on the nodes' disks, past all faults.
     var disks: [DiskView] = []
     /// The cluster is new, or an operator has finished its upgrade.
-    var mayActivate = false
+    var allowedLevel = FeatureLevel.one
     var leadersSeen = 0
     var repairs: UInt64 = 0
 

@@ -1,11 +1,12 @@
 internal import Verification
 
-/// The rules of level 2, as `docs/internals/state-machine.md` has them: which call gets through, and which digits are a guess.
+/// The rules of levels 2 and 3, as `docs/internals/state-machine.md` has them: which call gets through, and which digits are a guess.
 extension DomainModel.Attempt {
     /// The answer of the decided attempt to a request that a node at `level` has received.
     func terminalAnswer(
         to call: String?,
         isFallback: Bool = false,
+        hasReported: Bool? = nil,
         at level: FeatureLevel,
         isCompact: Bool = false
     ) -> Answer {
@@ -19,34 +20,54 @@ extension DomainModel.Attempt {
         if !isCompact { answer.variables = open.variables }
         let isNew = open.level > .one
         let passed = isCompact && !isNew ? nil : passedCall
-        if state == .verified, call != nil, call != passed, isNew || level > .one {
-            answer.isCallVerified = false
-            answer.prompt = .otherCall
-            return answer
-        }
+        answer.isFraud = isFraud && open.level >= .three
+        answer.acknowledgesFraud =
+            open.level >= .three && !isCompact && hasReported ?? reporters.contains(call)
+            && (state == .verified || !isFallback)
         if isNew, call != nil { answer.isCallVerified = state == .verified }
-        if isFallback {
+        if answer.acknowledgesFraud, state == .verified {
+            (answer.isCallVerified, answer.prompt) = (false, .lateFraud)
+        } else if !isCompact && isOtherCall(call)
+            || state == .verified && call != nil && call != passed && (isNew || level > .one)
+        {
+            (answer.isCallVerified, answer.prompt) = (false, .otherCall)
+        } else if isFallback {
             answer.prompt = .error
         } else if let target = open.targets.first(where: { $0.state == state }) {
             answer.next = .redirect(url: target.url)
-            answer.proof = open.proofKey.map {
-                Proof(
-                    key: $0,
-                    call: call ?? passed,
-                    issuedAt: LogTime(milliseconds: decidedAt),
-                    expiresAt: LogTime(milliseconds: decidedAt + 300_000)
-                )
-            }
+            answer.proof = proof(for: call ?? passed, isCompact: isCompact)
         } else if isFraud {
             answer.prompt = .fraud
         }
+        if answer.acknowledgesFraud, state != .verified { answer.prompt = .fraud }
         return answer
+    }
+
+    private func proof(for call: String?, isCompact: Bool) -> Proof? {
+        guard let key = open.proofKey else { return nil }
+        var proof = Proof(
+            key: key,
+            call: call,
+            issuedAt: LogTime(milliseconds: decidedAt),
+            expiresAt: LogTime(milliseconds: decidedAt + 300_000)
+        )
+        guard open.level >= .three else { return proof }
+        proof.flow = flow.name
+        if !isCompact {
+            proof.binding = Proof.binding(
+                open.attempt,
+                subject: open.subject,
+                variables: open.variables
+            )
+        }
+        return proof
     }
 
     func terminalAnswer(to callback: Callback, isCompact: Bool = false) -> Answer {
         terminalAnswer(
             to: callback.call,
             isFallback: callback.isFallback,
+            hasReported: isFraudKey(callback) ? true : nil,
             at: callback.level,
             isCompact: isCompact
         )
@@ -54,17 +75,63 @@ extension DomainModel.Attempt {
 
     /// The call that a verifying callback lets through.
     func callToPass(_ callback: Callback) -> String? {
-        let live = calls.filter { $0.isLive && $0.id != nil && !hangsUp($0.id) }
-        return callback.call ?? open.call ?? (live.count == 1 ? live[0].id : nil)
+        var live = calls.filter { $0.isLive && !hangsUp($0.id) }.compactMap(\.id)
+        guard needsPrompt else {
+            return callback.call ?? open.call ?? (live.count == 1 ? live[0] : nil)
+        }
+        if callback.call != nil, !isOtherCall(callback.call) { return callback.call }
+        let told = (flow.kind == .speak ? readings : prompts).map(\.call)
+        guard let named = open.call else {
+            live.removeAll { !told.contains($0) }
+            return live.count == 1 ? live[0] : nil
+        }
+        let passes = callback.event == .outcome ? callback.call == nil : told.contains(named)
+        return passes && !hangsUp(named) ? named : nil
     }
 
+    /// Whether a key counts only after a prompt.
+    var needsPrompt: Bool { open.level >= .three && (flow.kind == .approve || flow.kind == .speak) }
+
+    func isOtherCall(_ call: String?) -> Bool {
+        needsPrompt && call != nil && open.call != nil && call != open.call
+    }
+
+    func isKey(_ callback: Callback) -> Bool {
+        needsPrompt && callback.event == .digits
+            && (flow.kind == .approve || callback.isFromPlatform)
+    }
+
+    private func wasAsked(_ callback: Callback) -> Bool {
+        prompts.contains { $0.call == callback.call && $0.provider == callback.provider }
+            && (callback.sequence != nil || !callback.isFromPlatform)
+    }
+
+    func isIgnored(_ callback: Callback) -> Bool {
+        isKey(callback) && !isFraudKey(callback)
+            && (!wasAsked(callback) || hangsUp(after: callback))
+    }
+
+    private func isDetected(_ call: String?) -> Bool {
+        open.level > .one
+            && lines.contains { $0.callback.call == call && $0.callback.answeredBy == .machine }
+    }
+
+    /// A key that was ignored does not show that a person is there.
     func isMachine(_ call: String?) -> Bool {
-        let own = lines.map(\.callback).filter { $0.call == call }
-        return open.level > .one && own.contains { $0.answeredBy == .machine }
-            && !own.contains { $0.event == .digits }
+        isDetected(call)
+            && !lines.contains {
+                $0.callback.call == call && $0.callback.event == .digits && !$0.isIgnored
+            }
     }
 
-    func hangsUp(_ call: String?) -> Bool { flow.call?.hangsUpOnMachine == true && isMachine(call) }
+    func hangsUp(_ call: String?) -> Bool {
+        flow.call?.hangsUpOnMachine == true && (needsPrompt ? isDetected(call) : isMachine(call))
+    }
+
+    func hangsUp(after callback: Callback) -> Bool {
+        callback.answeredBy == .machine && flow.call?.hangsUpOnMachine == true
+            || hangsUp(callback.call)
+    }
 
     /// Other digits that a platform sends under a known key have the key with a number.
     func renamed(_ callback: Callback) -> Callback {
@@ -89,6 +156,7 @@ extension DomainModel.Attempt {
                 $0.disposition == .accepted && $0.callback.call == callback.call
                     && $0.callback.sequence == callback.sequence
                     && $0.callback.digits == callback.digits && !isKeyPress($0.callback)
+                    && !$0.isIgnored
             }
     }
 
@@ -97,7 +165,8 @@ extension DomainModel.Attempt {
     }
 
     func isFraudKey(_ callback: Callback) -> Bool {
-        flow.kind == .approve && callback.event == .digits && callback.digits == open.fraudKey
+        open.fraudKey != nil && callback.event == .digits && callback.digits == open.fraudKey
+            && (open.level < .three || wasAsked(callback))
     }
 
     func isIncomplete(_ callback: Callback) -> Bool {

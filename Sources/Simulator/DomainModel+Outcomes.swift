@@ -1,30 +1,85 @@
 internal import Verification
 
-/// The sequence of decisions and the guess limit, as `docs/internals/state-machine.md` has them.
+/// The sequences of decisions and alerts, and the limits of subjects, as `docs/internals/state-machine.md` has them.
 extension DomainModel {
     struct Decided: Hashable {
         var attempt: AttemptID
         var state: AttemptState
         var index: UInt64
         var time: UInt64
+        var isFraud = false
+        var alert: AlertType?
     }
 
     struct Subject {
+        struct Count: Equatable {
+            var failures: UInt32 = 0
+            var failedAt: UInt64 = 0
+            var ownLimit: GuessLimit?
+            var opens: [UInt64] = []
+        }
+
         /// The entry that made this version.
         var index: UInt64 = 0
         var limit: GuessLimit
-        var failures: UInt32 = 0
+        /// By flow, and under the empty name those from before level 3; their order never matters.
+        var counts: [String: Count] = [:]
+        /// Of the failures that count towards `limit`.
         var failedAt: UInt64 = 0
+        var fraudEnds: UInt64 = 0
         var lastUnlock: RequestID?
         /// It is kept as long as the details of an attempt that was decided then.
         var time: UInt64 = 0
 
+        private func guessLock(of flow: String) -> SubjectLock? {
+            let own = counts[flow].flatMap { $0.ownLimit == nil ? nil : $0 }
+            let shared = counts.values.filter { $0.ownLimit == nil }.reduce(0) { $0 + $1.failures }
+            let limit = own?.ownLimit ?? limit
+            guard limit.failures > 0, own?.failures ?? shared >= limit.failures else { return nil }
+            let end = (own?.failedAt ?? failedAt) + UInt64(limit.lockSeconds) * 1000
+            return SubjectLock(
+                own == nil ? .sharedFailures : .failures(flow: flow),
+                endsAt: limit.lockSeconds > 0 ? LogTime(milliseconds: end) : nil
+            )
+        }
+
+        /// The longer of a flow's locks; the subject must be settled.
+        func lock(of flow: String) -> SubjectLock? {
+            let guesses = guessLock(of: flow)
+            guard fraudEnds > 0,
+                guesses.map({ $0.endsAt?.milliseconds ?? .max <= fraudEnds }) ?? true
+            else { return guesses }
+            return SubjectLock(.fraud, endsAt: LogTime(milliseconds: fraudEnds))
+        }
+
         /// A lock that has run out leaves no count.
+        func settled(at time: UInt64) -> Subject {
+            var settled = self
+            if fraudEnds <= time { settled.fraudEnds = 0 }
+            for flow in counts.keys where guessLock(of: flow)?.endsAt?.milliseconds ?? .max <= time
+            {
+                settled.counts[flow]?.failures = 0
+            }
+            return settled
+        }
+
         func status(at time: UInt64) -> (failures: UInt32, isLocked: Bool) {
-            guard limit.failures > 0, failures >= limit.failures else { return (failures, false) }
-            let hasEnded =
-                limit.lockSeconds > 0 && time >= failedAt + UInt64(limit.lockSeconds) * 1000
-            return hasEnded ? (0, false) : (failures, true)
+            let now = settled(at: time)
+            return (
+                now.counts.values.reduce(0) { $0 + $1.failures },
+                ([""] + now.counts.keys).contains { now.lock(of: $0) != nil }
+            )
+        }
+
+        /// Whether the replicas' record is the same as the other's.
+        func hasState(of other: Subject?) -> Bool {
+            func used(_ subject: Subject?) -> [String: Count]? {
+                subject?.counts.filter {
+                    $1.failures > 0 || $1.ownLimit != nil || !$1.opens.isEmpty
+                }
+            }
+            return limit == other?.limit && fraudEnds == other?.fraudEnds
+                && used(self) == used(other)
         }
     }
 
@@ -51,63 +106,123 @@ extension DomainModel {
         subjects[name, default: []].append(subject)
     }
 
-    /// Whether a new attempt's subject is not locked, under the limit that its open carries.
-    mutating func admits(_ attempt: Attempt) -> Bool {
-        let open = attempt.open
-        guard open.level > .one else { return true }
-        var subject = current(open.subject) ?? Subject(limit: open.guessLimit)
-        subject.failures = subject.status(at: attempt.openedAt).failures
+    /// Why the limits that an open carries refuse its attempt, if they do.
+    mutating func admit(_ attempt: Attempt) -> Refusal? {
+        let (open, flow, now) = (attempt.open, attempt.flow.name, attempt.openedAt)
+        guard open.level > .one else { return nil }
+        let known = current(open.subject)?.settled(at: now)
+        var subject = known ?? Subject(limit: open.guessLimit)
         subject.limit = open.guessLimit
-        let status = subject.status(at: attempt.openedAt)
-        subject.failures = status.failures
-        store(subject, as: open.subject, attempt.openIndex, attempt.expiresAt)
-        return !status.isLocked
+        if open.level >= .three {
+            subject.counts[flow, default: .init()].ownLimit = open.flowLimits.guessLimit
+        }
+        subject = subject.settled(at: now)
+        var refusal = subject.lock(of: flow).map(Refusal.subjectLocked)
+        let span = UInt64(open.flowLimits.maxAttempts?.seconds ?? 0) * 1000
+        if refusal == nil, open.level >= .three {
+            let recent = (subject.counts[flow]?.opens ?? []).filter { $0 + span > now }
+            if let window = open.flowLimits.maxAttempts, recent.count >= window.count {
+                let end = recent[recent.count - Int(window.count)] + span
+                refusal = .attemptLimit(window, until: LogTime(milliseconds: end))
+            } else {
+                subject.counts[flow]?.opens = span > 0 ? recent + [now] : []
+            }
+        }
+        if refusal == nil || open.level == .two || !subject.hasState(of: known) {
+            store(subject, as: open.subject, attempt.openIndex, max(attempt.expiresAt, now + span))
+        }
+        return refusal
     }
 
     func isLockedOut(_ attempt: Attempt, at time: UInt64) -> Bool {
         attempt.state == .open && attempt.open.level > .one
-            && current(attempt.open.subject)?.status(at: time).isLocked == true
+            && current(attempt.open.subject)?.settled(at: time).lock(of: attempt.flow.name) != nil
     }
 
-    /// Notes what a callback has made of an attempt that was open.
+    /// Notes what a callback has made of an attempt.
     mutating func noteChange(from before: Attempt, _ index: UInt64, _ time: UInt64) {
-        guard before.state == .open, let after = attempts[before.open.attempt] else { return }
-        if after.state != .open { noteDecision(of: after.open.attempt) }
-        guard after.open.level > .one, var subject = current(after.open.subject) else { return }
-        let status = subject.status(at: time)
-        guard after.flow.kind != .approve else { return }
-        if after.tries > before.tries {
-            (subject.failures, subject.failedAt) = (status.failures + 1, time)
-        } else if after.state == .verified, !status.isLocked, subject.failures > 0 {
-            subject.failures = 0
-        } else {
-            return
+        guard let after = attempts[before.open.attempt] else { return }
+        if before.state != after.state { noteDecision(of: after.open.attempt) }
+        if after.tries > before.tries || before.state == .open && after.state == .verified {
+            countGuess(in: after, isWrong: after.tries > before.tries, index, time)
         }
-        store(subject, as: after.open.subject, index, time)
+        guard before.reporters.isEmpty, !after.reporters.isEmpty else { return }
+        raise(.fraudReported, after, index, time)
+        guard case let seconds = after.open.flowLimits.fraudLockSeconds, seconds > 0 else { return }
+        var subject = current(after.open.subject)?.settled(at: time) ?? Subject(limit: .unlimited)
+        if subject.fraudEnds == 0 { raise(.subjectLocked, isFraud: true, after, index, time) }
+        subject.fraudEnds = max(subject.fraudEnds, time + UInt64(seconds) * 1000)
+        store(subject, as: after.open.subject, index, time + UInt64(seconds) * 1000)
+    }
+
+    private mutating func countGuess(
+        in attempt: Attempt,
+        isWrong: Bool,
+        _ index: UInt64,
+        _ time: UInt64
+    ) {
+        guard attempt.open.level > .one, attempt.flow.kind != .approve,
+            let stored = current(attempt.open.subject)
+        else { return }
+        var subject = stored.settled(at: time)
+        let flow = level >= .three ? attempt.flow.name : ""
+        guard subject.lock(of: flow) == nil else { return }
+        let isShared = subject.counts[flow]?.ownLimit == nil
+        if isWrong {
+            subject.counts[flow, default: .init()].failures += 1
+            subject.counts[flow]?.failedAt = time
+            if isShared { subject.failedAt = time }
+        } else {
+            for name in isShared ? [flow, ""] : [flow] { subject.counts[name]?.failures = 0 }
+        }
+        guard !subject.hasState(of: stored) else { return }
+        store(subject, as: attempt.open.subject, index, time)
+        if subject.lock(of: flow) != nil { raise(.subjectLocked, attempt, index, time) }
     }
 
     mutating func apply(_ unlock: Unlock, _ index: UInt64, _ time: UInt64) {
         guard var subject = current(unlock.subject), subject.lastUnlock != unlock.request else {
             return
         }
-        (subject.failures, subject.lastUnlock) = (0, unlock.request)
+        for flow in subject.counts.keys { subject.counts[flow]?.failures = 0 }
+        (subject.fraudEnds, subject.lastUnlock) = (0, unlock.request)
         store(subject, as: unlock.subject, index, time)
     }
 
     mutating func noteDecision(of id: AttemptID) {
-        guard let attempt = attempts[id], attempt.decidedIndex > activatedAt else { return }
+        guard let attempt = attempts[id], attempt.decidedIndex > activation(of: .two) else {
+            return
+        }
         decisions.append(
             Decided(
                 attempt: id,
                 state: attempt.state,
                 index: attempt.decidedIndex,
-                time: attempt.decidedAt
+                time: attempt.decidedAt,
+                isFraud: attempt.isFraud && level >= .three
             )
         )
     }
 
-    /// The length of the feed after an entry.
-    func decisionCount(at index: UInt64) -> Int {
-        (decisions.lastIndex { $0.index <= index } ?? -1) + 1
+    private mutating func raise(
+        _ alert: AlertType,
+        isFraud: Bool = false,
+        _ attempt: Attempt,
+        _ index: UInt64,
+        _ time: UInt64
+    ) {
+        guard level >= .three else { return }
+        alerts.append(
+            Decided(
+                attempt: attempt.open.attempt,
+                state: attempt.state,
+                index: index,
+                time: time,
+                isFraud: isFraud,
+                alert: alert
+            )
+        )
     }
+
+    func items(of stream: FeedStream) -> [Decided] { stream == .outcomes ? decisions : alerts }
 }

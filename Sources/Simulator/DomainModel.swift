@@ -26,6 +26,7 @@ struct DomainModel {
         let callback: Callback
         let disposition: Disposition
         let answer: Answer
+        let isIgnored: Bool
     }
 
     struct Attempt {
@@ -45,6 +46,16 @@ struct DomainModel {
         var incomplete = 0
         var keyPresses = 0
         var isFraud = false
+        // From here to `wasLocked`, only level 3 uses them.
+        /// Callbacks whose response had the prompt, and those whose response had the code.
+        var prompts: [Callback] = []
+        var readings: [Callback] = []
+        /// Keys that did not count and were asked for again.
+        var askedAgain = 0
+        var lateComparisons = 0
+        var wasLocked = false
+        /// The calls that have reported fraud, in time or not.
+        var reporters: [String?] = []
         var passedCall: String?
         var holdsDigits = false
         var graceEnds: UInt64?
@@ -87,11 +98,13 @@ struct DomainModel {
     private(set) var passed: [AttemptID] = []
     /// Whether the newest entry opened an attempt whose ID carries a time, and was one's before.
     private(set) var runsAgain = false
-    /// The entry that activated level 2.
-    var activatedAt = UInt64.max
-    var level: FeatureLevel { activatedAt == .max ? .one : .newest }
-    /// What the feed has to be.
+    var activations: [(level: FeatureLevel, index: UInt64)] = []
+    var level: FeatureLevel { activations.map(\.level).max() ?? .one }
+    /// What the feed and the alerts have to be.
     var decisions: [Decided] = []
+    var alerts: [Decided] = []
+    /// The newest open of level 3 that named each call; looked up only.
+    private var callOwners: [String: AttemptID] = [:]
     /// Every version of each subject, oldest first; looked up only.
     var subjects: [String: [Subject]] = [:]
     /// The first sequence that each webhook endpoint is owed.
@@ -125,11 +138,18 @@ struct DomainModel {
             return .noted
         case .webhook(let command):
             if command.action == .register, webhookStarts[command.name] == nil {
-                webhookStarts[command.name] = UInt64(decisions.count)
+                webhookStarts[command.name] = UInt64(
+                    items(of: FeedStream(ofWebhookState: command.name)).count
+                )
             }
             return .noted
         case .repeats, .tick, .readmit, .checkDigest, .feedOrigin, .cosigner, nil: return .noted
         }
+    }
+
+    /// The first entry from which on a level is active.
+    func activation(of level: FeatureLevel) -> UInt64 {
+        activations.first { $0.level >= level }?.index ?? .max
     }
 
     func isFlowKnown(_ digest: FlowDigest) -> Bool { flows[digest] != nil }
@@ -176,7 +196,15 @@ struct DomainModel {
             idTime: times[opening.attempt],
             expiresAt: time + UInt64(opening.expiresInSeconds) * 1000
         )
-        guard admits(attempt) else { return .refused(.subjectLocked) }
+        if opening.isClientLimited,
+            let owner = opening.call.flatMap({ callOwners[$0] }).flatMap({ attempts[$0] }),
+            owner.state == .open, owner.open.call == opening.call, owner.flow.name != flow.name,
+            owner.open.origin.client != opening.origin.client
+        {
+            return .refused(.callInUse)
+        }
+        if let refusal = admit(attempt) { return .refused(refusal) }
+        if opening.level >= .three, let call = opening.call { callOwners[call] = opening.attempt }
         attempt.note(index)
         runsAgain = attempt.idTime != nil && attempts[opening.attempt] != nil
         attempts[opening.attempt] = attempt
@@ -206,276 +234,5 @@ struct DomainModel {
         noteChange(from: attempt, index, time)
         soonest = min(soonest, attempts[id]?.graceEnds ?? .max)
         return .decided(decision)
-    }
-}
-
-extension DomainModel.Attempt {
-    fileprivate mutating func note(_ index: UInt64) {
-        history.append(
-            .init(index: index, state: state, triesLeft: triesLeft, lines: lines.count)
-        )
-    }
-
-    fileprivate var stateAtDeadline: AttemptState {
-        guard let graceEnds, graceEnds < expiresAt else { return .expired }
-        let call = calls[lastEnded]
-        if isMachine(call.id) { return .unreachable }
-        return call.wasAnswered || call.status == .completed ? .abandoned : .unreachable
-    }
-
-    fileprivate mutating func decide(_ terminal: AttemptState, _ index: UInt64, _ time: UInt64) {
-        state = terminal
-        decidedIndex = index
-        decidedAt = time
-        graceEnds = nil
-        note(index)
-    }
-
-    fileprivate func differences(from other: OpenAttempt, _ otherFlow: FlowDefinition) -> [String] {
-        var names: [String] = []
-        if open.call != other.call { names.append("call") }
-        if open.statedChallenge(in: flow) != other.statedChallenge(in: otherFlow) {
-            names.append("challenge")
-        }
-        if open.expiresInSeconds != other.expiresInSeconds { names.append("expires_in") }
-        if flow.name != otherFlow.name { names.append("flow") }
-        if open.maxTries != other.maxTries { names.append("max_tries") }
-        if open.subject != other.subject { names.append("subject") }
-        if open.targets != other.targets { names.append("targets") }
-        if open.variables != other.variables { names.append("variables") }
-        return names
-    }
-
-    /// What a call on the line does next.
-    var step: NextStep {
-        flow.kind == .confirm || holdsDigits ? .wait(seconds: flow.waitSeconds) : gather
-    }
-
-    private var gather: NextStep {
-        .gather(
-            digits: flow.digits,
-            triesLeft: triesLeft,
-            step: UInt32(tries + incomplete + keyPresses) + 1
-        )
-    }
-
-    private func answer(_ next: NextStep, _ index: UInt64) -> Answer {
-        Answer(
-            attempt: open.attempt,
-            state: .open,
-            index: EntryIndex(index),
-            next: next,
-            flow: flow.digest
-        )
-    }
-
-    fileprivate mutating func receive(
-        _ callback: Callback,
-        isLocked: Bool,
-        _ index: UInt64,
-        _ time: UInt64
-    )
-        -> Decision
-    {
-        let callback = renamed(callback)
-        if let first = first(callback.key) {
-            let differs = DomainModel.differences(first.callback, callback)
-            guard !differs.isEmpty else {
-                return Decision(disposition: .repeated, answer: first.answer)
-            }
-            let isKnown = lines.contains {
-                $0.callback.key == callback.key && $0.disposition == .mismatched
-                    && DomainModel.differences($0.callback, callback).isEmpty
-            }
-            if !isKnown { record(callback, .mismatched, first.answer, index) }
-            return Decision(disposition: .mismatched, answer: first.answer, differs: differs)
-        }
-        let isGuess =
-            callback.event == .digits && flow.kind != .confirm && open.challenge != nil
-            && !isKeyPress(callback)
-        let claim: AttemptState? =
-            isLocked && isGuess && !isRelayed(callback) ? .rejected : claim(of: callback)
-        if state != .open {
-            let disposition: Disposition =
-                claim == nil || claim == state ? .late : .contradicted
-            record(callback, disposition, terminalAnswer(to: callback), index)
-            return Decision(disposition: disposition, answer: terminalAnswer(to: callback))
-        }
-        if claim == .verified { passedCall = callToPass(callback) }
-        isFraud = isFraudKey(callback)
-        let before = incomplete
-        var (disposition, next) = move(callback, claim, index, time)
-        let isMachine = callback.answeredBy == .machine && flow.call?.hangsUpOnMachine == true
-        if callback.event == .answered, next != NextStep.none, isMachine || hangsUp(callback.call) {
-            next = .hangup
-        }
-        var answer = next.map { self.answer($0, index) } ?? terminalAnswer(to: callback)
-        if open.level > .one {
-            answer.variables = open.variables
-            if state == .open { answer.publicOrigin = callback.publicOrigin }
-            switch answer.next {
-            case .gather where isKeyPress(callback):
-                answer.prompt = .code
-                answer.spokenCode = GeneratedCode(salt: open.salt, length: flow.digits)
-            case .gather where callback.event == .digits:
-                answer.prompt = incomplete > before ? .incomplete : .retry
-            case .gather: answer.prompt = .first
-            case .wait: answer.prompt = flow.kind == .code ? .hold : .first
-            case .redirect, .hangup, .none: break
-            }
-        }
-        record(callback, disposition, answer, index)
-        return Decision(disposition: disposition, answer: answer)
-    }
-
-    private mutating func record(
-        _ callback: Callback,
-        _ disposition: Disposition,
-        _ answer: Answer,
-        _ index: UInt64
-    ) {
-        lines.append(.init(callback: callback, disposition: disposition, answer: answer))
-        note(index)
-    }
-
-    private func claim(of callback: Callback) -> AttemptState? {
-        switch callback.event {
-        case .outcome: callback.outcome.map { $0 == .verified ? .verified : .rejected }
-        case .cancel: .cancelled
-        case .digits where isKeyPress(callback): nil
-        case .digits: isFraudKey(callback) ? .rejected : isRight(callback) ? .verified : nil
-        default: nil
-        }
-    }
-
-    private func isRight(_ callback: Callback) -> Bool {
-        flow.kind != .confirm && callback.digits != nil && callback.digits == open.challenge
-    }
-
-    /// - Returns: the disposition and the next step; `nil` stands for the terminal answer.
-    private mutating func move(
-        _ callback: Callback,
-        _ claim: AttemptState?,
-        _ index: UInt64,
-        _ time: UInt64
-    ) -> (Disposition, NextStep?) {
-        let known = calls.firstIndex { $0.id == callback.call }
-        switch callback.event {
-        case .outcome, .cancel:
-            guard let claim else { return (.accepted, NextStep.none) }
-            decide(claim, index, time)
-            return (.accepted, nil)
-        case .initiated, .ringing, .answered:
-            return progress(callback, known)
-        case .digits:
-            let call = known ?? addCall(callback)
-            calls[call].wasAnswered = true
-            if calls[call].rank < 3 {
-                calls[call].rank = 3
-                graceEnds = nil
-            }
-            return judge(callback, claim, index, time)
-        case .ended:
-            let call = known ?? addCall(callback)
-            guard calls[call].rank != 4 else { return (.stale, NextStep.none) }
-            calls[call].rank = 4
-            calls[call].status = callback.status
-            lastEnded = call
-            if !calls.contains(where: \.isLive), keyPresses == 0 {
-                graceEnds = time + UInt64(flow.graceSeconds) * 1000
-            }
-            return (.accepted, NextStep.none)
-        case .poll:
-            return (.stale, NextStep.none)
-        }
-    }
-
-    private mutating func addCall(_ callback: Callback) -> Int {
-        calls.append(.init(id: callback.call))
-        return calls.count - 1
-    }
-
-    private mutating func progress(_ callback: Callback, _ known: Int?)
-        -> (Disposition, NextStep?)
-    {
-        let rank = callback.event == .initiated ? 1 : callback.event == .ringing ? 2 : 3
-        let asks = callback.event == .answered
-        if let known {
-            let call = calls[known]
-            var isStale = call.rank > rank || (call.rank == rank && !asks)
-            if let sequence = callback.sequence, let highest = call.sequence,
-                sequence < highest
-            {
-                isStale = true
-            }
-            if isStale { return (.stale, asks && call.isLive ? step : NextStep.none) }
-            if call.rank == rank {
-                calls[known].raise(callback.sequence)
-                return (.accepted, step)
-            }
-        }
-        let call = known ?? addCall(callback)
-        calls[call].rank = rank
-        if asks { calls[call].wasAnswered = true }
-        graceEnds = nil
-        calls[call].raise(callback.sequence)
-        return (.accepted, asks ? step : NextStep.none)
-    }
-
-    private mutating func judge(
-        _ callback: Callback,
-        _ claim: AttemptState?,
-        _ index: UInt64,
-        _ time: UInt64
-    )
-        -> (Disposition, NextStep?)
-    {
-        if let claim {
-            decide(claim, index, time)
-            return (.accepted, nil)
-        }
-        if isKeyPress(callback) {
-            keyPresses += 1
-            graceEnds = nil
-            return (.accepted, gather)
-        }
-        guard flow.kind != .confirm, open.challenge != nil else {
-            if flow.kind == .code { holdsDigits = true }
-            return (.accepted, .wait(seconds: flow.waitSeconds))
-        }
-        if isRelayed(callback) { return (.accepted, gather) }
-        if isIncomplete(callback) {
-            incomplete += 1
-            return (.accepted, gather)
-        }
-        tries += 1
-        if tries >= max(1, Int(open.maxTries)) {
-            decide(.rejected, index, time)
-            return (.accepted, nil)
-        }
-        return (.accepted, gather)
-    }
-}
-
-extension DomainModel.Call {
-    fileprivate mutating func raise(_ sequence: UInt64?) {
-        guard let sequence else { return }
-        self.sequence = max(sequence, self.sequence ?? 0)
-    }
-}
-
-extension DomainModel {
-    /// Fields in which two callbacks mean something else, as the API spells them, sorted.
-    static func differences(_ a: Callback, _ b: Callback) -> [String] {
-        var names: [String] = []
-        if a.call != b.call { names.append("call") }
-        if a.channel != b.channel { names.append("channel") }
-        if a.digits != b.digits { names.append("digits") }
-        if a.event != b.event { names.append("event") }
-        if a.outcome != b.outcome { names.append("outcome") }
-        if a.provider != b.provider { names.append("provider") }
-        if a.sequence != b.sequence { names.append("sequence") }
-        if a.status != b.status { names.append("status") }
-        return names
     }
 }

@@ -48,7 +48,7 @@ extension DomainOracle {
         _ model: DomainModel
     ) -> Bool {
         guard attempt.open.level == .one, model.level > .one else { return false }
-        return [.one, .two].contains {
+        return [.one, model.level].contains {
             answer == attempt.terminalAnswer(to: callback.call, at: $0)
         }
     }

@@ -37,6 +37,7 @@ extension DomainOracle {
         // A node that is behind still has them.
         var decision = decision
         if decision.answer.variables == attempt.open.variables { decision.answer.variables = [] }
+        decision.answer.proof?.binding = nil
         guard decision != expected else { return true }
         return decision.disposition == .repeated && decision.answer == expected.answer
             && facts[request.attempt].held.contains {

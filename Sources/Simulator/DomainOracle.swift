@@ -149,7 +149,8 @@ struct DomainOracle {
                 checker.fail("linearizability", "\(plan.id) is not found any more", at: now)
             }
             return
-        case .refused(.unknownFlow), .refused(.subjectLocked), .forbidden, .unavailable,
+        case .refused(.unknownFlow), .refused(.subjectLocked), .refused(.attemptLimit),
+            .refused(.callInUse), .forbidden, .unavailable,
             .noConnection:
             return
         case .takenIn:
@@ -189,7 +190,9 @@ struct DomainOracle {
             guard case .poll(let call) = plan.posts[request.post].post else { return }
             let expected = attempt.terminalAnswer(to: call, at: request.level)
             let isCompact = checker.model.standing(of: plan.id) != .whole
+            // The node need not know of a late fraud report yet.
             if answer.state.isTerminal, answer != expected,
+                answer != attempt.terminalAnswer(to: call, hasReported: false, at: request.level),
                 answer != attempt.terminalAnswer(to: call, at: request.level, isCompact: isCompact)
             {
                 checker.fail(
@@ -349,6 +352,7 @@ struct DomainOracle {
             ?? attempt.terminalAnswer(to: callback)
         if decision.answer.variables.isEmpty, checker.model.standing(of: plan.id) != .whole {
             expected.variables = []
+            if decision.answer.proof?.binding == nil { expected.proof?.binding = nil }
         }
         let isRight =
             expected == decision.answer

@@ -56,7 +56,7 @@ struct LogBook {
     private var facts: [EntryID: Facts] = [:]
 
     /// Entries that raise the level, committed or not.
-    private(set) var activations: [EntryID] = []
+    private(set) var activations: [(level: FeatureLevel, entry: EntryID)] = []
 
     subscript(id: EntryID) -> Facts? { facts[id] }
 
@@ -71,7 +71,9 @@ struct LogBook {
         fingerprint.fold(UInt64(entry.kind.rawValue))
         guard let known = facts[entry.id] else {
             facts[entry.id] = Facts(entry, after: previous, fingerprint: fingerprint.value)
-            if entry.kind == .activation { activations.append(entry.id) }
+            if entry.kind == .activation {
+                activations.append((FeatureLevel(entry.payload[0]), entry.id))
+            }
             return nil
         }
         if known.fingerprint != fingerprint.value {

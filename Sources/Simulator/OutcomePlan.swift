@@ -9,11 +9,15 @@ struct OutcomePlan: Sendable {
         var schedule: [UInt32]
         /// Of the tries before the healing.
         var failingPercent: UInt64
+
+        var stream: FeedStream { FeedStream(ofWebhookState: name) }
     }
 
     private(set) var limits = VerificationLimits()
     /// By node; nodes may be configured differently.
     private(set) var guessLimits: [GuessLimit] = []
+    /// By the raw value of the flow's kind, less 1.
+    private(set) var flowLimits: [FlowLimits] = []
     private(set) var endpoints: [Endpoint] = []
     /// Most attempts have one of these.
     private(set) var sharedSubjects: [String] = []
@@ -46,6 +50,29 @@ struct OutcomePlan: Sendable {
             )
         }
         hasEvidence = random.chance(percent: 50)
+        for _ in 0..<4 {
+            var limits = FlowLimits()
+            if random.chance(percent: 25) {
+                limits.maxAttempts = .init(
+                    count: random.pick([1, 2, 4]),
+                    seconds: random.pick([2, 8])
+                )
+            }
+            if random.chance(percent: 40) {
+                limits.guessLimit = GuessLimit(
+                    failures: random.pick([0, 2, 3]),
+                    lockSeconds: random.pick([0, 3, 30])
+                )
+            }
+            limits.fraudLockSeconds = random.pick([0, 3, 20])
+            flowLimits.append(limits)
+        }
+        guard random.chance(percent: 50) else { return }
+        var alerts = endpoints[0]
+        (alerts.name, alerts.states) = (
+            FeedStream.alerts.webhookState(of: "hook"), Set(AttemptState.allCases)
+        )
+        endpoints.append(alerts)
     }
 
     func shareSubjects(of attempts: inout [AttemptPlan]) {

@@ -38,7 +38,9 @@ extension QueryOracle {
                 index: leaf.index.number,
                 time: leaf.decidedAt.milliseconds
             )
-            let expected = model.decisions.dropFirst(Int(leaf.sequence)).first
+            var expected = model.decisions.dropFirst(Int(leaf.sequence)).first
+            // A leaf has no reason.
+            expected?.isFraud = false
             return proved == expected
                 ? nil : "it proves \(proved), not \(expected, default: "nothing")"
         } catch {

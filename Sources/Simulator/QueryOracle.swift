@@ -10,17 +10,24 @@ struct QueryOracle {
     let first: UInt64
     /// What the node had applied when it replied.
     let last: UInt64
+    var stream = FeedStream.outcomes
 
     // MARK: The feed
+
+    private var expected: [DomainModel.Decided] { model.items(of: stream) }
+    /// The length of the stream after the entry `first`.
+    private var owedCount: Int { (expected.lastIndex { $0.index <= first } ?? -1) + 1 }
 
     func check(_ item: FeedItem) -> String? {
         let shown = DomainModel.Decided(
             attempt: item.attempt,
             state: item.state,
             index: item.index.number,
-            time: item.decidedAt.milliseconds
+            time: item.decidedAt.milliseconds,
+            isFraud: item.isFraud,
+            alert: item.alert
         )
-        let expected = model.decisions.dropFirst(Int(item.sequence)).first
+        let expected = expected.dropFirst(Int(item.sequence)).first
         guard shown != expected else { return nil }
         return "item \(item.sequence) is \(shown), should be \(expected, default: "none")"
     }
@@ -28,8 +35,8 @@ struct QueryOracle {
     func isForgotten(_ sequence: Int) -> Bool { isForgotten(sequence, at: last) }
 
     private func isForgotten(_ sequence: Int, at index: UInt64) -> Bool {
-        model.decisions.indices.contains(sequence)
-            && model.decisions[sequence].time < model.kept.marks(at: index).forget
+        expected.indices.contains(sequence)
+            && expected[sequence].time < model.kept.marks(at: index).forget
     }
 
     func check(_ items: [FeedItem], next: UInt64, for range: FeedRange) -> String? {
@@ -42,13 +49,13 @@ struct QueryOracle {
         let lower = range.after.map { Int($0) + 1 } ?? 0
         func isExcluded(_ sequence: Int) -> Bool {
             sequence < lower || range.before.map { UInt64(sequence) >= $0 } == true
-                || model.decisions[sequence].time < range.since?.milliseconds ?? 0
+                || expected[sequence].time < range.since?.milliseconds ?? 0
         }
         if let extra = sequences.first(where: { isExcluded($0) || isForgotten($0, at: first) }) {
             return "item \(extra) should not be there"
         }
         // What comes before the page's first item, or would fit behind its last one.
-        let owed = (0..<model.decisionCount(at: first)).first { sequence in
+        let owed = (0..<owedCount).first { sequence in
             guard !isExcluded(sequence), !isForgotten(sequence), !sequences.contains(sequence)
             else { return false }
             guard let start = sequences.first, let end = sequences.last else { return true }
@@ -73,7 +80,7 @@ struct QueryOracle {
 
     func checkBeyondEnd(count: UInt64, for range: FeedRange) -> String? {
         let isRight =
-            count >= model.decisionCount(at: first)
+            count >= owedCount
             && (range.after.map { $0 >= count } == true || range.before.map { $0 > count } == true)
         return isRight ? nil : "the feed is said to end at \(count)"
     }
@@ -133,9 +140,13 @@ struct QueryOracle {
         guard let oldest = all.min(by: { $0.since < $1.since }) else {
             return found.map { "\($0) has never named it" }
         }
+        // An open of level 3 takes the call over.
+        let owners = all.filter { $0.attempt.open.level >= .three && $0.attempt.open.call == call }
+        let possible =
+            owners.filter { $0.since > first } + [owners.first { $0.since <= first } ?? oldest]
         let isRight =
-            found == oldest.attempt.open.attempt || found == nil && oldest.since > first
-            || !isKept(oldest.attempt)
+            possible.contains { $0.attempt.open.attempt == found }
+            || found == nil && oldest.since > first || !isKept(oldest.attempt)
         return isRight ? nil : "it leads to \(found, default: "nothing")"
     }
 

@@ -123,11 +123,19 @@ extension World {
                 open.guessLimit = self.plan.outcomes.guessLimits[host.number]
                 open.codeShape = plan.challenge == nil ? nil : Flows.codeShape
                 open.proofKey = plan.hasProof ? "key" : nil
-                (open.fraudKey, open.variables) = (plan.fraudKey, plan.variables)
+                open.variables = plan.variables
+                if flow.fraudKey != nil { open.fraudKey = plan.fraudKey }
                 if plan.generates { open.stated.insert(.generate) }
                 // Another salt gives another code, and another configuration other keys.
                 let isChosen = plan.generates || plan.kind == .speak || plan.kind == .approve
                 if isChosen, !plan.posts[request.post].isStubborn { open.challenge?.reverse() }
+            }
+            if open.level >= .three {
+                open.flowLimits = self.plan.outcomes.flowLimits[Int(plan.kind.rawValue) - 1]
+                open.isClientLimited = plan.seed.isMultiple(of: 2)
+                if open.isClientLimited || changes && request.post.isMultiple(of: 2) {
+                    open.origin.client = changes ? "other" : "limited"
+                }
             }
             return .open(open, flow)
         case .callback(var callback, let identity):

@@ -1,4 +1,5 @@
 internal import Replica
+internal import Verification
 
 /// Which release each node of a run has, and when an operator changes that.
 struct UpgradePlan: Sendable {
@@ -12,7 +13,7 @@ struct UpgradePlan: Sendable {
     private(set) var first = Release.current
     /// In the order of time; the last one of each node is to the current release.
     private(set) var switches: [Switch] = []
-    /// From then on an operator tries to finish the upgrade; `nil`: the cluster stays at level 1.
+    /// From then on an operator tries to finish the upgrade; `nil`: the cluster stays at its level.
     private(set) var finishAt: UInt64?
     /// The node that is rolled back just after it has announced the new level, if any is.
     private(set) var lateRollback: Int?
@@ -25,7 +26,7 @@ struct UpgradePlan: Sendable {
         // A new cluster needs an operator too, if its founders restart before they have activated the level.
         finishAt = end
         guard random.chance(percent: 45) else { return }
-        first = .first
+        first = seed.isMultiple(of: 2) ? .first : Release(level: .two, major: 0, minor: 2, patch: 0)
         guard mayRestart, random.chance(percent: 85) else {
             finishAt = nil
             return
@@ -33,13 +34,13 @@ struct UpgradePlan: Sendable {
         let finish = random.between(end / 8, end / 4 * 3)
         for node in 0..<nodes {
             let releases: [Release] =
-                random.chance(percent: 30) ? [.current, .first, .current] : [.current]
+                random.chance(percent: 30) ? [.current, first, .current] : [.current]
             let times = releases.map { _ in random.below(finish) }.sorted()
             switches += zip(times, releases).map { Switch(at: $0, node: node, release: $1) }
         }
         switches.sort { $0.at < $1.at }
         // Sometimes too early, which has to be refused.
-        let lastRollback = switches.last { $0.release == .first }?.at ?? 0
+        let lastRollback = switches.last { $0.release != .current }?.at ?? 0
         finishAt = random.chance(percent: 30) ? lastRollback + 1 : finish
         if random.chance(percent: 30) { lateRollback = random.below(nodes) }
     }

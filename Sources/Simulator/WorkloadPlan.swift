@@ -61,26 +61,38 @@ enum Flows {
     ]
 
     /// By the kind's raw value, from 1.
-    private static let levelTwo = [
-        withCalls(code, .code), withCalls(confirm, .confirm), withCalls(code, .speak),
-        withCalls(code, .approve),
-    ]
+    private static let levelTwo = all(at: .two)
+    private static let levelThree = all(at: .three)
+
+    private static func all(at level: FeatureLevel) -> [[FlowDefinition]] {
+        [FlowKind.code, .confirm, .speak, .approve].map {
+            withCalls($0 == .confirm ? confirm : code, $0, level)
+        }
+    }
 
     static let codeShape = DigitsShape(rawValue: 6)
 
     static func versions(of kind: FlowKind, at level: FeatureLevel) -> [FlowDefinition] {
         guard level > .one else { return kind == .confirm ? confirm : code }
-        return levelTwo[Int(kind.rawValue) - 1]
+        return (level == .two ? levelTwo : levelThree)[Int(kind.rawValue) - 1]
     }
 
     /// The newer version hangs up on machines.
-    private static func withCalls(_ versions: [FlowDefinition], _ kind: FlowKind)
+    private static func withCalls(
+        _ versions: [FlowDefinition],
+        _ kind: FlowKind,
+        _ level: FeatureLevel
+    )
         -> [FlowDefinition]
     {
         versions.enumerated().map { version, old in
             var flow = old
             flow.kind = kind
-            flow.call = CallSettings(speech: old.speech)
+            flow.call = CallSettings(level: level, speech: old.speech)
+            if level >= .three {
+                flow.name = ["login", "app", "otp", "payment"][Int(kind.rawValue) - 1]
+                flow.call?.speakHasFraudKey = kind == .speak
+            }
             flow.call?.hangsUpOnMachine = version > 0
             flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
             return flow
@@ -260,7 +272,7 @@ private struct Story {
             subject: "user-\(number)",
             challenge: hasChallenge ? right : nil,
             // The wrong digits of the second step.
-            fraudKey: kind == .approve ? secret(4) : nil,
+            fraudKey: secret(4),
             expiresInSeconds: expiry,
             maxTries: tries,
             targets: targets,
@@ -388,6 +400,7 @@ private struct Story {
         let isMachine = random.chance(percent: 10)
         add(.answered, at: at, call: call, sequence: sequence(2)) {
             if isMachine { $0.answeredBy = .machine }
+            $0.isNotification = at.isMultiple(of: 7)
         }
         if random.chance(percent: 50) {
             add(.answered, at: at, key: "voice-\(number)", call: call)
@@ -488,6 +501,9 @@ private struct Story {
     private mutating func twisted(_ callback: Callback) -> Callback {
         var other = callback
         switch callback.event {
+        // A fraud report under a used key gets another key, which the oracle could not work out afterwards.
+        case .digits where !callback.isFromPlatform && callback.digits == secret(4):
+            other.channel = "sms"
         case .digits: other.digits = random.chance(percent: 50) ? right : secret(99)
         case .ended: other.status = callback.status == .busy ? .completed : .busy
         case .outcome: other.outcome = callback.outcome == .verified ? .rejected : .verified

@@ -33,7 +33,7 @@ extension World {
     func replied(_ number: UInt64, _ reply: Reply) {
         guard let request = requests[number] else { return }
         requests[number] = nil
-        if reply == .refused(.subjectLocked) { askForUnlock(of: request.attempt) }
+        if case .refused(.subjectLocked) = reply { askForUnlock(of: request.attempt) }
         guard !request.isOver else { return }
         let planned = plan.attempts[request.attempt].posts[request.post]
         switch reply {

@@ -27,6 +27,7 @@ struct QueryClients {
     var cursors: [UInt64]
     /// Items that were decided long enough before the end to have been read and delivered.
     var due = 0
+    var dueAlerts = 0
 
     init(seed: UInt64, nodes: Int) {
         random = SeededRandom(seed: seed, stream: "queries")
@@ -42,7 +43,11 @@ extension World {
     func query(_ node: Int) {
         let pause = clients.random.between(2, isHealing ? 8 : 20) * WorldPlan.second
         queue.schedule(.query(node: node), at: now + pause)
-        if now + World.deliveryTime <= plan.endsAt { clients.due = checker.model.decisions.count }
+        if now + World.deliveryTime <= plan.endsAt {
+            (clients.due, clients.dueAlerts) = (
+                checker.model.decisions.count, checker.model.alerts.count
+            )
+        }
         let host = hosts[node]
         guard let process = host.process, !host.isPaused, !host.isCorrupt, host.standing == .member,
             checker.model.level > .one
@@ -71,12 +76,13 @@ extension World {
         case 0, 1: return .attempts(.subject(attempt.subject), cursor: nil, limit: limit)
         case 2: return .attempts(.call(call), cursor: nil, limit: limit)
         case 3: return .attempts(.open, cursor: nil, limit: limit)
-        case 4: return .attemptOfCall(call)
+        case 4: return .attemptOfCall(call, mayBeStale: limit > 6)
         case 5, 6: return .subject(attempt.subject, at: LogTime(milliseconds: 0))
         default: break
         }
-        let decisions = checker.model.decisions
-        var range = FeedRange(limit: limit)
+        let stream: FeedStream = limit % 3 == 0 ? .alerts : .outcomes
+        let decisions = checker.model.items(of: stream)
+        var range = FeedRange(stream, limit: limit)
         range.isDescending = clients.random.chance(percent: 40)
         let bound = UInt64(decisions.count + 2)
         if clients.random.chance(percent: 40) { range.after = clients.random.below(bound) }
@@ -150,9 +156,16 @@ extension World {
     }
 
     private func check(_ reply: QueryReply, _ pending: PendingQuery, _ applied: UInt64) -> String? {
-        let local = QueryOracle(model: checker.model, first: pending.applied, last: applied)
+        var stream = FeedStream.outcomes
+        if case .feed(let range) = pending.query { stream = range.stream }
+        let local = QueryOracle(
+            model: checker.model,
+            first: pending.applied,
+            last: applied,
+            stream: stream
+        )
         let first = max(pending.applied, pending.acknowledged)
-        let current = QueryOracle(model: checker.model, first: first, last: applied)
+        let current = QueryOracle(model: checker.model, first: first, last: applied, stream: stream)
         switch (reply, pending.query) {
         case (.unavailable, _): return nil
         case (.evidence(.file(let file)), _):
@@ -162,14 +175,16 @@ extension World {
             return local.check(items, next: next, for: range)
         case (.forgotten(let oldest), .feed(let range)):
             return local.checkForgotten(oldest: oldest, for: range)
-        case (.attemptOfCall(let found?), .attemptOfCall(let call)):
+        case (.attemptOfCall(let found?), .attemptOfCall(let call, mayBeStale: true)):
             return local.check(found, ofCall: call)
         case _ where applied < first: return "it misses entry \(first), acknowledged before"
         case (.needsUpgrade, _):
-            return applied < checker.model.activatedAt ? nil : "it asks for an upgrade"
+            return applied < checker.model.activation(of: stream.level)
+                ? nil : "it asks for an upgrade"
         case (.beyondEnd(let count), .feed(let range)):
             return current.checkBeyondEnd(count: count, for: range)
-        case (.attemptOfCall, .attemptOfCall(let call)): return current.check(nil, ofCall: call)
+        case (.attemptOfCall(let found), .attemptOfCall(let call, _)):
+            return current.check(found, ofCall: call)
         case (.attempts(_, .some), .attempts): return nil
         case (.attempts(let views, nil), .attempts(let filter, _, _)):
             return current.check(pending.found + views.map(\.attempt), for: filter)
@@ -191,7 +206,7 @@ extension World {
                 )
             }
             if let process = host.process {
-                checkWebhookCursors(host, process, reaching: UInt64(clients.due))
+                checkWebhookCursors(host, process, areDone: true)
             }
         }
     }

@@ -35,20 +35,20 @@ extension World {
         trace.note(now, "n\(host.number + 1) is asked to finish the upgrade")
         process.frontEnd.operations.insert(number)
         wake(host.number, after: 0)
-        let isFirst = !checker.mayActivate
-        checker.mayActivate = true
+        let isFirst = checker.allowedLevel < .newest
+        checker.allowedLevel = .newest
         guard isFirst, !isHealing, let node = plan.upgrade.lateRollback, !hosts[node].hasLost else {
             return
         }
         let soon = now + hosts[node].random.below(20 * WorldPlan.millisecond)
-        queue.schedule(.install(node: node, .first), at: soon)
+        queue.schedule(.install(node: node, plan.upgrade.first), at: soon)
         queue.schedule(.install(node: node, .current), at: soon + WorldPlan.second)
     }
 
     /// Whether a start failed because the old release met a directory of the new level; it is tried again.
     func isFencedOut(_ host: Host, by error: JournalError) -> Bool {
-        guard case .unsupportedVersion = error, host.release == .first else { return false }
-        if !checker.mayActivate {
+        guard case .unsupportedVersion = error, host.release != .current else { return false }
+        if checker.allowedLevel < .newest {
             checker.fail("rollback", "n\(host.number + 1) cannot roll back: \(error)", at: now)
         }
         restartLater(host, after: WorldPlan.second)
@@ -59,14 +59,16 @@ extension World {
     func checkFence(_ host: Host, _ process: Process) {
         guard !host.isFenceChecked, !host.hasLost,
             checker.book.activations.contains(where: {
-                checker.records[host.number].durable.log.term(at: $0.index) == $0.term
+                $0.level == .newest
+                    && checker.records[host.number].durable.log.term(at: $0.entry.index)
+                        == $0.entry.term
             })
         else { return }
         host.isFenceChecked = true
         var disk = host.disk
         disk.clearFaults()
         var old = process.replica.configuration
-        old.release = .first
+        old.release = plan.upgrade.first == .current ? .first : plan.upgrade.first
         do throws(JournalError) {
             _ = try ReplicaNode(recovering: &disk, configuration: old, at: instant)
         } catch {

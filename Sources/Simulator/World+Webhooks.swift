@@ -65,7 +65,9 @@ extension World {
         let (item, planned) = (delivery.item, plan.outcomes.endpoints[endpoint])
         statistics.webhookTries += 1
         trace.fold(item.sequence)
-        if let wrong = QueryOracle(model: checker.model, first: 0, last: 0).check(item) {
+        if let wrong = QueryOracle(model: checker.model, first: 0, last: 0, stream: planned.stream)
+            .check(item)
+        {
             checker.fail("webhooks", "\(planned.name): \(wrong)", at: now)
         }
         if !planned.states.contains(item.state) {
@@ -126,11 +128,19 @@ extension World {
 
     /// Whatever a committed cursor has passed was accepted, or is still owed, a dead letter or forgotten.
     ///
-    /// With `end`, nothing before it is owed any more.
-    func checkWebhookCursors(_ host: Host, _ process: Process, reaching end: UInt64 = 0) {
+    /// With `areDone`, no item that is due is owed any more.
+    func checkWebhookCursors(_ host: Host, _ process: Process, areDone: Bool = false) {
         let applied = process.replica.appliedIndex.number
-        let oracle = QueryOracle(model: checker.model, first: applied, last: applied)
         for (number, endpoint) in plan.outcomes.endpoints.enumerated() {
+            let oracle = QueryOracle(
+                model: checker.model,
+                first: applied,
+                last: applied,
+                stream: endpoint.stream
+            )
+            let items = checker.model.items(of: endpoint.stream)
+            let end =
+                areDone ? UInt64(endpoint.stream == .alerts ? clients.dueAlerts : clients.due) : 0
             let name = "n\(host.number + 1), \(endpoint.name)"
             guard let state = process.replica.machine.webhook(endpoint.name),
                 let start = checker.model.webhookStarts[endpoint.name]
@@ -138,7 +148,7 @@ extension World {
                 if end > 0 { checker.fail("webhooks", "\(name) is not registered", at: now) }
                 continue
             }
-            guard state.cursor <= checker.model.decisions.count else {
+            guard state.cursor <= items.count else {
                 return checker.fail("webhooks", "\(name): the cursor is beyond the end", at: now)
             }
             if state.cursor < end || state.retries.contains(where: { $0.sequence < end }) {
@@ -146,7 +156,7 @@ extension World {
             }
             let lost = (min(start, state.cursor)..<state.cursor).first { sequence in
                 !receivers.accepted[number].contains(sequence)
-                    && endpoint.states.contains(checker.model.decisions[Int(sequence)].state)
+                    && endpoint.states.contains(items[Int(sequence)].state)
                     && !oracle.isForgotten(Int(sequence)) && !state.deadLetters.contains(sequence)
                     && !state.retries.contains { $0.sequence == sequence }
             }

@@ -85,7 +85,7 @@ package final class World {
         trace = Trace(since: since, print: print)
         platforms = plan.attempts.map { SeededRandom(seed: $0.seed, stream: "platform") }
         checker.comparesAfresh = options.seed % 16 == 0
-        checker.mayActivate = plan.upgrade.first == .current
+        checker.allowedLevel = plan.upgrade.first.level
         checker.disks = hosts.map { view(of: $0) }
         schedulePlan()
     }
@@ -154,7 +154,7 @@ package final class World {
         }
         statistics.elections = UInt64(checker.leadersSeen)
         statistics.turnedAway = oracle.turnedAway
-        if plan.upgrade.first == .first, checker.model.level > .one { statistics.upgrades = 1 }
+        if checker.model.level > plan.upgrade.first.level { statistics.upgrades = 1 }
         statistics.repaired = checker.repairs
         statistics.committed = UInt64(checker.committed.count)
         statistics.attempts = UInt64(checker.model.attempts.count)

@@ -1,0 +1,340 @@
+internal import Verification
+
+/// What a callback or a deadline does to one attempt.
+extension DomainModel.Attempt {
+    mutating func note(_ index: UInt64) {
+        history.append(
+            .init(index: index, state: state, triesLeft: triesLeft, lines: lines.count)
+        )
+    }
+
+    var stateAtDeadline: AttemptState {
+        guard let graceEnds, graceEnds < expiresAt else { return .expired }
+        let call = calls[lastEnded]
+        if isMachine(call.id) { return .unreachable }
+        return call.wasAnswered || call.status == .completed ? .abandoned : .unreachable
+    }
+
+    mutating func decide(_ terminal: AttemptState, _ index: UInt64, _ time: UInt64) {
+        state = terminal
+        decidedIndex = index
+        decidedAt = time
+        graceEnds = nil
+        note(index)
+    }
+
+    func differences(from other: OpenAttempt, _ otherFlow: FlowDefinition) -> [String] {
+        if open.level >= .three, open.origin.client != other.origin.client { return ["client"] }
+        var names: [String] = []
+        if open.call != other.call { names.append("call") }
+        if open.statedChallenge(in: flow) != other.statedChallenge(in: otherFlow) {
+            names.append("challenge")
+        }
+        if open.expiresInSeconds != other.expiresInSeconds { names.append("expires_in") }
+        if flow.name != otherFlow.name { names.append("flow") }
+        if open.maxTries != other.maxTries { names.append("max_tries") }
+        if open.subject != other.subject { names.append("subject") }
+        if open.targets != other.targets { names.append("targets") }
+        if open.variables != other.variables { names.append("variables") }
+        return names
+    }
+
+    /// What a call on the line does next.
+    var step: NextStep {
+        flow.kind == .confirm || holdsDigits ? .wait(seconds: flow.waitSeconds) : gather
+    }
+
+    private var gather: NextStep {
+        .gather(
+            digits: flow.digits,
+            triesLeft: triesLeft,
+            step: UInt32(tries + incomplete + keyPresses + askedAgain) + 1
+        )
+    }
+
+    private func answer(_ next: NextStep, _ index: UInt64) -> Answer {
+        Answer(
+            attempt: open.attempt,
+            state: .open,
+            index: EntryIndex(index),
+            next: next,
+            flow: flow.digest
+        )
+    }
+
+    mutating func receive(
+        _ callback: Callback,
+        isLocked: Bool,
+        _ index: UInt64,
+        _ time: UInt64
+    )
+        -> Decision
+    {
+        let callback = renamed(callback)
+        if let first = first(callback.key) {
+            let differs = DomainModel.differences(first.callback, callback)
+            guard !differs.isEmpty else {
+                return Decision(disposition: .repeated, answer: first.answer)
+            }
+            let isKnown = lines.contains {
+                $0.callback.key == callback.key && $0.disposition == .mismatched
+                    && DomainModel.differences($0.callback, callback).isEmpty
+            }
+            if !isKnown {
+                if state != .open { _ = lateClaim(of: callback) }
+                record(callback, .mismatched, first.answer, isIgnored: false, index)
+            }
+            return Decision(disposition: .mismatched, answer: first.answer, differs: differs)
+        }
+        let isIgnored = isIgnored(callback)
+        if state != .open {
+            let claim = lateClaim(of: callback)
+            let disposition: Disposition =
+                claim == nil || claim == state ? .late : .contradicted
+            record(callback, disposition, terminalAnswer(to: callback), isIgnored: isIgnored, index)
+            return Decision(disposition: disposition, answer: terminalAnswer(to: callback))
+        }
+        if let answer = answerToOutsider(callback, index) {
+            record(callback, .accepted, answer, isIgnored: isIgnored, index)
+            return Decision(disposition: .accepted, answer: answer)
+        }
+        let isReport = isFraudKey(callback)
+        let isBarred = isLocked && isGuess(callback) && !isRelayed(callback)
+        let claim: AttemptState? = isBarred ? .rejected : claim(of: callback)
+        wasLocked = isBarred
+        if claim == .verified { passedCall = callToPass(callback) }
+        isFraud = isReport
+        if isReport { reporters.append(callback.call) }
+        let before = incomplete
+        var (disposition, next) = move(callback, claim, index, time)
+        if callback.event == .answered || isIgnored, next != NextStep.none, hangsUp(after: callback)
+        {
+            next = .hangup
+        }
+        switch next {
+        case .gather where isIgnored:
+            askedAgain += 1
+            next = gather
+            prompts.append(callback)
+        case .gather where callback.event == .answered && !callback.isNotification:
+            prompts.append(callback)
+        default: break
+        }
+        var answer = next.map { self.answer($0, index) } ?? terminalAnswer(to: callback)
+        if open.level > .one {
+            answer.variables = open.variables
+            if state == .open { answer.publicOrigin = callback.publicOrigin }
+            switch answer.next {
+            case .gather where isIgnored: answer.prompt = .first
+            case .gather where isKeyPress(callback):
+                answer.prompt = .code
+                answer.spokenCode = GeneratedCode(salt: open.salt, length: flow.digits)
+            case .gather where callback.event == .digits:
+                answer.prompt = incomplete > before ? .incomplete : .retry
+            case .gather: answer.prompt = .first
+            case .wait: answer.prompt = flow.kind == .code ? .hold : .first
+            case .redirect, .hangup, .none: break
+            }
+        }
+        record(callback, disposition, answer, isIgnored: isIgnored, index)
+        return Decision(disposition: disposition, answer: answer)
+    }
+
+    /// What a callback gets that an open attempt of level 3 only records: another call's, or a key without a call.
+    private mutating func answerToOutsider(_ callback: Callback, _ index: UInt64) -> Answer? {
+        guard needsPrompt, callback.event != .outcome, callback.event != .cancel else { return nil }
+        var answer = answer(.none, index)
+        (answer.variables, answer.publicOrigin) = (open.variables, callback.publicOrigin)
+        if isKey(callback), callback.call == nil {
+            askedAgain += 1
+            (answer.next, answer.prompt) = (gather, .first)
+            return answer
+        }
+        guard isOtherCall(callback.call), callback.event != .digits || isKey(callback) else {
+            return nil
+        }
+        if callback.event == .answered || callback.event == .digits {
+            (answer.next, answer.prompt, answer.isCallVerified) = (.hangup, .otherCall, false)
+        }
+        return answer
+    }
+
+    private func isGuess(_ callback: Callback) -> Bool {
+        callback.event == .digits && flow.kind != .confirm && open.challenge != nil
+            && !isKeyPress(callback) && !isIgnored(callback) && !isFraudKey(callback)
+    }
+
+    /// What a callback claims after the decision; notes a fraud report, and counts a comparison.
+    private mutating func lateClaim(of callback: Callback) -> AttemptState? {
+        if isFraudKey(callback) { reporters.append(callback.call) }
+        guard open.level >= .three, isGuess(callback), !isKey(callback) else {
+            return claim(of: callback)
+        }
+        guard lateComparisons < 3, !wasLocked,
+            callback.origin.receivedAt.milliseconds < expiresAt + 3_600_000
+        else { return nil }
+        lateComparisons += 1
+        return claim(of: callback)
+    }
+
+    private mutating func record(
+        _ callback: Callback,
+        _ disposition: Disposition,
+        _ answer: Answer,
+        isIgnored: Bool,
+        _ index: UInt64
+    ) {
+        lines.append(
+            .init(
+                callback: callback,
+                disposition: disposition,
+                answer: answer,
+                isIgnored: isIgnored
+            )
+        )
+        note(index)
+    }
+
+    private func claim(of callback: Callback) -> AttemptState? {
+        switch callback.event {
+        case .outcome: callback.outcome.map { $0 == .verified ? .verified : .rejected }
+        case .cancel: .cancelled
+        case .digits where isFraudKey(callback): .rejected
+        case .digits: isGuess(callback) && isRight(callback) ? .verified : nil
+        default: nil
+        }
+    }
+
+    private func isRight(_ callback: Callback) -> Bool {
+        flow.kind != .confirm && callback.digits != nil && callback.digits == open.challenge
+    }
+
+    /// - Returns: the disposition and the next step; `nil` stands for the terminal answer.
+    private mutating func move(
+        _ callback: Callback,
+        _ claim: AttemptState?,
+        _ index: UInt64,
+        _ time: UInt64
+    ) -> (Disposition, NextStep?) {
+        let known = calls.firstIndex { $0.id == callback.call }
+        switch callback.event {
+        case .outcome, .cancel:
+            guard let claim else { return (.accepted, NextStep.none) }
+            decide(claim, index, time)
+            return (.accepted, nil)
+        case .initiated, .ringing, .answered:
+            return progress(callback, known)
+        case .digits:
+            let call = known ?? addCall(callback)
+            calls[call].wasAnswered = true
+            if calls[call].rank < 3 {
+                calls[call].rank = 3
+                graceEnds = nil
+            }
+            return judge(callback, claim, index, time)
+        case .ended:
+            let call = known ?? addCall(callback)
+            guard calls[call].rank != 4 else { return (.stale, NextStep.none) }
+            calls[call].rank = 4
+            calls[call].status = callback.status
+            lastEnded = call
+            if !calls.contains(where: \.isLive), keyPresses == 0 {
+                graceEnds = time + UInt64(flow.graceSeconds) * 1000
+            }
+            return (.accepted, NextStep.none)
+        case .poll:
+            return (.stale, NextStep.none)
+        }
+    }
+
+    private mutating func addCall(_ callback: Callback) -> Int {
+        calls.append(.init(id: callback.call))
+        return calls.count - 1
+    }
+
+    private mutating func progress(_ callback: Callback, _ known: Int?)
+        -> (Disposition, NextStep?)
+    {
+        let rank = callback.event == .initiated ? 1 : callback.event == .ringing ? 2 : 3
+        let asks = callback.event == .answered
+        if let known {
+            let call = calls[known]
+            var isStale = call.rank > rank || (call.rank == rank && !asks)
+            if let sequence = callback.sequence, let highest = call.sequence,
+                sequence < highest
+            {
+                isStale = true
+            }
+            if isStale { return (.stale, asks && call.isLive ? step : NextStep.none) }
+            if call.rank == rank {
+                calls[known].raise(callback.sequence)
+                return (.accepted, step)
+            }
+        }
+        let call = known ?? addCall(callback)
+        calls[call].rank = rank
+        if asks { calls[call].wasAnswered = true }
+        graceEnds = nil
+        calls[call].raise(callback.sequence)
+        return (.accepted, asks ? step : NextStep.none)
+    }
+
+    private mutating func judge(
+        _ callback: Callback,
+        _ claim: AttemptState?,
+        _ index: UInt64,
+        _ time: UInt64
+    )
+        -> (Disposition, NextStep?)
+    {
+        if let claim {
+            decide(claim, index, time)
+            return (.accepted, nil)
+        }
+        if isIgnored(callback) { return (.accepted, gather) }
+        if isKeyPress(callback) {
+            keyPresses += 1
+            readings.append(callback)
+            graceEnds = nil
+            return (.accepted, gather)
+        }
+        guard flow.kind != .confirm, open.challenge != nil else {
+            if flow.kind == .code { holdsDigits = true }
+            return (.accepted, .wait(seconds: flow.waitSeconds))
+        }
+        if isRelayed(callback) { return (.accepted, gather) }
+        if isIncomplete(callback) {
+            incomplete += 1
+            return (.accepted, gather)
+        }
+        tries += 1
+        if tries >= max(1, Int(open.maxTries)) {
+            decide(.rejected, index, time)
+            return (.accepted, nil)
+        }
+        return (.accepted, gather)
+    }
+}
+
+extension DomainModel.Call {
+    fileprivate mutating func raise(_ sequence: UInt64?) {
+        guard let sequence else { return }
+        self.sequence = max(sequence, self.sequence ?? 0)
+    }
+}
+
+extension DomainModel {
+    /// Fields in which two callbacks mean something else, as the API spells them, sorted.
+    static func differences(_ a: Callback, _ b: Callback) -> [String] {
+        var names: [String] = []
+        if a.call != b.call { names.append("call") }
+        if a.channel != b.channel { names.append("channel") }
+        if a.digits != b.digits { names.append("digits") }
+        if a.event != b.event { names.append("event") }
+        if a.outcome != b.outcome { names.append("outcome") }
+        if a.provider != b.provider { names.append("provider") }
+        if a.sequence != b.sequence { names.append("sequence") }
+        if a.status != b.status { names.append("status") }
+        return names
+    }
+}
