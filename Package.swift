@@ -51,6 +51,7 @@ let package = Package(
         room("HTTP"),
         room("Providers", ["Verification", "HTTP", "Digest"]),
         room("Chaos"),
+        room("Explorer", ["Providers", "Verification", "HTTP", "Digest"]),
 
         // Wiring: still sans-I/O.
         room("Journal", ["Raft", "Digest"]),
@@ -115,7 +116,7 @@ let package = Package(
             dependencies: [
                 "Server", "Reactor", "Journal", "Store", "HTTP", "Digest", "Providers", "Raft",
                 "Replica", "Simulator", "Chaos", "Verification", "Backup", "TLS", "BuildInfo",
-                "CLinux",
+                "CLinux", "Explorer",
             ],
             swiftSettings: strict
         ),
@@ -145,6 +146,7 @@ let package = Package(
             resources: [.copy("Fixtures")]
         ),
         tests(of: "Simulator", ["Simulator"]),
+        tests(of: "Explorer", ["Explorer", "Verification"]),
         tests(of: "Chaos", ["Chaos"]),
         tests(of: "TLS", ["TLS"]),
         tests(of: "Reactor", ["Reactor", "CLinux", "Journal", "Raft"]),

@@ -7,12 +7,14 @@ package enum Commands {
     package static let all: [Command] =
         [
             ServeCommand.command, CheckConfigCommand.command, StatusCommand.command,
-            BenchCommand.command, SimulateCommand.command, ChaosCommand.command,
+            BenchCommand.command, SimulateCommand.command, ExploreCommand.command,
+            ChaosCommand.command,
             RegionCommand.command, InspectCommand.command, BackupCommand.command,
             RestoreCommand.command, RecoverCommand.command, CompletionCommand.command,
-            FeedCommand.command, CompareCommand.command,
         ]
-        + [CallCommand.command, DemoCommand.command, InitCommand.command]
+        + FeedCommand.all + [
+            CompareCommand.command, CallCommand.command, DemoCommand.command, InitCommand.command,
+        ]
         + CertificateCommands.all + WebhookCommands.all
         + AttemptCommands.all + SearchCommands.all + MemberCommands.all + UpgradeCommands.all
         + MembershipCommands.all + EvidenceCommands.all + LocalCommands.all

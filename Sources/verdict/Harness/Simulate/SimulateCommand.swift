@@ -136,7 +136,7 @@ enum SimulateCommand {
         return numbers
     }
 
-    private static func mutant(_ arguments: Arguments) throws(CommandFailure) -> [String] {
+    static func mutant(_ arguments: Arguments) throws(CommandFailure) -> [String] {
         guard let name = arguments.value("--mutant") else { return [] }
         guard Mutants.names.contains(name) else {
             throw arguments.failure(

@@ -12,7 +12,8 @@ enum SimulateMutants {
         }
         var rows: [[String]] = []
         var missed = 0
-        for name in Mutants.names {
+        // The simulator has no dialogue; `verdict explore` finds those.
+        for name in Mutants.names where !name.hasPrefix("promise-") {
             var search = search
             search.extra = ["--mutant", name]
             var found: RunReport?
@@ -40,7 +41,7 @@ enum SimulateMutants {
         Terminal.print(
             Terminal.table(["mutant", "found by", "seeds", "seed"], rows, right: [2, 3])
         )
-        Terminal.print("\(Mutants.names.count) mutants, \(missed) not found")
+        Terminal.print("\(rows.count) mutants, \(missed) not found")
         return missed == 0 ? .done : .no
     }
 }

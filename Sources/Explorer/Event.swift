@@ -1,0 +1,63 @@
+enum Key: String, Hashable {
+    case right, wrong, fraud
+}
+
+/// One thing that happens; calls and attempts are numbered from 0.
+enum Event: Hashable, CustomStringConvertible {
+    /// The bank sends a call to an attempt's URL, or without one to the fixed URL, perhaps with its own menu's digits.
+    case arrive(call: Int, attempt: Int?, menu: Key?)
+    /// With `isQueued` the node has no majority: it queues the key and holds the call.
+    case press(call: Int, Key, isQueued: Bool)
+    /// The queued key reaches the log by itself.
+    case drain(call: Int)
+    /// The document runs to its end without a key.
+    case proceed(call: Int)
+    case detectMachine(call: Int)
+    case hangUp(call: Int)
+    /// The platform sends the call's last recorded request again.
+    case retry(call: Int)
+    case openSecond
+    case confirmInApp
+    /// Digits through the JSON API, without a call.
+    case type(Key, attempt: Int)
+    case pass(seconds: UInt32)
+
+    // These try to go on for ever, and nothing follows them.
+    /// The first call answers every gather with these digits.
+    case persist(String)
+    case guessLate
+    case guessByOpen
+
+    var isLast: Bool {
+        switch self {
+        case .persist, .guessLate, .guessByOpen: true
+        default: false
+        }
+    }
+
+    var description: String {
+        let names = Scenario.calls
+        return switch self {
+        case .arrive(let call, let attempt, let menu):
+            "\(names[call]) requests \(attempt.map { "the URL of va_\($0 + 1)" } ?? "the fixed URL")"
+                + (menu.map { " with the \($0) digits from a menu" } ?? "")
+        case .press(let call, let key, let isQueued):
+            "\(names[call]) presses the \(key) digits"
+                + (isQueued ? ", which wait in an intake" : "")
+        case .drain(let call): "the queued digits of \(names[call]) are committed"
+        case .proceed(let call): "\(names[call]) presses nothing"
+        case .detectMachine(let call): "\(names[call]) is found to be a machine"
+        case .hangUp(let call): "\(names[call]) ends"
+        case .retry(let call): "the last request of \(names[call]) is sent again"
+        case .openSecond: "va_2 is opened for \(names[0])"
+        case .confirmInApp: "the app verifies va_1"
+        case .type(let key, let attempt):
+            "the \(key) digits are reported for va_\(attempt + 1), without a call"
+        case .pass(let seconds): "\(seconds) seconds pass"
+        case .persist(let digits): "\(names[0]) answers every gather with \"\(digits)\""
+        case .guessLate: "a client reports wrong codes for va_1, and then the right one"
+        case .guessByOpen:
+            "another client repeats the open of va_1 with a wrong and with the right code"
+        }
+    }
+}

@@ -1,0 +1,43 @@
+/// Runs every sequence of events of a scenario up to a length, shortest first, and merges equal states.
+package struct Exploration: Sendable {
+    package struct Violation: Sendable, CustomStringConvertible {
+        package var rule: Rule
+        /// A shortest sequence that breaks it.
+        package var events: [String]
+
+        package var description: String {
+            ([rule.rawValue + ":"] + events.enumerated().map { "  \($0 + 1). \($1)" }).joined(
+                separator: "\n"
+            )
+        }
+    }
+
+    /// At most one for each rule.
+    package private(set) var violations: [Violation] = []
+    package private(set) var states = 1
+    package private(set) var sequences = 0
+
+    package init(_ scenario: Scenario, depth: Int) {
+        var seen: Set<Int> = []
+        var frontier = [World(scenario)]
+        for remaining in (0..<depth).reversed() {
+            var next: [World] = []
+            while let world = frontier.popLast() {
+                for event in world.possibleEvents {
+                    var after = world
+                    sequences += 1
+                    for rule in after.run(event)
+                    where !violations.contains(where: { $0.rule == rule }) {
+                        violations.append(
+                            Violation(rule: rule, events: after.events.map(\.description))
+                        )
+                    }
+                    guard !event.isLast, seen.insert(after.fingerprint).inserted else { continue }
+                    states += 1
+                    if remaining > 0 { next.append(after) }
+                }
+            }
+            frontier = next
+        }
+    }
+}

@@ -1,0 +1,172 @@
+internal import HTTP
+internal import Providers
+internal import Verification
+
+/// A signed request of Twilio's.
+struct PlatformRequest: Hashable {
+    var call: Int
+    /// `nil` for the fixed URL.
+    var attempt: Int?
+    var query = ""
+    var form: [[String]] = []
+}
+
+/// The production state machine, provider and dialogue, wired together as a node does it.
+struct Node: ~Copyable {
+    /// The committed commands with their times, from which a node can be built again.
+    typealias Log = [(command: Command, milliseconds: UInt64)]
+
+    private static let origin = "https://verdict.example"
+    private static let secret = "the auth token of the explorer"
+    private static let provider = try? TwilioProvider(secrets: [Secret(secret)])
+
+    private(set) var machine = StateMachine()
+    private(set) var log: Log = []
+    private let scenario: Scenario
+    private var milliseconds: UInt64 = 1_000_000
+    private var requests: UInt64
+
+    init(_ scenario: Scenario, replaying log: Log) {
+        self.scenario = scenario
+        // A queued request keeps its number, so later ones must not use it again.
+        requests = UInt64(log.count) << 16
+        machine.activate(
+            scenario.level,
+            at: EntryIndex(1),
+            time: LogTime(milliseconds: milliseconds)
+        )
+        for entry in log {
+            milliseconds = entry.milliseconds
+            commit(entry.command)
+        }
+    }
+
+    @discardableResult
+    mutating func commit(_ command: Command) -> Applied {
+        log.append((command, milliseconds))
+        return machine.apply(
+            command,
+            at: EntryIndex(UInt64(log.count) + 1),
+            time: LogTime(milliseconds: milliseconds)
+        )
+    }
+
+    mutating func pass(seconds: UInt32) {
+        milliseconds += UInt64(seconds) * 1000
+        commit(.tick)
+    }
+
+    mutating func origin(client: String = "backend") -> Origin {
+        requests += 1
+        var origin = Origin(
+            node: 1,
+            region: "here",
+            receivedAt: WallTime(milliseconds: milliseconds),
+            request: RequestID(node: 1, incarnation: 1, sequence: requests)
+        )
+        origin.client = client
+        return origin
+    }
+
+    /// Commits a report to the JSON API that names no call: digits, or without them a verification.
+    mutating func report(_ digits: String?, for attempt: Int) {
+        let id = scenario.ids[attempt]
+        var callback = Callback(
+            attempt: id,
+            key: CallbackKey(logged: "verdict/key/\(log.count)"),
+            provider: Callback.ownProvider,
+            call: nil,
+            event: digits == nil ? .outcome : .digits,
+            sequence: nil,
+            digits: digits.map { Scenario.keys.digest(Array($0.utf8), of: id) },
+            status: nil,
+            outcome: digits == nil ? .verified : nil,
+            channel: "app",
+            occurredAt: nil,
+            origin: origin()
+        )
+        callback.level = scenario.level
+        commit(.callback(callback))
+    }
+
+    /// The attempt that serves a request.
+    func attempt(of request: PlatformRequest) -> Int {
+        let id = machine.attemptIDs(ofCall: Scenario.calls[request.call]).first
+        return request.attempt ?? scenario.ids.firstIndex { $0 == id } ?? 0
+    }
+
+    /// - Returns: also whether the request has a key, so that a retry must get the same response.
+    mutating func serve(_ request: PlatformRequest) -> (response: Response, isRecorded: Bool) {
+        let (callback, dialogue) = receive(request)
+        var answer: Answer?
+        if callback.event != .poll {
+            // A late callback is answered from the local state first, and the log must agree with that.
+            let local = machine.knownAnswer(to: callback) ?? machine.lateDecision(on: callback)
+            if case .decided(let decision) = commit(.callback(callback)) {
+                answer = (local ?? decision).answer
+            }
+        }
+        guard let final = answer ?? machine.pollAnswer(for: callback.attempt, call: callback.call)
+        else {
+            fatalError("invariant broken: \(callback.attempt) is not open")
+        }
+        return (dialogue.response(to: final), answer != nil)
+    }
+
+    /// What a node without a majority does.
+    mutating func hold(_ request: PlatformRequest) -> (response: Response, queued: Callback) {
+        let (callback, dialogue) = receive(request)
+        guard let response = dialogue.hold(as: callback, at: callback.origin.receivedAt) else {
+            fatalError("invariant broken: a call cannot be held")
+        }
+        return (response, callback)
+    }
+
+    private mutating func receive(_ request: PlatformRequest) -> (Callback, Dialogue) {
+        let number = attempt(of: request)
+        let id = scenario.ids[number]
+        let target = "/v1/callbacks/twilio\(request.attempt == nil ? "" : "/\(id)")\(request.query)"
+        let form =
+            [("AccountSid", "AC1"), ("CallSid", Scenario.calls[request.call])]
+            + request.form.map { ($0[0], $0[1]) }
+        let signature = TwilioSignature.sign(
+            url: Self.origin + target,
+            form: form,
+            authToken: Self.secret
+        )
+        let signed = Request(
+            method: .post,
+            target: target,
+            headers: Headers([
+                ("content-type", "application/x-www-form-urlencoded"),
+                ("x-twilio-signature", signature),
+            ]),
+            body: Array(form.map { "\($0)=\($1)" }.joined(separator: "&").utf8)
+        )
+        let context = CallbackContext(
+            origins: [PublicOrigin(Self.origin)].compactMap(\.self),
+            keys: Scenario.keys,
+            now: WallTime(milliseconds: milliseconds),
+            level: scenario.level,
+            attempt: id,
+            isAtFixedURL: request.attempt == nil
+        )
+        guard let provider = Self.provider,
+            let received = try? provider.receive(signed, in: context)
+        else {
+            fatalError("invariant broken: \(request) is refused")
+        }
+        var callback = received.callback(
+            of: id,
+            provider: provider.name,
+            digits: received.digits.map { Scenario.keys.digest($0.bytes, of: id) }
+                ?? received.digitsDigest,
+            origin: origin()
+        )
+        callback.level = scenario.level
+        let flow = scenario.flows[number]
+        return (
+            callback, Dialogue(provider, received, flow: flow, variables: [], keys: Scenario.keys)
+        )
+    }
+}

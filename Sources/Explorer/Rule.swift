@@ -1,0 +1,30 @@
+/// What the explorer checks after every event; docs/concepts.md has the promises in words.
+package enum Rule: String, CaseIterable, Sendable {
+    // The right caller.
+    case unearnedTarget = "a call is sent to the verified target without having earned it"
+    case twoVerifiedCalls = "two calls are sent to the verified target"
+    case otherAttempt =
+        "the fixed URL serves another attempt than the newest one that named the call"
+    // The right words.
+    case unpromptedKey = "a key counts although it answers no prompt, or comes from a machine"
+    case interruptiblePrompt = "a key can cut the prompt short"
+    case unentitledCall = "a call that is not entitled hears the request or the code"
+    // The truth.
+    case toldPassed = "a caller is told that they passed, and did not"
+    case toldFailed = "a caller is told that they failed, and their entry verifies the attempt"
+    // Guesses.
+    case tooManyGuesses = "more wrong codes in a row are compared than the subject's limit allows"
+    case lateGuesses = "the timeline tells a right late guess from any number of wrong ones"
+    case guessesByOpen = "a repeated open tells another client whether it has the right code"
+    // Fraud reports.
+    case reportNotSent = "a fraud report is not in the attempt and exactly one alert"
+    case reasonMissing = "the feed does not say that a fraud report decided the attempt"
+    case reportNotAcknowledged = "a caller who reports fraud does not hear that it was received"
+    case verifiedAfterReport =
+        "a key or a code verifies a subject who is locked after a fraud report"
+    // An end.
+    case endlessCall = "a call does not end"
+    // Exactly once.
+    case outcomeChanged = "an outcome changes"
+    case retryDiffers = "a retry gets other bytes"
+}

@@ -1,0 +1,110 @@
+internal import Digest
+internal import Providers
+package import Verification
+
+/// Where an exploration starts: one subject, a first attempt that is open, and a second one that may be opened.
+package struct Scenario: Sendable, CustomStringConvertible {
+    static let calls = ["CA1", "CA2"]
+    static let keys = AttemptKeys(Secret("the digest key"))
+    static let maxFailures = 2
+    static let expirySeconds: UInt32 = 600
+    static let graceSeconds: UInt32 = 30
+    static let target = "https://bank.example/"
+
+    let kind: FlowKind
+    /// Whether the first open names the first call; the second open always does.
+    let namesCall: Bool
+    let level: FeatureLevel
+    /// One for each attempt; they differ only in their names.
+    let flows: [FlowDefinition]
+    let ids: [AttemptID]
+    /// What verifies each attempt.
+    private let codes: [String]
+
+    package static func all(at level: FeatureLevel = .newest) -> [Scenario] {
+        [FlowKind.code, .confirm, .speak, .approve].flatMap { kind in
+            [false, true].map { Scenario(kind, namesCall: $0, level: level) }
+        }
+    }
+
+    private init(_ kind: FlowKind, namesCall: Bool, level: FeatureLevel) {
+        (self.kind, self.namesCall, self.level) = (kind, namesCall, level)
+        flows = ["first", "second"].map { Self.flow($0, kind, level) }
+        let ids = ["va_1", "va_2"].compactMap { AttemptID($0) }
+        self.ids = ids
+        codes = ids.map {
+            kind == .approve ? "1" : Self.keys.digits(of: GeneratedCode(salt: .zero, length: 6), $0)
+        }
+    }
+
+    /// Each prompt says its own name.
+    private static func flow(_ name: String, _ kind: FlowKind, _ level: FeatureLevel)
+        -> FlowDefinition
+    {
+        var flow = FlowDefinition(
+            name: name,
+            kind: kind,
+            prompt: "first",
+            retryPrompt: "retry",
+            language: "en-US",
+            digits: 6,
+            maxTries: 3,
+            graceSeconds: graceSeconds,
+            expirySeconds: expirySeconds,
+            waitSeconds: 2
+        )
+        var call = CallSettings(level: level) { Speech($0 == .code ? "code {code}" : "\($0)") }
+        call.hangsUpOnMachine = true
+        call.speakHasFraudKey = kind == .speak && level >= .three
+        flow.call = call
+        flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
+        return flow
+    }
+
+    package var description: String {
+        "\(kind) flow, the open names \(namesCall ? Self.calls[0] : "no call")"
+    }
+
+    /// Whether a call's keys are no secrets.
+    var hasKeys: Bool { kind == .speak || kind == .approve }
+    var hasFraudKey: Bool { flows[0].fraudKey != nil }
+
+    func namedCall(of attempt: Int) -> Int? { attempt == 1 || namesCall ? 0 : nil }
+
+    /// What is pressed in a call, or with `isTyped` entered elsewhere.
+    func digits(_ key: Key, of attempt: Int, isTyped: Bool = false) -> String {
+        let isCode = kind != .approve && (kind != .speak || isTyped)
+        return switch key {
+        case .right: isCode ? codes[attempt] : "1"
+        case .wrong: isCode ? "000000" : "5"
+        case .fraud: "9"
+        }
+    }
+
+    /// The first attempt has targets, and the second one ends its calls with words.
+    func open(_ attempt: Int, code: Key = .right, by origin: Origin) -> OpenAttempt {
+        let id = ids[attempt]
+        let digits = digits(code, of: attempt, isTyped: true)
+        var open = OpenAttempt(
+            attempt: id,
+            flow: flows[attempt].digest,
+            subject: "ann",
+            expiresInSeconds: Self.expirySeconds,
+            challenge: kind == .confirm ? nil : Self.keys.digest(Array(digits.utf8), of: id),
+            maxTries: 3,
+            targets: attempt > 0
+                ? []
+                : [AttemptState.verified, .rejected].map {
+                    Target(state: $0, url: Self.target + $0.name)
+                },
+            origin: origin
+        )
+        open.level = level
+        open.call = namedCall(of: attempt).map { Self.calls[$0] }
+        open.codeShape = kind == .confirm ? nil : DigitsShape(of: digits.utf8)
+        open.fraudKey = flows[attempt].fraudKey.map { Self.keys.digest(Array($0.utf8), of: id) }
+        open.guessLimit = GuessLimit(failures: UInt32(Self.maxFailures), lockSeconds: 0)
+        if level >= .three { open.flowLimits.fraudLockSeconds = 86_400 }
+        return open
+    }
+}

@@ -1,0 +1,273 @@
+internal import HTTP
+internal import Verification
+
+/// Two calls and a bank around one node, after some events.
+struct World {
+    private struct Call: Hashable {
+        var attempt: Int?
+        /// The document that it is playing.
+        var page: Page?
+        var hasEnded = false
+        /// Its digits while it is held, until they are committed.
+        var held: Witness.Entry?
+        var lastRequest: PlatformRequest?
+    }
+
+    /// More requests than any call may need while nothing else happens.
+    private static let maxRequests = 20
+
+    private(set) var events: [Event] = []
+    private let scenario: Scenario
+    private var log: Node.Log = []
+    private var calls = [Call(), Call()]
+    private var queued: [Callback?] = [nil, nil]
+    private var lastResponses: [[UInt8]] = [[], []]
+    private var hasSecond = false
+    private var openAttempts = [0]
+    private var witness = Witness()
+    /// Equal for worlds that go on alike.
+    private(set) var fingerprint = 0
+
+    init(_ scenario: Scenario) {
+        self.scenario = scenario
+        var node = Node(scenario, replaying: [])
+        for flow in scenario.flows { node.commit(.defineFlow(flow)) }
+        node.commit(.open(scenario.open(0, by: node.origin())))
+        log = node.log
+    }
+
+    // MARK: What can happen next
+
+    var possibleEvents: [Event] {
+        var events = calls.indices.flatMap(possibleEvents(ofCall:))
+        if !hasSecond { events.append(.openSecond) }
+        if openAttempts.contains(0) {
+            events.append(.confirmInApp)
+        } else if scenario.kind == .code || scenario.kind == .speak {
+            events.append(.guessLate)
+        }
+        for attempt in openAttempts where scenario.kind != .confirm {
+            events.append(.type(.right, attempt: attempt))
+            if scenario.kind != .approve { events.append(.type(.wrong, attempt: attempt)) }
+        }
+        if !openAttempts.isEmpty {
+            events.append(.pass(seconds: Scenario.expirySeconds))
+            if calls.contains(where: \.hasEnded) {
+                events.append(.pass(seconds: Scenario.graceSeconds))
+            }
+        }
+        if scenario.kind == .code, self.events.isEmpty { events.append(.guessByOpen) }
+        if calls[0].page?.gather != nil { events += ["5", "", "x"].map(Event.persist) }
+        return events
+    }
+
+    private func possibleEvents(ofCall number: Int) -> [Event] {
+        let call = calls[number]
+        var events: [Event] = queued[number] == nil ? [] : [.drain(call: number)]
+        if call.lastRequest != nil { events.append(.retry(call: number)) }
+        guard !call.hasEnded else { return events }
+        // Unless an open names one, the two calls are alike.
+        let mayStart = number == 0 || calls[0].attempt != nil || scenario.namesCall || hasSecond
+        if call.attempt == nil && mayStart || call.page?.target != nil && call.attempt == 0 {
+            var urls: [Int?] = (call.attempt == nil ? [0] : []) + (hasSecond ? [1] : [])
+            if number == 0, hasSecond || scenario.namesCall && call.attempt == nil {
+                urls.append(nil)
+            }
+            let menus: [Key?] = scenario.hasKeys ? [nil, .right, .fraud] : [nil, .wrong]
+            events += urls.flatMap { url in
+                menus.map { .arrive(call: number, attempt: url, menu: $0) }
+            }
+        }
+        guard let attempt = call.attempt else { return events }
+        if call.page?.gather != nil {
+            let keys: [Key] =
+                [.right] + (scenario.kind == .speak ? [] : [.wrong])
+                + (scenario.hasFraudKey ? [.fraud] : [])
+            events += keys.flatMap { key in
+                [false, true].map { .press(call: number, key, isQueued: $0) }
+            }
+        }
+        if call.page?.next != nil { events.append(.proceed(call: number)) }
+        if !witness.isMachine(number, of: attempt) { events.append(.detectMachine(call: number)) }
+        return events + [.hangUp(call: number)]
+    }
+
+    // MARK: Events
+
+    /// Runs an event, and returns the rules that it has broken.
+    mutating func run(_ event: Event) -> [Rule] {
+        events.append(event)
+        var node = Node(scenario, replaying: log)
+        switch event {
+        case .arrive(let call, let attempt, let menu): arrive(call, at: attempt, menu: menu, &node)
+        case .press(let call, let key, let isQueued): press(key, call, isQueued: isQueued, &node)
+        case .drain(let call): drain(call, &node)
+        case .proceed(let call):
+            let entry = calls[call].held.take()
+            send(request(call, query: calls[call].page?.next), entry, &node)
+        case .detectMachine(let call):
+            _ = node.serve(
+                PlatformRequest(
+                    call: call,
+                    attempt: calls[call].attempt,
+                    form: [["AnsweredBy", "machine_start"]]
+                )
+            )
+            witness.detectMachine(call, of: calls[call].attempt ?? 0)
+        case .hangUp(let call):
+            let form = [["CallStatus", "completed"], ["CallbackSource", "call-progress-events"]]
+            _ = node.serve(PlatformRequest(call: call, attempt: calls[call].attempt, form: form))
+            (calls[call].hasEnded, calls[call].page) = (true, nil)
+            witness.setLive(false, call, of: calls[call].attempt ?? 0)
+        case .retry(let call):
+            let response = calls[call].lastRequest.map { node.serve($0).response.body }
+            witness.require(response == lastResponses[call], else: .retryDiffers)
+        case .openSecond:
+            guard case .opened = node.commit(.open(scenario.open(1, by: node.origin()))) else {
+                break
+            }
+            hasSecond = true
+            // Nothing tells a retry at the fixed URL from the call's next visit.
+            if calls[0].lastRequest?.attempt == nil { calls[0].lastRequest = nil }
+        case .confirmInApp: node.report(nil, for: 0)
+        case .type(let key, let attempt):
+            node.report(scenario.digits(key, of: attempt, isTyped: true), for: attempt)
+            witness.observe(attempt, isTyped: true, node.machine, scenario)
+        case .pass(let seconds): node.pass(seconds: seconds)
+        case .persist(let digits): persist(with: digits, &node)
+        case .guessLate: guessLate(&node)
+        case .guessByOpen:
+            let results = [Key.wrong, .right].map {
+                node.commit(.open(scenario.open(0, code: $0, by: node.origin(client: "other"))))
+            }
+            witness.require(results[0] == results[1], else: .guessesByOpen)
+        }
+        if !event.isLast { settle(node) }
+        defer { witness.broken = [] }
+        return witness.broken
+    }
+
+    private func request(_ call: Int, query: String? = nil, digits: String? = nil)
+        -> PlatformRequest
+    {
+        PlatformRequest(
+            call: call,
+            attempt: calls[call].attempt,
+            query: query ?? "",
+            form: [["CallStatus", "in-progress"]] + (digits.map { [["Digits", $0]] } ?? [])
+        )
+    }
+
+    private mutating func arrive(_ call: Int, at url: Int?, menu: Key?, _ node: inout Node) {
+        let meant = url ?? (hasSecond ? 1 : 0)
+        var request = request(call, digits: menu.map { scenario.digits($0, of: meant) })
+        request.attempt = url
+        witness.require(node.attempt(of: request) == meant, else: .otherAttempt)
+        calls[call].attempt = node.attempt(of: request)
+        witness.setLive(true, call, of: node.attempt(of: request))
+        send(request, menu.map { Witness.Entry(call: call, key: $0, isAnswer: false) }, &node)
+    }
+
+    private mutating func press(_ key: Key, _ call: Int, isQueued: Bool, _ node: inout Node) {
+        let attempt = calls[call].attempt ?? 0
+        let request = request(
+            call,
+            query: calls[call].page?.gather,
+            digits: scenario.digits(key, of: attempt)
+        )
+        let entry = Witness.Entry(
+            call: call,
+            key: key,
+            isAnswer: witness.hasHeardPrompt(call, of: attempt)
+        )
+        guard isQueued else { return send(request, entry, &node) }
+        let (response, callback) = node.hold(request)
+        (calls[call].page, calls[call].held, queued[call]) = (Page(response), entry, callback)
+    }
+
+    private mutating func drain(_ call: Int, _ node: inout Node) {
+        guard let callback = queued[call].take(),
+            let attempt = scenario.ids.firstIndex(of: callback.attempt)
+        else { return }
+        let applied = node.commit(.callback(callback))
+        guard let entry = calls[call].held else { return }
+        witness.observe(attempt, after: entry, node.machine, scenario)
+        // The call's own repeat will get this very response, so it is checked now.
+        if entry.key != .fraud { calls[call].held = nil }
+        guard case .decided(let decision) = applied, decision.answer.spokenCode != nil else {
+            return
+        }
+        witness.require(!witness.isMachine(call, of: attempt), else: .unentitledCall)
+        witness.grantCode(to: call, of: attempt)
+    }
+
+    private mutating func send(
+        _ request: PlatformRequest,
+        _ entry: Witness.Entry?,
+        _ node: inout Node
+    ) {
+        let (call, attempt) = (request.call, node.attempt(of: request))
+        let (response, isRecorded) = node.serve(request)
+        if isRecorded { (calls[call].lastRequest, lastResponses[call]) = (request, response.body) }
+        let page = Page(response)
+        calls[call].page = page
+        witness.observe(attempt, after: entry, node.machine, scenario)
+        witness.play(page, to: call, of: attempt, after: entry, scenario)
+    }
+
+    private mutating func persist(with digits: String, _ node: inout Node) {
+        var page = calls[0].page
+        for _ in 0..<Self.maxRequests {
+            guard let gather = page?.gather else { return }
+            page = Page(node.serve(request(0, query: gather, digits: digits)).response)
+        }
+        witness.require(false, else: .endlessCall)
+    }
+
+    private mutating func guessLate(_ node: inout Node) {
+        for key in [Key.wrong, .wrong, .wrong, .right] {
+            node.report(scenario.digits(key, of: 0, isTyped: true), for: 0)
+        }
+        witness.require(
+            node.machine.timeline(scenario.ids[0])?.last?.check != .right,
+            else: .lateGuesses
+        )
+    }
+
+    // MARK: Merging
+
+    /// The fingerprint leaves out indexes, times, repeat counts and the order of a timeline's entries.
+    private mutating func settle(_ node: borrowing Node) {
+        log = node.log
+        var hasher = Hasher()
+        openAttempts = []
+        for (number, id) in scenario.ids.enumerated() {
+            witness.observe(number, node.machine, scenario)
+            guard let view = node.machine.attempt(id) else { continue }
+            if view.state == .open { openAttempts.append(number) }
+            hasher.combine(view.outcome?.verifiedCall)
+            hasher.combine(node.machine.timeline(id)?.reduce(0) { $0 &+ Self.hash(of: $1) })
+        }
+        var witness = witness
+        witness.broken = []
+        hasher.combine(witness)
+        hasher.combine(calls)
+        hasher.combine(queued.map(\.?.key))
+        hasher.combine(
+            node.machine.nextDeadline.map { $0.milliseconds - node.machine.time.milliseconds }
+        )
+        hasher.combine(node.machine.subject("ann", at: node.machine.time).isLocked)
+        fingerprint = hasher.finalize()
+    }
+
+    private static func hash(of entry: TimelineEntry) -> Int {
+        var hasher = Hasher()
+        hasher.combine(entry.what)
+        // The key of a report has the position in the log.
+        hasher.combine(entry.call == nil ? nil : entry.key)
+        hasher.combine(entry.check)
+        hasher.combine(entry.disposition)
+        hasher.combine(entry.answer)
+        return hasher.finalize()
+    }
+}
