@@ -81,7 +81,7 @@ paths:
         "410": { $ref: "#/components/responses/Gone" }
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedType" }
-        "429": { $ref: "#/components/responses/SubjectLocked" }
+        "429": { $ref: "#/components/responses/SubjectLimited" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "507": { $ref: "#/components/responses/NoRoom" }
     post:
@@ -122,7 +122,7 @@ paths:
         "410": { $ref: "#/components/responses/Gone" }
         "413": { $ref: "#/components/responses/TooLarge" }
         "415": { $ref: "#/components/responses/UnsupportedType" }
-        "429": { $ref: "#/components/responses/SubjectLocked" }
+        "429": { $ref: "#/components/responses/SubjectLimited" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "507": { $ref: "#/components/responses/NoRoom" }
   /v1/attempts/{attempt}/callbacks:
@@ -250,7 +250,7 @@ paths:
       - $ref: "#/components/parameters/subject"
     get:
       operationId: showSubject
-      summary: Read a subject's wrong codes in a row, and its lock
+      summary: Read a subject's wrong codes in a row, and its locks
       security: [{ bearer: [read] }]
       parameters:
         - $ref: "#/components/parameters/holdMs"
@@ -274,7 +274,7 @@ paths:
       - $ref: "#/components/parameters/subject"
     post:
       operationId: unlockSubject
-      summary: End a subject's lock and reset its count
+      summary: End a subject's locks and reset its counts of wrong codes
       security: [{ bearer: [operate] }]
       responses:
         "200":
@@ -298,8 +298,9 @@ paths:
       operationId: inboundCallbackGet
       summary: Receive a voice platform's callback at a fixed URL
       description: >-
-        Like the route with an attempt, for the first attempt that named the request's call. Relative
-        URLs lead from here to /v1/{provider}/{attempt}, an alias of that route.
+        Like the route with an attempt, for the newest open that named the request's call, or else for the
+        first attempt that the call reached. Relative URLs lead from here to /v1/{provider}/{attempt}, an alias
+        of that route.
       security: []
       responses:
         "200":
@@ -335,8 +336,9 @@ paths:
       operationId: inboundCallbackPost
       summary: Receive a voice platform's callback at a fixed URL
       description: >-
-        Like the route with an attempt, for the first attempt that named the request's call. Relative
-        URLs lead from here to /v1/{provider}/{attempt}, an alias of that route.
+        Like the route with an attempt, for the newest open that named the request's call, or else for the
+        first attempt that the call reached. Relative URLs lead from here to /v1/{provider}/{attempt}, an alias
+        of that route.
       security: []
       requestBody: { $ref: "#/components/requestBodies/Platform" }
       responses:
@@ -479,6 +481,55 @@ paths:
                 properties:
                   origin: { type: string, description: Changes with a restore. }
                   items: { type: array, items: { $ref: "#/components/schemas/FeedItem" } }
+            text/event-stream:
+              schema: { type: string }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409":
+          description: The problem upgrade-not-finished.
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/Problem" }
+        "410":
+          description: The problem cursor-forgotten, with the member oldest.
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/Problem" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/alerts:
+    get:
+      operationId: alerts
+      summary: Read or follow fraud reports and locks
+      description: >-
+        after excludes since, and before needs order=desc, which excludes after, since, wait and streams.
+        Other parameters get 400. Alerts have their own sequence and the feed's origin, and need feature level 3.
+      security: [{ bearer: [read] }]
+      parameters:
+        - { name: after, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
+        - { name: before, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
+        - { name: since, in: query, description: Inclusive., schema: { $ref: "#/components/schemas/Time" } }
+        - { name: order, in: query, schema: { type: string, enum: [asc, desc], default: asc } }
+        - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
+        - $ref: "#/components/parameters/wait"
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
+        - { name: Last-Event-ID, in: header, description: Resumes a stream., schema: { type: integer, minimum: 0 } }
+      responses:
+        "200":
+          description: A page, or one server-sent event per item if Accept asks for that.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+            Verdict-Feed-Origin: { description: The feed's origin., schema: { type: string } }
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [origin, items]
+                properties:
+                  origin: { type: string, description: Changes with a restore. }
+                  items: { type: array, items: { $ref: "#/components/schemas/Alert" } }
             text/event-stream:
               schema: { type: string }
         "400": { $ref: "#/components/responses/Invalid" }
@@ -1256,8 +1307,9 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     OpenedDifferently:
       description: >-
-        The problem opened-differently (differs names the fields) or upgrade-not-finished (field names
-        the member that needs feature level 2).
+        The problem opened-differently (differs names the fields, or only client if another client opened
+        the attempt), call-in-use (an open attempt of another client and flow has named the call) or
+        upgrade-not-finished (field names the member that needs a newer feature level).
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
@@ -1305,7 +1357,7 @@ components:
         application/problem+json:
           schema: { $ref: "#/components/schemas/Problem" }
     WebhooksNeedUpgrade:
-      description: The problem upgrade-not-finished; webhooks need feature level 2.
+      description: The problem upgrade-not-finished; webhooks need feature level 2, and those for alerts level 3.
       content:
         application/problem+json:
           schema: { $ref: "#/components/schemas/Problem" }
@@ -1379,9 +1431,12 @@ components:
       content:
         application/problem+json:
           schema: { $ref: "#/components/schemas/Problem" }
-    SubjectLocked:
-      description: The problem subject-locked.
+    SubjectLimited:
+      description: >-
+        The problem attempt-limit (with limit and Retry-After) or subject-locked (with locked_until and
+        Retry-After if the lock ends by itself).
       headers:
+        Retry-After: { $ref: "#/components/headers/Retry-After" }
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
         application/problem+json:
@@ -1442,19 +1497,21 @@ components:
       description: A null member counts as absent.
       properties:
         flow: { type: [string, "null"], description: A configured flow; the default flow if absent. }
-        subject: { type: [string, "null"], description: At most 256 bytes in UTF-8. }
+        subject: { type: [string, "null"], description: At most 256 bytes in UTF-8. A flow can require it. }
         expires_in: { type: [integer, string, "null"], pattern: "^[0-9]+$", minimum: 10, maximum: 86400 }
         call:
           type: [string, "null"]
           pattern: "^[!-~]{1,256}$"
-          description: The verified call if the verifying report names none.
+          description: >-
+            The fixed URL serves this attempt to that call. A speak or approve flow serves no other call. It can
+            be the verified call if the verifying report names none.
         proof:
           $ref: "#/components/schemas/Flag"
           description: Whether redirects carry a proof; the flow's setting if absent.
         language: { type: [string, "null"], maxLength: 35, description: A BCP 47 tag that selects the prompts. }
         variables:
           type: [object, "null"]
-          description: Text for the placeholders in the flow's prompts; at most 256 bytes each.
+          description: Text for the placeholders in the flow's prompts; at most 256 bytes each. None that is used may be blank.
           maxProperties: 16
           propertyNames: { pattern: "^[A-Za-z0-9_]{1,32}$" }
           additionalProperties: { type: [string, integer, "null"] }
@@ -1497,7 +1554,8 @@ components:
         url_token: { type: string, description: The parameter t of a platform's first URL; absent at feature level 1. }
     Attempt:
       type: object
-      description: After the retention period it has only attempt, flow, state, terminal, outcome and details.
+      description: >-
+        After the retention period it has only attempt, flow, state, terminal, outcome, fraud_reported_at and details.
       required: [attempt, flow, state, terminal]
       properties:
         details:
@@ -1526,6 +1584,9 @@ components:
             call: { type: string }
             region: { type: string }
             verified_call: { type: string, description: The one call that may go to the verified target. }
+        fraud_reported_at:
+          $ref: "#/components/schemas/Time"
+          description: The first fraud report, even one after the decision.
         counts:
           type: object
           required: [callbacks, repeated, mismatched, late, contradicted, stale]
@@ -1544,12 +1605,25 @@ components:
         next: { type: [string, "null"], description: The cursor of the following page. }
     Subject:
       type: object
-      required: [subject, failures, locked]
+      required: [subject, failures, locked, locks, failures_by_flow, audit_id]
       properties:
         subject: { type: string }
-        failures: { type: integer, description: Wrong codes in a row. }
-        locked: { type: boolean }
-        locked_until: { $ref: "#/components/schemas/Time" }
+        failures: { type: integer, description: Wrong codes added up over all flows. }
+        locked: { type: boolean, description: Whether it has any lock. }
+        locked_until:
+          $ref: "#/components/schemas/Time"
+          description: When the last lock ends; absent if one lasts until an unlock.
+        locks:
+          type: array
+          items:
+            type: object
+            required: [reason]
+            properties:
+              reason: { type: string, enum: [failures, fraud] }
+              flow: { type: string, description: Only for a flow's own limit. }
+              until: { $ref: "#/components/schemas/Time" }
+        failures_by_flow: { type: object, additionalProperties: { type: integer } }
+        audit_id: { type: string, description: Stands for the subject in the audit log. }
     Callback:
       type: object
       additionalProperties: false
@@ -1628,9 +1702,13 @@ components:
             tries_left: { type: integer, description: With gather. }
             step: { type: integer, description: With gather; the gather's number. }
             seconds: { type: integer, description: With wait. }
+        reason: { type: string, enum: [fraud], description: A fraud report decided the attempt. }
+        fraud_reported: { const: true, description: This call has reported fraud in time or late. }
         call_verified:
           type: boolean
-          description: Whether the request's call is the verified one; only if it names a call of a terminal attempt.
+          description: >-
+            Whether the request's call is the verified one; only if it names a call of a terminal attempt, or is
+            turned away.
     Timeline:
       type: object
       required: [attempt, entries]
@@ -1670,13 +1748,13 @@ components:
               status: { type: string }
               outcome: { type: string }
               client: { type: string, description: "The first sender: a client's name, or PROVIDER:KEY for a platform." }
-              code: { type: string, enum: [right, wrong, incomplete, duplicate, locked, key_press, fraud] }
+              code: { type: string, enum: [right, wrong, incomplete, duplicate, locked, key_press, fraud, ignored] }
               reason: { type: string, enum: [fraud] }
               answered_by: { type: string, enum: [human, machine, fax] }
               answer:
                 $ref: "#/components/schemas/Answer/properties/next"
                 description: The next step decided for the first delivery, without a proof or a query. Absent for a mismatch.
-              turned_away: { const: true, description: The attempt was verified but not for this call. }
+              turned_away: { const: true, description: The attempt is meant or verified for another call. }
               received_in_time: { const: true, description: Digits received before the expiry and committed after it. }
               disposition: { type: string }
               differs: { type: array, items: { type: string } }
@@ -1800,9 +1878,20 @@ components:
         attempt: { type: string }
         flow: { type: string }
         state: { $ref: "#/components/schemas/State" }
+        reason: { type: string, enum: [fraud], description: A fraud report decided the attempt. }
         index: { type: integer, description: The log entry that decided the attempt. }
         decided_at: { $ref: "#/components/schemas/Time" }
         leaf: { type: string, contentEncoding: base64, description: The item as a Merkle leaf. }
+    Alert:
+      type: object
+      required: [sequence, type, attempt, flow, at]
+      properties:
+        sequence: { type: integer }
+        type: { type: string, enum: [fraud_reported, subject_locked] }
+        attempt: { type: string, description: The attempt that was reported or that caused the lock. }
+        flow: { type: string }
+        reason: { type: string, enum: [fraud], description: With subject_locked; a fraud report caused the lock. }
+        at: { $ref: "#/components/schemas/Time" }
     KeySet:
       type: object
       required: [keys]
@@ -1821,15 +1910,16 @@ components:
               x: { type: string }
     Webhook:
       type: object
-      required: [name, destination, registered, paused, cursor, lag, oldest_undelivered, retries, dead_letters,
+      required: [name, destination, stream, registered, paused, cursor, lag, oldest_undelivered, retries, dead_letters,
         dead_letter_sequences, skipped, last_error, last_error_at]
       properties:
         name: { type: string }
         destination: { type: string, description: The URL without its path and query. }
+        stream: { type: string, enum: [outcomes, alerts] }
         registered: { type: boolean, description: False until a leader has the endpoint in its configuration. }
         paused: { type: boolean }
         cursor: { type: integer, description: Every item below this sequence has been tried or left out. }
-        lag: { type: integer, description: Feed items from the cursor on. }
+        lag: { type: integer, description: Items of its stream from the cursor on. }
         oldest_undelivered: { type: [integer, "null"], description: The lowest sequence that awaits a try. }
         retries: { type: integer }
         dead_letters: { type: integer }
@@ -1970,6 +2060,8 @@ components:
             - urn:verdict:problem:details-removed
             - urn:verdict:problem:too-old
             - urn:verdict:problem:subject-locked
+            - urn:verdict:problem:attempt-limit
+            - urn:verdict:problem:call-in-use
             - urn:verdict:problem:unknown-member
             - urn:verdict:problem:member-refused
             - urn:verdict:problem:member-unreachable
@@ -2010,5 +2102,6 @@ components:
         differs: { type: array, items: { type: string } }
         limit: { type: integer }
         leader: { type: integer }
+        locked_until: { $ref: "#/components/schemas/Time" }
         oldest: { type: integer }
         retry_after: { type: integer }
