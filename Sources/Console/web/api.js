@@ -13,6 +13,7 @@
  * @property {number} [tries_left]
  * @property {string} [language]
  * @property {Record<string, string>} [variables]
+ * @property {string} [fraud_reported_at] also after a report that came too late to decide it
  * @property {{decided_at: string, index: number, reason?: string, verified_call?: string}} [outcome]
  */
 
@@ -46,8 +47,18 @@
  * @property {{action: string, url?: string, tries_left?: number}} [answer]
  */
 
-/** @typedef {{sequence: number, attempt: string, flow: string, state: string, decided_at: string}} FeedItem */
-/** @typedef {{subject: string, failures: number, locked: boolean, locked_until?: string}} Subject */
+/** @typedef {{sequence: number, attempt: string, flow: string, reason?: string}} FeedItem */
+/** @typedef {FeedItem & {state: string, decided_at: string}} Outcome */
+/** @typedef {FeedItem & {type: string, at: string}} Alert */
+/** @typedef {{reason: "fraud" | "failures", flow?: string, until?: string}} Lock */
+
+/**
+ * @typedef {object} Subject
+ * @property {string} subject
+ * @property {number} failures
+ * @property {Record<string, number>} failures_by_flow
+ * @property {Lock[]} locks
+ */
 
 /**
  * @typedef {object} Member
@@ -90,6 +101,7 @@
  * @typedef {object} Webhook
  * @property {string} name
  * @property {string} destination
+ * @property {"outcomes" | "alerts"} stream
  * @property {boolean} registered
  * @property {boolean} paused
  * @property {number} lag

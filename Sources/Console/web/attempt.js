@@ -4,7 +4,7 @@ import { html, show } from "./dom.js";
 import { dayAndClock } from "./format.js";
 import { sentence } from "./story.js";
 import { timeline } from "./timeline.js";
-import { badge, empty, facts, failure, keepUpdated, notice } from "./widgets.js";
+import { empty, facts, failure, keepUpdated, notice, stateBadges } from "./widgets.js";
 
 /** @typedef {import("./api.js").Attempt} Attempt */
 /** @typedef {{attempt: Attempt, entries: import("./api.js").Entry[], isLocal: boolean}} Loaded */
@@ -33,17 +33,34 @@ async function load(id, signal, isLocal = false) {
  * @param {Attempt} attempt
  * @returns {HTMLElement}
  */
-function about({ state, subject, flow, opened_at: opened, terminal, tries_left: tries, language, variables = {} }) {
+function about(attempt) {
+  const { state, subject, flow, terminal, language, variables = {} } = attempt;
+  const { opened_at: opened, fraud_reported_at: reported, tries_left: tries } = attempt;
   const link = subject && html("a", { href: `#/subjects/${encodeURIComponent(subject)}` }, html("bdi", {}, subject));
   return facts([
-    ["State", badge(state)],
+    ["State", stateBadges(state, Boolean(reported))],
     ["Subject", link],
     ["Flow", flow],
     ["Opened", opened && dayAndClock(opened)],
+    ["Fraud reported", reported && dayAndClock(reported)],
     ["Tries left", !terminal && tries],
     ["Language", language],
     ...Object.entries(variables),
   ]);
+}
+
+/**
+ * The state alone would say that all is well.
+ * @param {Attempt} attempt
+ * @returns {HTMLElement | null}
+ */
+function lateFraudNotice({ state, fraud_reported_at: reported }) {
+  if (state !== "verified" || !reported) return null;
+  return notice(
+    "bad",
+    html("strong", {}, "Fraud was reported after this attempt was verified."),
+    " The outcome stands, so what it allowed may have gone through.",
+  );
 }
 
 /**
@@ -91,6 +108,7 @@ export function showAttempt(view, signal, id) {
         "div",
         {},
         isLocal && notice("warn", "This node cannot confirm with a majority that its own copy is up to date."),
+        lateFraudNotice(attempt),
       ),
       html("p", { class: "sentence", role: "status" }, sentence(attempt, entries)),
       about(attempt),

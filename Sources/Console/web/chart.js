@@ -7,7 +7,7 @@ const bars = 40;
 const barSeconds = [1, 2, 5, 10, 30, 60, 300, 900, 3600, 21600, 86400];
 
 /**
- * @param {import("./api.js").FeedItem[]} items oldest first; at least one
+ * @param {import("./api.js").Outcome[]} items oldest first; at least one
  * @returns {HTMLElement}
  */
 export function chart(items) {

@@ -3,8 +3,9 @@ import { request, session, statusOf } from "./api.js";
 import { showAttempt } from "./attempt.js";
 import { showCluster } from "./cluster.js";
 import { html, show } from "./dom.js";
-import { showOutcomes } from "./outcomes.js";
+import { showFeed } from "./feed.js";
 import { showSearch, showSubject } from "./search.js";
+import { alerts, outcomes } from "./streams.js";
 import { showWebhooks } from "./webhooks.js";
 import { empty, failure, notice } from "./widgets.js";
 
@@ -13,7 +14,8 @@ import { empty, failure, notice } from "./widgets.js";
 /** @type {Map<string, View>} */
 const views = new Map([
   ["", showCluster],
-  ["outcomes", showOutcomes],
+  ["outcomes", (view, signal) => showFeed(view, signal, outcomes)],
+  ["alerts", (view, signal) => showFeed(view, signal, alerts)],
   ["webhooks", showWebhooks],
   ["attempts", showAttempt],
   ["search", showSearch],
@@ -31,6 +33,7 @@ const query = html("input", {
 const tabs = [
   ["#/", "Cluster"],
   ["#/outcomes", "Outcomes"],
+  ["#/alerts", "Alerts"],
   ["#/webhooks", "Webhooks"],
 ].map(([href, label]) => html("a", { href }, label));
 const tools = [

@@ -1,8 +1,8 @@
-// Search results, and a subject's attempts and lock.
+// Search results, and a subject's attempts and locks.
 import { read, statusOf } from "./api.js";
 import { html, show } from "./dom.js";
 import { count, dayAndClock } from "./format.js";
-import { attemptLink, badge, empty, failure, keepUpdated, notice, operation, table } from "./widgets.js";
+import { attemptLink, empty, failure, keepUpdated, notice, operation, stateBadges, table } from "./widgets.js";
 
 /** @typedef {import("./api.js").Attempt} Attempt */
 /** @typedef {{attempts: Attempt[], next: ?string}} Page */
@@ -12,9 +12,9 @@ import { attemptLink, badge, empty, failure, keepUpdated, notice, operation, tab
  * @returns {HTMLElement}
  */
 function list(attempts) {
-  const rows = attempts.map(({ attempt, state, flow, opened_at: opened }) => [
+  const rows = attempts.map(({ attempt, state, flow, opened_at: opened, fraud_reported_at: reported }) => [
     attemptLink(attempt),
-    badge(state),
+    stateBadges(state, Boolean(reported)),
     flow,
     opened ? dayAndClock(opened) : "no longer kept",
   ]);
@@ -67,19 +67,32 @@ export async function showSearch(view, signal, text) {
 }
 
 /**
+ * @param {import("./api.js").Lock} lock
+ * @returns {string}
+ */
+function describeLock({ reason, flow, until }) {
+  const start = until ? `Locked until ${dayAndClock(until)}` : "Locked";
+  if (reason === "fraud") return `${start} after a fraud report, in every flow.`;
+  const where = flow ? `the flow ${flow}` : "every flow without a limit of its own";
+  return `${start} after too many wrong codes, in ${where}.`;
+}
+
+/**
  * @param {import("./api.js").Subject} subject
  * @returns {HTMLElement}
  */
-function lock({ subject, failures, locked, locked_until: until }) {
-  const wrong = `${count(failures, "wrong code")} in a row`;
-  if (!locked) return notice("good", failures ? `Not locked; ${wrong}.` : "Not locked.");
+function lockNotice({ subject, failures, failures_by_flow: byFlow, locks }) {
+  const flows = Object.entries(byFlow).map(([flow, number]) => `${number} in ${flow}`);
+  const wrong = `${count(failures, "wrong code")} in a row${flows.length ? ` (${flows.join(", ")})` : ""}`;
+  if (!locks.length) return notice("good", failures ? `Not locked; ${wrong}.` : "Not locked.");
   return notice(
     "bad",
-    html("p", {}, `Locked ${until ? `until ${dayAndClock(until)} ` : ""}after ${wrong}. New attempts are refused.`),
+    ...locks.map((lock) => html("p", {}, describeLock(lock))),
+    html("p", {}, `${failures ? `${wrong}. ` : ""}A lock refuses new attempts.`),
     operation({
       label: "Unlock",
       question: "Unlock this subject?",
-      effect: "Its count of wrong codes returns to zero, so whoever has been guessing can go on.",
+      effect: "Every lock ends and the count of wrong codes returns to zero, so whoever caused them can go on.",
       path: `subjects/${encodeURIComponent(subject)}/unlock`,
     }),
   );
@@ -116,7 +129,7 @@ export function showSubject(view, signal, subject) {
     }
     show(
       content,
-      lock(state),
+      lockNotice(state),
       attempts.length ? list(attempts) : empty("This subject has no attempts."),
       html("div", { class: "actions" }, position.cursor && turn("Newest", {}), next && turn("Older", { cursor: next })),
     );

@@ -24,6 +24,7 @@ const codes = {
   locked: "Digits of a locked subject",
   key_press: "Asked to hear the code",
   fraud: "Fraud reported",
+  ignored: "Key ignored",
 };
 /** @type {Record<string, string>} */
 const endings = { completed: "Call ended", busy: "Busy", no_answer: "No answer", failed: "Call failed" };
@@ -31,7 +32,7 @@ const endings = { completed: "Call ended", busy: "Busy", no_answer: "No answer",
 const unanswered = { busy: "the line was busy", failed: "the call failed", canceled: "the call was cancelled" };
 
 /** @type {Record<string, string>} */
-export const dispositions = {
+const dispositions = {
   accepted: "It arrived while the attempt was open, and counted.",
   stale: "Its call had already come further, so it changed nothing.",
   late: "It arrived after the decision, so it changed nothing.",
@@ -45,6 +46,30 @@ export const dispositions = {
  */
 export function decides(entry) {
   return entry.state_before !== entry.state_after;
+}
+
+/**
+ * @param {Entry} entry
+ * @returns {boolean}
+ */
+function isUncompared({ event, code, disposition }) {
+  return event === "digits" && !code && disposition === "late";
+}
+
+/**
+ * What a callback did to the attempt.
+ * @param {Entry} entry
+ * @returns {string}
+ */
+export function effect(entry) {
+  const { code, disposition = "", state_before: before } = entry;
+  if (decides(entry)) return "This callback decided the attempt.";
+  if (disposition === "mismatched") return dispositions.mismatched;
+  if (entry.turned_away && before === "open") return "The attempt is meant for another call, so it changed nothing.";
+  if (code === "ignored") return "The key answered no prompt, or its call was being ended, so it did not count.";
+  if (code === "fraud" && before !== "open") return "It arrived after the decision, which stands. The report is kept.";
+  const limit = " Late digits use no try, so they are not always compared with the code.";
+  return dispositions[disposition] + (isUncompared(entry) ? limit : "");
 }
 
 /**
@@ -78,6 +103,7 @@ export function remarks(entry, earlier) {
     wait >= 2000 && `waited ${duration(wait)} to commit`,
     isOvertaken && "out of order",
     entry.repeats && `repeated ${entry.repeats}×`,
+    isUncompared(entry) && "not compared",
     isTurnedAway(entry) && "turned away",
   ].flatMap((remark) => (remark ? [remark] : []));
 }
@@ -114,6 +140,7 @@ export function answer(entry) {
   if (action === "redirect") return `Sent to ${url}`;
   if (action === "wait") return "Told to wait";
   if (action === "hangup") return isTurnedAway(entry) ? "Turned away, and told to hang up" : "Told to hang up";
+  if (entry.code === "ignored") return "Given the prompt";
   return entry.code === "key_press"
     ? "The code was read out"
     : `Asked for digits, ${count(tries, "try", "tries")} left`;
@@ -133,9 +160,11 @@ function sender({ call, channel, region }) {
  * @param {Entry[]} entries
  * @returns {string}
  */
-function cause({ state }, entries) {
+function cause({ state, outcome }, entries) {
   const deciding = entries.find(decides);
-  if (!deciding || deciding.event === "decided") return "; its details are no longer kept";
+  if (!deciding || deciding.event === "decided") {
+    return `${outcome && outcome.reason === "fraud" ? ": fraud was reported" : ""}; its details are no longer kept`;
+  }
   const before = entries.slice(0, entries.indexOf(deciding));
   if (deciding.event === "deadline") {
     const ended = before.filter((entry) => entry.event === "ended" && entry.disposition === "accepted").pop();
@@ -149,7 +178,7 @@ function cause({ state }, entries) {
     return `: ${isMachine ? "a machine answered" : unanswered[status] || "nobody answered the call"}`;
   }
   if (deciding.code === "fraud") return `: ${sender(deciding)} reported fraud`;
-  if (deciding.code === "locked") return ": the subject was locked after too many wrong codes";
+  if (deciding.code === "locked") return ": the subject was locked";
   if (deciding.code === "wrong") return `: ${sender(deciding)} used the last try on wrong digits`;
   return ` by ${sender(deciding)}`;
 }
@@ -161,13 +190,14 @@ function cause({ state }, entries) {
  * @returns {string}
  */
 export function sentence(attempt, entries) {
+  const turnedAway = new Set(entries.filter(isTurnedAway).map((entry) => entry.call)).size;
   if (!attempt.outcome) {
     const last = entries[entries.length - 1];
     const progress =
       entries.length > 1 ? `the last event was “${title(last)}”, at ${clock(last.at)}` : "no call has arrived";
-    return `Open until ${clock(attempt.expires_at || 0)}; ${progress}.`;
+    const others = `; ${count(turnedAway, "call was", "calls were")} turned away, as it is meant for another`;
+    return `Open until ${clock(attempt.expires_at || 0)}; ${progress}${turnedAway ? others : ""}.`;
   }
-  const turnedAway = new Set(entries.filter(isTurnedAway).map((entry) => entry.call)).size;
   const other = attempt.outcome.verified_call ? "a second call" : "a call";
   const late = entries.filter((entry) => entry.state_before !== "open");
   const right = attempt.state !== "verified" && late.find((entry) => entry.code === "right");
@@ -175,7 +205,7 @@ export function sentence(attempt, entries) {
     `${capitalized(attempt.state)} at ${clock(attempt.outcome.decided_at)}${cause(attempt, entries)}`,
     turnedAway && `${turnedAway > 1 ? `${turnedAway} calls were` : `${other} was`} turned away`,
     right && `the right digits ${right.received_in_time ? "arrived in time but were committed" : "arrived"} too late`,
-    late.some((entry) => entry.code === "fraud") && "fraud was reported afterwards",
+    attempt.fraud_reported_at && attempt.outcome.reason !== "fraud" && "fraud was reported afterwards",
     late.some((entry) => entry.disposition === "contradicted" && !entry.code) && "a later report contradicts it",
   ];
   return `${clauses.filter(Boolean).join("; ")}.`;

@@ -1,7 +1,7 @@
 // Draws a timeline: a lane for each call or channel, and in it a row for each event on a shared time axis.
 import { html, svg } from "./dom.js";
 import { clock, duration, timeZone } from "./format.js";
-import { answer, decides, dispositions, remarks, title } from "./story.js";
+import { answer, decides, effect, remarks, title } from "./story.js";
 import { facts } from "./widgets.js";
 
 /** @typedef {import("./api.js").Entry} Entry */
@@ -114,8 +114,7 @@ function details(entry) {
   return html(
     "div",
     { class: "details" },
-    entry.disposition &&
-      html("p", {}, decides(entry) ? "This callback decided the attempt." : dispositions[entry.disposition]),
+    entry.disposition && html("p", {}, effect(entry)),
     facts([
       ["Answer", answer(entry)],
       ["Key", entry.key && html("code", {}, entry.key)],

@@ -1,13 +1,16 @@
 // The webhook endpoints, with their lag, last error and dead letters.
 import { read } from "./api.js";
 import { html, show } from "./dom.js";
-import { count, dayAndClock } from "./format.js";
-import { attemptLink, badge, empty, facts, keepUpdated, notice, operation, table } from "./widgets.js";
+import { capitalized, count, dayAndClock } from "./format.js";
+import { alerts, outcomes } from "./streams.js";
+import { attemptLink, empty, facts, keepUpdated, notice, operation, table } from "./widgets.js";
 
 /** @typedef {import("./api.js").FeedItem} FeedItem */
 /** @typedef {import("./api.js").Webhook} Webhook */
 
 const shownLetters = 10;
+/** @type {Record<Webhook["stream"], import("./streams.js").Stream<any>>} */
+const streams = { outcomes, alerts };
 
 /**
  * @param {Webhook} webhook
@@ -21,11 +24,12 @@ function health({ registered, paused, dead_letters: dead, retries }) {
 
 /**
  * @param {Webhook} webhook
- * @param {Map<number, FeedItem | undefined>} items
+ * @param {Map<number, FeedItem | undefined>} items of the webhook's stream
  * @returns {HTMLElement}
  */
 function card(webhook, items) {
   const { name, dead_letters: dead, last_error: error, last_error_at: errorAt } = webhook;
+  const stream = streams[webhook.stream];
   const [state, tone] = health(webhook);
   const rows = webhook.dead_letter_sequences
     .slice(-shownLetters)
@@ -33,8 +37,8 @@ function card(webhook, items) {
     .map((sequence) => {
       const item = items.get(sequence);
       return item
-        ? [attemptLink(item.attempt), badge(item.state), dayAndClock(item.decided_at)]
-        : [`Feed item ${sequence}`, "", ""];
+        ? [attemptLink(item.attempt, `${name} ${sequence}`), stream.badges(item), dayAndClock(stream.time(item))]
+        : [`${capitalized(stream.noun)} ${sequence}`, "", ""];
     });
   return html(
     "section",
@@ -42,7 +46,8 @@ function card(webhook, items) {
     html("h2", {}, name, " ", html("span", { class: `badge ${tone}` }, state)),
     facts([
       ["Destination", webhook.destination],
-      ["Lag", count(webhook.lag, "outcome")],
+      ["Stream", webhook.stream],
+      ["Lag", count(webhook.lag, stream.noun)],
       ["Waiting for a retry", webhook.retries],
       ["Dead letters", dead],
       ["Last error", error ? `${error} (${dayAndClock(errorAt || 0)})` : "none"],
@@ -51,7 +56,7 @@ function card(webhook, items) {
       notice("warn", "Nothing is sent. Resume it with ", html("code", {}, `verdict webhook resume ${name}`)),
     dead > 0 && [
       html("h3", {}, dead > shownLetters ? `The newest ${shownLetters} dead letters` : "Dead letters"),
-      table(["Attempt", "State", "Decided"], rows),
+      table(["Attempt", stream.kindHeading, stream.timeHeading], rows),
       operation({
         label: "Replay dead letters",
         question: `Send the dead letters of ${name} again?`,
@@ -67,27 +72,33 @@ function card(webhook, items) {
  * @param {AbortSignal} signal
  */
 export function showWebhooks(view, signal) {
-  /** @type {Map<number, FeedItem | undefined>} */
-  const items = new Map();
-  /** @param {number} sequence */
-  async function lookUp(sequence) {
+  /** @type {Record<Webhook["stream"], Map<number, FeedItem | undefined>>} each stream has its own sequence */
+  const items = { outcomes: new Map(), alerts: new Map() };
+  /**
+   * @param {Webhook["stream"]} stream
+   * @param {number} sequence
+   */
+  async function lookUp(stream, sequence) {
+    if (items[stream].has(sequence)) return;
     const query = { order: "desc", before: String(sequence + 1), limit: "1" };
     // An item that is forgotten is shown by its number.
-    const page = await read("feed", query, signal).catch(() => null);
-    if (page) items.set(sequence, page.items[0]);
+    const page = await read(streams[stream].path, query, signal).catch(() => null);
+    if (page) items[stream].set(sequence, page.items[0]);
   }
   view.append(html("h1", {}, "Webhooks"));
   keepUpdated(view, signal, async (content) => {
     /** @type {{webhooks: Webhook[]}} */
     const { webhooks } = await read("webhooks", {}, signal);
-    const shown = new Set(webhooks.flatMap((webhook) => webhook.dead_letter_sequences.slice(-shownLetters)));
-    await Promise.all([...shown].filter((sequence) => !items.has(sequence)).map(lookUp));
+    // One webhook after the other, since they often have the same dead letters.
+    for (const { stream, dead_letter_sequences: sequences } of webhooks) {
+      await Promise.all(sequences.slice(-shownLetters).map((sequence) => lookUp(stream, sequence)));
+    }
     const none = empty(
       "No webhooks are configured. Add one under ",
       html("code", {}, "webhooks"),
       " in every node's configuration.",
     );
-    show(content, webhooks.length ? webhooks.map((webhook) => card(webhook, items)) : none);
+    show(content, webhooks.length ? webhooks.map((webhook) => card(webhook, items[webhook.stream])) : none);
     return 1500;
   });
 }

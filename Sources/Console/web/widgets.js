@@ -24,11 +24,21 @@ export function badge(state) {
 }
 
 /**
- * @param {string} attempt
+ * @param {string} state
+ * @param {boolean} isFraud
  * @returns {HTMLElement}
  */
-export function attemptLink(attempt) {
-  return html("a", { class: "id", href: `#/attempts/${attempt}`, "data-key": `attempt ${attempt}` }, attempt);
+export function stateBadges(state, isFraud) {
+  return html("span", { class: "badges" }, badge(state), isFraud && html("span", { class: "badge fraud" }, "fraud"));
+}
+
+/**
+ * @param {string} attempt
+ * @param {string | number} [row] tells the links apart where a list has an attempt twice
+ * @returns {HTMLElement}
+ */
+export function attemptLink(attempt, row = attempt) {
+  return html("a", { class: "id", href: `#/attempts/${attempt}`, "data-key": `attempt ${row}` }, attempt);
 }
 
 /**

@@ -71,6 +71,8 @@ class Check:
         page.look("sign-in")
         page.submit("input[type=password]", self.tokens["read"])
         page.sees("No outcomes yet")
+        page.press("Alerts")
+        page.sees("No alerts yet")
         assert page.run("return [localStorage.length, document.cookie, sessionStorage.length]") == [0, "", 1]
 
     def timeline(self):
@@ -139,7 +141,7 @@ class Check:
         page.sees(MARKUP, "Call <b>va_3</b>", "used the last try")
         assert not page.count("main img, main b")
         page.press("onerror")
-        page.sees("Locked after 6 wrong codes", "va_2", MARKUP)
+        page.sees("Locked after too many wrong codes", "6 wrong codes in a row (6 in login)", "va_2", MARKUP)
         page.look("subject")
         page.press("Unlock")
         page.submit("dialog input", "")
@@ -156,6 +158,7 @@ class Check:
         call = [self.cluster.binary, "call", "--cluster", self.cluster.directory / "cluster.json"]
         subprocess.run([*call, "--provider", "vonage", "--flow", "payment", "--keys", "9"], check=False)
         page.sees("payment", within="tbody")
+        assert page.count("tbody .fraud") == page.count("tbody tr:first-child .fraud") == 1
         page.look("outcomes")
         page.press("Pause")
         self.open("va_4")
@@ -174,10 +177,68 @@ class Check:
         page.press("va_")
         page.sees("reported fraud", within=".sentence")
 
+    def late_fraud(self):
+        page, variables = self.page, {"amount": "120 €", "payee": "Ann"}
+        self.api("PUT", "attempts/va_5", {"flow": "payment", "subject": "payer", "call": "CA5", "variables": variables})
+        self.report("va_5", "answered", call="CA6")
+        self.go("attempts/va_5")
+        page.sees("Open until", "1 call was turned away", within=".sentence")
+        page.press("turned away")
+        page.sees("meant for another call", within=".details")
+        self.report("va_5", "digits", call="CA5", sequence=1, digits="1")
+        page.press("Key ignored")
+        page.sees("answered no prompt", "Given the prompt", within=".details")
+        self.report("va_5", "digits", call="CA5", sequence=2, digits="1")
+        page.sees("Verified at", within=".sentence")
+        assert not page.count(".notice.bad, .fraud")
+        self.report("va_5", "digits", call="CA5", sequence=3, digits="9")
+        page.sees("Fraud was reported after this attempt was verified", within="[role=alert]")
+        page.sees("fraud was reported afterwards", within=".sentence")
+        page.sees("Fraud reported", within=".facts")
+        page.look("attempt-late-fraud")
+        page.press("payer")
+        page.sees("Locked until", "after a fraud report, in every flow", within=".notice")
+        assert page.count("tbody .verified + .fraud") == 1
+        page.look("subject-fraud")
+
+    def late_digits(self):
+        self.open("va_6", "")
+        self.report("va_6", "cancel")
+        for sequence in range(4):
+            self.report("va_6", "digits", call="CA7", sequence=sequence, digits=f"00000{sequence}")
+        self.go("attempts/va_6")
+        self.page.sees("not compared", within=".lane")
+        assert [self.page.text(".lane").count(text) for text in ("Wrong digits", "not compared")] == [3, 1]
+
+    def alerts(self):
+        page = self.page
+
+        def rows():
+            cells = "[...document.querySelectorAll('tbody td:not(:last-child)')].map(cell => cell.innerText)"
+            texts = [" ".join(text.split()) for text in page.run(f"return {cells}")]
+            return [" ".join(texts[at : at + 3]) for at in range(0, len(texts), 3)]
+
+        page.press("Alerts")
+        page.sees("Live: the newest 4 alerts")
+        assert rows()[:2] == ["va_5 subject locked after fraud payment", "va_5 fraud reported payment"], rows()
+        assert rows()[3] == "va_3 subject locked after wrong codes login", rows()
+        self.api("PUT", "attempts/va_7", {"flow": "pin", "subject": "guesser", "challenge": {"digits": "4829"}})
+        self.report("va_7", "digits", call="CA8", sequence=1, digits="0000")
+        page.sees("va_7", within="tbody tr:first-child")
+        page.look("alerts")
+        page.type("//label[contains(., 'Type')]/select", "subject")
+        page.sees("3 of the newest 5 alerts")
+        page.press("va_7")
+        page.press("guesser")
+        page.sees("after too many wrong codes, in the flow pin", within=".notice")
+
     def webhooks(self):
         page = self.page
         page.press("Webhooks")
-        page.sees("refused", "va_1", "va_4")
+        page.sees("refused", "va_1", "va_4", within="section:first-child")
+        # Both streams have the sequences 0 to 4.
+        page.sees("Stream\nalerts", "va_7", "fraud reported", within="section:last-child")
+        assert "Decided" not in page.text("section:last-child") and not page.count("section:last-child .verified")
         page.look("webhooks")
         failed_at = self.api("GET", "webhooks", role="read")["webhooks"][0]["last_error_at"]
         page.press("Replay")
@@ -241,7 +302,8 @@ class Check:
 def main():
     with local_cluster() as cluster, socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
-        webhooks = {"crm": {"url": f"http://127.0.0.1:{closed.getsockname()[1]}/", "retry_schedule": []}}
+        refusing = {"url": f"http://127.0.0.1:{closed.getsockname()[1]}/", "retry_schedule": []}
+        webhooks = {"crm": refusing, "siem": refusing | {"stream": "alerts"}}
         settings = {
             "webhooks": webhooks,
             "subjects": {"max_failures": 6},
@@ -250,15 +312,17 @@ def main():
             "timers": {"election_timeout_min_ms": 2000},
         }
         cluster.configure({"allowed_targets:": f"{json.dumps(settings)[1:-1]}, allowed_targets:"})
-        cluster.set_webhook_secrets({"crm": [new_webhook_secret()]})
+        cluster.configure({"payment: {": 'pin: {kind: "code", max_failures: 1}, payment: {fraud_lock_seconds: 3600,'})
+        cluster.set_webhook_secrets({name: [new_webhook_secret()] for name in webhooks})
         cluster.start(*NODES)
         with chromium() as browser:
             check = Check(cluster, browser)
             wait_until(
-                "crm is registered", lambda: check.api("GET", "webhooks", role="read")["webhooks"][0]["registered"]
+                "the webhooks are registered",
+                lambda: all(each["registered"] for each in check.api("GET", "webhooks", role="read")["webhooks"]),
             )
-            steps = ("sign_in", "timeline", "evidence", "hostile_subject", "outcomes", "webhooks", "long_timeline")
-            for step in (*steps, "paging", "failures"):
+            steps = ("sign_in", "timeline", "evidence", "hostile_subject", "outcomes", "late_fraud", "late_digits")
+            for step in (*steps, "alerts", "webhooks", "long_timeline", "paging", "failures"):
                 getattr(check, step)()
                 assert not (errors := browser.errors()), errors
                 print("ok", step, flush=True)
