@@ -152,25 +152,32 @@ def check_private_paths(client: Client) -> None:
 
 
 def check_waiting(cluster: Cluster, tls: ssl.SSLContext) -> None:
-    """A wait, a long poll and a stream stay open for longer than the timeout of other requests."""
+    """A wait, long polls and a stream stay open for longer than the timeout of other requests."""
     client = Client(cluster, tls)
     client.call("ingest", "PUT", "/v1/attempts/va_slow", '{"flow": "login", "challenge": {"digits": "1"}}')
+    payment = {"flow": "payment", "variables": {"amount": "5", "payee": "Ann"}}
+    client.call("ingest", "PUT", "/v1/attempts/va_fraud", json.dumps(payment))
+    client.call("ingest", "POST", "/v1/attempts/va_fraud/callbacks", '{"event": "answered", "call": "d"}')
     headers = {"Authorization": f"Bearer {client.tokens['read']}"}
-    for path in ("/v1/attempts?state=open", "/v1/subjects/s"):
+    for path in ("/v1/attempts?state=open", "/v1/subjects/s", "/v1/alerts"):
         client.send("GET", path, headers)
     assert None not in client.responses, "an application's path reached no node"
     stream = Client(cluster, tls).connection
     stream.request("GET", "/v1/feed?after=0", headers=headers | {"Accept": "text/event-stream"})
     events = stream.getresponse()
-    with futures.ThreadPoolExecutor(2) as pool:
+    with futures.ThreadPoolExecutor(3) as pool:
         paths = ("/v1/attempts/va_slow?wait=60", "/v1/feed?after=0&wait=60")
         waits = [pool.submit(Client(cluster, tls).call, "read", "GET", path) for path in paths]
+        alert = pool.submit(Client(cluster, tls).call, "read", "GET", "/v1/alerts?wait=60")
         # Comments come 5 s apart, so this outlasts all three tries of 12 s.
         for _ in range(9):
             assert events.readline() + events.readline() == b": keep-alive\n\n"
         digits = '{"event": "digits", "call": "c", "sequence": 1, "digits": "1"}'
         Client(cluster, tls).call("ingest", "POST", "/v1/attempts/va_slow/callbacks", digits)
         assert all("verified" in str(wait.result()) for wait in waits)
+        fraud = '{"event": "digits", "call": "d", "sequence": 1, "digits": "9"}'
+        Client(cluster, tls).call("ingest", "POST", "/v1/attempts/va_fraud/callbacks", fraud)
+        assert "fraud_reported" in str(alert.result())
     assert b"id: 1\n" in iter(events.readline, b"")
     stream.close()
 

@@ -222,7 +222,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Webhook {{ $labels.webhook }} is more than 2000 outcomes behind."
+          summary: "Webhook {{ $labels.webhook }} is more than 2000 items behind."
           runbook_url: docs/troubleshooting.md#webhooks
 
       - alert: VerdictWebhookFailing
@@ -237,7 +237,7 @@ groups:
         expr: max by (job, webhook) (verdict_webhook_dead_letters) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Webhook {{ $labels.webhook }} has outcomes that are no longer retried."
+          summary: "Webhook {{ $labels.webhook }} has items that are no longer retried."
           runbook_url: docs/troubleshooting.md#webhooks
 
       - alert: VerdictWebhookPaused
@@ -252,5 +252,5 @@ groups:
         expr: delta(max by (job, webhook) (verdict_webhook_skipped)[1h:1m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Outcomes were forgotten before they reached webhook {{ $labels.webhook }}."
+          summary: "Items were forgotten before they reached webhook {{ $labels.webhook }}."
           runbook_url: docs/troubleshooting.md#webhooks
