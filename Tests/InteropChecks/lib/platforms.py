@@ -10,13 +10,14 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
-from urllib.parse import urljoin, urlsplit
+from urllib.parse import parse_qs, urljoin, urlsplit
 
 from vendors import PLATFORMS, Document, Platform, Request, VoiceXML
 
 from cluster import Cluster, local_cluster, wait_until
 
 TARGET = "https://bank.example/ivr/ok?a=1&b=2"
+FRAUD_TARGET = "https://bank.example/ivr/agent"
 CODE = "482913"
 # Markup of every platform, first in the prompt, and more text than one of Vonage's actions takes.
 PAYEE = "<speak><break time='9s'/></speak></Say><Hangup/>]]> &amp; \"},{\"verb\":\"hangup\"} \\ {amount} Zoë 🙂"
@@ -27,6 +28,7 @@ PROMPT = "{payee}" + "{amount}" * 9 + "{approve_key} oder {fraud_key}?"
 class Attempt:
     def __init__(self, cluster: Cluster, platform: Platform, flow: str, **members: object) -> None:
         self.cluster, self.platform, self.id = cluster, platform, f"va_{uuid.uuid4().hex}"
+        self.needs_whole_prompt = flow in ("otp", "guarded_otp", "transfer")
         self.opened = self.api("PUT", "", {"flow": flow} | members)
 
     def api(self, method: str, path: str, body: object = None, role: str = "ingest") -> dict[str, Any]:
@@ -53,6 +55,7 @@ class Call:
         if isinstance(self.platform, VoiceXML) or self.platform.needs_token and not named:
             self.first_url += f"?t={attempt.opened['url_token']}"
         self.url, self.document, self.is_held = self.first_url, Document(), False
+        self.needs_whole_prompt = attempt.needs_whole_prompt
 
     def post(self, request: Request, platform: Platform) -> tuple[http.client.HTTPResponse, bytes]:
         url = urlsplit(request.url)
@@ -78,6 +81,10 @@ class Call:
             document = self.platform.read(body)
             for link in filter(None, (document.action, document.next)):
                 assert link.startswith("https://") or not self.platform.needs_absolute_urls
+            if document.action:
+                # Those who know their code may type ahead; an approval or a reading must be heard first.
+                assert document.speech
+                assert document.interruptible == ("" if self.needs_whole_prompt else document.speech)
         except Exception as error:
             raise AssertionError(f"{self.platform.name}: {request}: {response.status} {body!r}") from error
         self.url, self.document = request.url, document
@@ -100,8 +107,14 @@ class Call:
         self.send("gather", self.document.action, digits)
         return self.after_holds()
 
+    def arrive_with(self, digits: str) -> Document:
+        """Comes from a menu, whose gather has the attempt's URL as its action."""
+        self.document = Document(extra=self.platform.credentials if self.platform.name == "bandwidth" else {})
+        self.send("gather", self.first_url, digits)
+        return self.after_holds()
+
     def stay_silent(self) -> Document:
-        return self.press("") if self.platform.name in ("vonage", "jambonz", "bandwidth") else self.follow()
+        return self.press("") if self.platform.posts_silence else self.follow()
 
     def hang_up(self) -> None:
         document = self.send("end", self.document.extra.get("hangup", self.first_url))
@@ -115,6 +128,10 @@ def assert_ends(document: Document, state: str, speech: str = "") -> None:
 
 def open_code(cluster: Cluster, platform: Platform, code: str = CODE, **members: object) -> Attempt:
     return Attempt(cluster, platform, "login", challenge={"digits": code}, targets={"verified": TARGET}, **members)
+
+
+def open_transfer(cluster: Cluster, platform: Platform, **members: object) -> Attempt:
+    return Attempt(cluster, platform, "transfer", variables={"payee": "Ann", "amount": "5"}, **members)
 
 
 def check_code(cluster: Cluster, platform: Platform) -> None:
@@ -191,6 +208,70 @@ def check_approve(cluster: Cluster, platform: Platform) -> None:
         attempt.assert_state(state)
 
 
+def check_stray_keys(cluster: Cluster, platform: Platform) -> None:
+    attempt = open_transfer(cluster, platform, targets={"verified": TARGET})
+    call = Call(attempt)
+    # Before the prompt and after it.
+    for key in "171":
+        assert "1 oder 7?" in call.arrive_with(key).speech, call.document
+        attempt.assert_state("open")
+    assert call.press("1").next == TARGET
+    attempt.assert_state("verified")
+
+    attempt = Attempt(cluster, platform, "otp", challenge={"generate": True})
+    code, call = ", ".join(attempt.opened["challenge"]["digits"]), Call(attempt)
+    assert code not in call.arrive_with("1").speech
+    assert code in call.press("1").speech
+
+
+def check_other_call(cluster: Cluster, platform: Platform) -> None:
+    named = str(uuid.uuid4())
+    attempt = open_transfer(cluster, platform, call=named, targets={"verified": TARGET})
+    assert_ends(Call(attempt).start(), "turned_away", "call")
+    assert_ends(Call(attempt).arrive_with("1"), "turned_away", "call")
+    attempt.assert_state("open")
+    call = Call(attempt, named)
+    call.start()
+    assert call.press("1").next == TARGET
+
+
+def check_fraud(cluster: Cluster, platform: Platform) -> None:
+    def assert_reported(attempt: Attempt, document: Document, state: str) -> None:
+        assert not document.returned or document.returned["reason"] == "fraud", document
+        assert "fraud_reported_at" in attempt.api("GET", "", role="read")
+        attempt.assert_state(state)
+
+    targets = {"verified": TARGET, "rejected": FRAUD_TARGET}
+    for attempt, words in (
+        (open_transfer(cluster, platform, targets=targets), "Gestoppt."),
+        (Attempt(cluster, platform, "guarded_otp", challenge={"generate": True}, targets=targets), "fraud"),
+    ):
+        call = Call(attempt)
+        call.start()
+        thanks = call.press("7")
+        assert words in thanks.speech and thanks.next == FRAUD_TARGET, thanks
+        assert_reported(attempt, thanks, "rejected")
+
+    attempt = open_transfer(cluster, platform, targets=targets)
+    call = Call(attempt)
+    call.start()
+    attempt.api("POST", "/callbacks", {"event": "outcome", "outcome": "verified", "call": call.id})
+    assert_ends(call.press("7"), "turned_away", "Zu spät.")
+    assert_reported(attempt, call.document, "verified")
+
+
+def check_silence(cluster: Cluster, platform: Platform) -> None:
+    for attempt in (open_code(cluster, platform), open_transfer(cluster, platform)):
+        call, counts = Call(attempt), []
+        call.start()
+        # A document without a next step hangs up after its gather.
+        while (call.document.next or platform.posts_silence) and call.stay_silent().action:
+            counts += map(int, parse_qs(urlsplit(call.document.action).query)["silent"])
+            assert len(counts) < 20, "the call does not end"
+        assert counts and counts == list(range(2, len(counts) + 2)), counts
+        attempt.assert_state("open")
+
+
 def check_holds(cluster: Cluster, platforms: list[Platform]) -> None:
     attempts = [open_code(cluster, platform) for platform in platforms]
     calls = [Call(attempt) for attempt in attempts]
@@ -208,9 +289,9 @@ def check_holds(cluster: Cluster, platforms: list[Platform]) -> None:
         attempt.assert_state("verified")
 
 
-def has_level_two(cluster: Cluster) -> bool:
+def has_level_three(cluster: Cluster) -> bool:
     metrics = cluster.request(1, "GET", "/metrics", role="read")[1]
-    return any(int(level) >= 2 for level in re.findall(rb"(?m)^verdict_feature_level(?:{.*})? (\d+)", metrics))
+    return any(int(level) >= 3 for level in re.findall(rb"(?m)^verdict_feature_level(?:{.*})? (\d+)", metrics))
 
 
 def main() -> None:
@@ -219,12 +300,13 @@ def main() -> None:
     with local_cluster() as cluster:
         platforms = [kind(cluster.file["providers"].get(kind.name, {})) for kind in PLATFORMS]
         transfer = {"kind": "approve", "language": "de-DE", "approve_key": "1", "fraud_key": "7", "prompt": PROMPT}
-        transfer |= {"approved_prompt": "Freigegeben.", "fraud_prompt": "Gestoppt."}
+        transfer |= {"approved_prompt": "Freigegeben.", "fraud_prompt": "Gestoppt.", "late_fraud_prompt": "Zu spät."}
         transfer |= {"voice": {platform.name: platform.voice for platform in platforms}}
         flows = f'transfer: {json.dumps(transfer)}, hasty: {{kind: "code", grace: 0}},'
+        flows += 'guarded_otp: {kind: "speak", fraud_key: "7"},'
         cluster.configure({"flows: {": "flows: {" + flows})
         cluster.start(1, 2, 3)
-        wait_until("feature level 2 is active", lambda: has_level_two(cluster))
+        wait_until("feature level 3 is active", lambda: has_level_three(cluster))
         for platform in platforms:
             for check in (
                 check_code,
@@ -234,6 +316,10 @@ def main() -> None:
                 check_confirm,
                 check_speak,
                 check_approve,
+                check_stray_keys,
+                check_other_call,
+                check_fraud,
+                check_silence,
             ):
                 print(platform.name, check.__name__, flush=True)
                 check(cluster, platform)

@@ -14,7 +14,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
-from urllib.parse import urlencode
+from urllib.parse import parse_qs, urlencode, urlsplit
 
 import bandwidth
 import jwt
@@ -50,6 +50,8 @@ class Request:
 @dataclass
 class Document:
     speech: str = ""
+    # The part of it that a key cuts short.
+    interruptible: str = ""
     voices: set[str | None] = field(default_factory=set)
     languages: set[str | None] = field(default_factory=set)
     pauses: bool = False
@@ -60,8 +62,9 @@ class Document:
     extra: dict[str, Any] = field(default_factory=dict)
     returned: dict[str, str] = field(default_factory=dict)
 
-    def say(self, text: str, language: str | None, voice: object) -> None:
+    def say(self, text: str, language: str | None, voice: object, is_interruptible: bool) -> None:
         self.speech += text
+        self.interruptible += text if is_interruptible else ""
         self.languages.add(language)
         self.voices.add(None if voice is None else str(voice))
 
@@ -86,6 +89,12 @@ def assert_same(ours: Any, theirs: Any) -> None:
     assert shape(ours) == shape(theirs), f"the SDK builds {shape(theirs)}"
 
 
+def assert_speaks_first(verbs: list[str], speaking: str, *leaving: str) -> None:
+    """Words after a verb that may leave the document might never be heard."""
+    first = next((at for at, verb in enumerate(verbs) if verb in leaving), len(verbs))
+    assert speaking not in verbs[first:], verbs
+
+
 class Platform:
     name: str
     voice: str
@@ -93,6 +102,8 @@ class Platform:
     german = "de-DE"
     needs_token = False
     needs_absolute_urls = False
+    # Whether a gather without keys goes to its action, instead of on to the next verb.
+    posts_silence = False
 
     def __init__(self, credentials: dict[str, str]) -> None:
         self.credentials = credentials
@@ -127,8 +138,9 @@ class Twilio(Platform):
     def read(self, body: bytes) -> Document:
         root, document = etree.fromstring(body), Document()
         assert_same(root, self.rebuild(root, VoiceResponse()).xml())
+        assert_speaks_first([verb.tag for verb in root], "Say", "Gather", "Redirect", "Hangup")
         for say in root.iter("Say"):
-            document.say(say.text, say.get("language"), say.get("voice"))
+            document.say(say.text, say.get("language"), say.get("voice"), say.getparent() is not root)
         for gather in root.iter("Gather"):
             document.action, document.digits = gather.get("action"), int(gather.get("numDigits"))
             document.hash_ends_entry = gather.get("finishOnKey", "#") == "#"
@@ -187,8 +199,9 @@ class Plivo(Platform):
     def read(self, body: bytes) -> Document:
         root, document = etree.fromstring(body), Document()
         assert_same(root, etree.fromstring(self.rebuild(root).to_string(pretty=False)))
+        assert_speaks_first([verb.tag for verb in root], "Speak", "GetDigits", "Redirect", "Hangup")
         for say in root.iter("Speak"):
-            document.say(say.text, say.get("language"), say.get("voice"))
+            document.say(say.text, say.get("language"), say.get("voice"), say.getparent() is not root)
         for gather in root.iter("GetDigits"):
             document.action, document.digits = gather.get("action"), int(gather.get("numDigits"))
             document.hash_ends_entry = gather.get("finishOnKey", "#") == "#"
@@ -198,6 +211,7 @@ class Plivo(Platform):
 
 class Vonage(Platform):
     name, voice, media_type, needs_token, needs_absolute_urls = "vonage", "2", "application/json", True, True
+    posts_silence = True
 
     def sign(self, request: Request) -> Signed:
         fields: dict[str, Any] = {"conversation_uuid": "CON-1", "timestamp": TIME}
@@ -218,6 +232,7 @@ class Vonage(Platform):
 
     def read(self, body: bytes) -> Document:
         document, actions = Document(), json.loads(body or "[]")
+        assert_speaks_first([action["action"] for action in actions], "talk", "input", "notify")
         for action in actions:
             model = getattr(ncco, action["action"].title()).model_validate(action)
             assert model.model_dump(mode="json", exclude_none=True) == action, "the SDK has dropped a member"
@@ -226,7 +241,7 @@ class Vonage(Platform):
                     assert re.fullmatch(r"<speak><break time='\d+s'/></speak>", text), "text would be run as SSML"
                     document.pauses = True
                 case {"action": "talk", "text": text}:
-                    document.say(text, action["language"], action.get("style"))
+                    document.say(text, action["language"], action.get("style"), action.get("bargeIn", False))
                     assert not action.get("bargeIn") or actions[-1]["action"] == "input"
                 case {"action": "input", "eventUrl": [url], "dtmf": dtmf}:
                     document.action, document.digits = url, dtmf["maxDigits"]
@@ -238,6 +253,7 @@ class Vonage(Platform):
 
 class Jambonz(Platform):
     name, voice, media_type, needs_token, needs_absolute_urls = "jambonz", "Vicki", "application/json", True, True
+    posts_silence = True
     sdk = sdk_file("jambonz_sdk", "_signature.py")
     validator = sdk_file("jambonz_sdk", "validator.py")["JambonzValidator"]()
     schemas = Path(importlib.util.find_spec("jambonz_sdk").origin).parent / "schema"
@@ -262,12 +278,14 @@ class Jambonz(Platform):
         # The schema is that of an application; an acknowledgement has no verbs.
         errors = self.validator.validate_app(verbs) if verbs else []
         assert not errors, errors
+        assert_speaks_first([verb["verb"] for verb in verbs], "say", "gather", "redirect", "hangup")
         for verb in verbs:
             self.assert_known(verb, f"verbs/{verb['verb']}")
             if say := verb if verb["verb"] == "say" else verb.get("say"):
                 self.assert_known(say["synthesizer"], "components/synthesizer")
                 assert not say["text"].startswith(("<", "silence_stream")), "text would be run as SSML or audio"
-                document.say(say["text"], say["synthesizer"]["language"], say["synthesizer"].get("voice"))
+                synthesizer = say["synthesizer"]
+                document.say(say["text"], synthesizer["language"], synthesizer.get("voice"), say is not verb)
             document.pauses |= verb["verb"] == "pause"
             if verb["verb"] == "gather":
                 # jambonz starts the timer between keys only from `minDigits` on.
@@ -281,6 +299,7 @@ class Jambonz(Platform):
 
 class Bandwidth(Platform):
     name, voice, media_type, needs_token, german = "bandwidth", "katrin", "application/xml", True, "de"
+    posts_silence = True
     events = {"start": "answer", "next": "redirect", "gather": "gather", "end": "disconnect"}
 
     def sign(self, request: Request) -> Signed:
@@ -303,8 +322,9 @@ class Bandwidth(Platform):
         root, document = etree.fromstring(body), Document()
         # `to_bxml` would turn escaped text into SSML.
         assert_same(root, self.rebuild(root)._generate_xml().getroot())
+        assert_speaks_first([verb.tag for verb in root], "SpeakSentence", "Gather", "Redirect", "Hangup")
         for say in root.iter("SpeakSentence"):
-            document.say(say.text, say.get("locale"), say.get("voice"))
+            document.say(say.text, say.get("locale"), say.get("voice"), say.getparent() is not root)
         for verb in root.iter("Gather", "Redirect"):
             document.extra = {name: verb.get(name) for name in ("username", "password") if name in verb.attrib}
             if verb.tag == "Gather":
@@ -321,7 +341,9 @@ class VoiceXML(Platform):
     name, voice, media_type, needs_token = "vxml", "Anna", "application/voicexml+xml", True
 
     def sign(self, request: Request) -> Signed:
-        fields = {"start": {"call": request.call}, "gather": {"digits": request.digits}}.get(request.kind, {})
+        # Only the calling page, whose URL has just the token, sends the call; Verdict's own URLs must name it.
+        fields = {"call": request.call} if list(parse_qs(urlsplit(request.url).query)) == ["t"] else {}
+        fields |= {"digits": request.digits} if request.kind == "gather" else {}
         return FORM, urlencode(fields)
 
     @staticmethod
@@ -332,9 +354,13 @@ class VoiceXML(Platform):
 
     def read(self, body: bytes) -> Document:
         root, document = self.validate(body), Document()
+        for block in root.iter("{*}block"):
+            assert_speaks_first([etree.QName(verb).localname for verb in block], "prompt", "submit", "return")
         for prompt in root.iter("{*}prompt"):
             language, voice = prompt.get("{http://www.w3.org/XML/1998/namespace}lang"), prompt.find("{*}voice")
-            document.say("".join(prompt.itertext()), language, None if voice is None else voice.get("name"))
+            is_interruptible = prompt.getparent().get("name") == "digits" and prompt.get("bargein") != "false"
+            name = None if voice is None else voice.get("name")
+            document.say("".join(prompt.itertext()), language, name, is_interruptible)
         for submit in root.iter("{*}submit"):
             if etree.QName(submit.getparent()).localname == "catch":
                 document.extra = {"hangup": submit.get("next")}
@@ -351,6 +377,8 @@ class VoiceXML(Platform):
             document.pauses = re.fullmatch(r"\d+s", properties.get("timeout", "")) is not None
         if not document.action:
             document.returned = {each.get("name"): each.get("expr").strip("'") for each in root.iter("{*}var")}
+            for each in root.iterfind(".//{*}return[@namelist]"):
+                assert each.get("namelist").split() == list(document.returned), "a result is not returned"
             document.next = document.next or document.returned.get("url") or None
         return document
 
