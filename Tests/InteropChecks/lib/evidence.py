@@ -1,12 +1,15 @@
 """Checks a real cluster's evidence files, checkpoints and consistency proofs with tlog.py."""
 
+import base64
 import functools
 import http.client
 import itertools
 import json
+import subprocess
 import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import tlog
 
@@ -15,6 +18,7 @@ from cluster import NODES, Cluster, local_cluster, wait_until
 # Around the ends of the feed's pages, which have 256 items.
 SIZES = (1, 2, 255, 256, 257, 512, 700, 800)
 DIGITS_EVENT = 4
+FIXTURES = Path("Tests/ClusterTests/Fixtures")
 
 
 def is_refused(check: Callable[..., object], *arguments: object) -> bool:
@@ -23,6 +27,34 @@ def is_refused(check: Callable[..., object], *arguments: object) -> bool:
     except ValueError:
         return True
     return False
+
+
+def check_signatures(file: bytes, keys: tlog.Keys) -> None:
+    lines = file.splitlines(keepends=True)
+    first = next(at for at, line in enumerate(lines) if b"/node-" in line)
+    # A third cosignature could be changed into that of an unknown key, so this file has none to spare.
+    minority, majority = (b"".join(lines[: first + count]) for count in (1, 2))
+    outcome = tlog.verify(majority, keys)
+    for at in range(len(majority)):
+        assert is_refused(tlog.verify, majority[:at] + bytes([majority[at] ^ 1]) + majority[at + 1 :], keys), at
+
+    def line(name: str, signature: bytes) -> bytes:
+        return f"— {name} {base64.b64encode(signature).decode()}\n".encode()
+
+    _, name, encoded = lines[first].decode().split()
+    signature = tlog.decode(encoded)
+    assert is_refused(tlog.verify, minority, keys)
+    # A witness, another key under a known name, and a repeat: none counts, and none does harm.
+    for extra in (line("witness.example/zoë", signature), line(name, bytes(len(signature))), lines[first]):
+        assert tlog.verify(majority + extra, keys) == outcome
+        assert is_refused(tlog.verify, minority + extra, keys)
+    assert is_refused(tlog.verify, majority + line(name, signature[:-1] + bytes([signature[-1] ^ 1])), keys)
+
+
+def check_level_two() -> None:
+    keys = tlog.parse_keys((FIXTURES / "level-2-keys.txt").read_text())
+    timeline = tlog.verify((FIXTURES / "level-2-evidence.txt").read_bytes(), keys).timeline
+    assert timeline and timeline.wording is None and list(timeline.variables) == ["amount", "payee"], timeline
 
 
 def check(cluster: Cluster) -> None:
@@ -74,19 +106,25 @@ def check(cluster: Cluster) -> None:
         file = api(number, f"attempts/va_{number}/evidence")
         state, call = ("verified", f"CA{number}") if number % 2 else ("rejected", None)
         deciding = tlog.Callback(item["index"], DIGITS_EVENT, f"CA{number}")
-        timeline = tlog.Timeline(f"Zoë {number}", {"amount": "5 €", "to": "Ann"}, call, [deciding])
+        wording = tlog.Wording("login", "en-US", "Please enter your code.", [], [])
+        timeline = tlog.Timeline(f"Zoë {number}", {"amount": "5 €", "to": "Ann"}, call, [deciding], wording)
         assert tlog.verify(file, keys) == (item["sequence"], item["index"], state, item["attempt"], timeline)
 
-    for at in range(len(file)):
-        assert is_refused(tlog.verify, file[:at] + bytes([file[at] ^ 1]) + file[at + 1 :], keys), at
-    lines = file.splitlines(keepends=True)
-    minority = b"".join(lines[: next(at for at, line in enumerate(lines) if b"/node-" in line) + 1])
-    assert is_refused(tlog.verify, minority, keys)
-    assert is_refused(tlog.verify, file + lines[-1], keys)
-    print(f"Checked {len(items)} outcomes' tree, and every changed byte of a file of {len(file)} bytes.")
+    check_signatures(file, keys)
+
+    variables = {"amount": "5 €", "note": "unspoken", "payee": "Zoë"}
+    api(0, "attempts/va_paid", {"flow": "payment", "language": "de-DE", "variables": variables})
+    command = [cluster.binary, "call", "--cluster", cluster.directory / "cluster.json"]
+    subprocess.run([*command, "--attempt", "va_paid", "--keys", "1"], check=True)
+    paid = tlog.verify(api(0, "attempts/va_paid/evidence"), keys).timeline
+    prompt = "Drücken Sie 1, um 5 € an Zoë zu zahlen, oder 9, um Betrug zu melden."
+    assert paid and paid.variables == variables, paid
+    assert paid.wording == ("payment", "de-DE", prompt, ["amount", "payee"], [paid.verified_call]), paid
+    print(f"Checked {len(items)} outcomes' tree, every changed byte of a file, and a payment's wording.")
 
 
 if __name__ == "__main__":
+    check_level_two()
     with local_cluster() as local:
         local.start(*NODES)
         check(local)

@@ -15,6 +15,7 @@ T = TypeVar("T")
 Keys = dict[tuple[str, bytes], bytes]
 DECIMAL = "(0|[1-9][0-9]*)"
 STATES = ("open", "verified", "rejected", "abandoned", "unreachable", "expired", "cancelled")
+WORDING = ["verdict:flow", "verdict:language", "verdict:prompt", "verdict:spoken", "verdict:calls"]
 
 
 class Checkpoint(NamedTuple):
@@ -28,11 +29,21 @@ class Callback(NamedTuple):
     call: str | None
 
 
+class Wording(NamedTuple):
+    flow: str
+    language: str
+    prompt: str
+    spoken_variables: list[str]
+    prompted_calls: list[str]
+
+
 class Timeline(NamedTuple):
     subject: str
     variables: dict[str, str]
     verified_call: str | None
     callbacks: list[Callback]
+    # None for an attempt of level 2.
+    wording: Wording | None
 
 
 class Outcome(NamedTuple):
@@ -82,7 +93,9 @@ def verify_checkpoint(note: str, keys: Keys) -> Checkpoint:
     used: list[tuple[str, bytes]] = []
     for _, name, encoded in map(str.split, lines.splitlines()):
         signature, message = decode(encoded), text
-        require((name, signature[:4]) in keys, "unknown key")
+        # c2sp.org/signed-note requires this, so that witnesses can add their signatures.
+        if (name, signature[:4]) not in keys:
+            continue
         key, signature = keys[name, signature[:4]], signature[4:]
         if key[0] == 4:
             message = f"cosignature/v1\ntime {int.from_bytes(signature[:8], 'big')}\n{text}"
@@ -91,9 +104,10 @@ def verify_checkpoint(note: str, keys: Keys) -> Checkpoint:
             Ed25519PublicKey.from_public_bytes(key[1:]).verify(signature, message.encode())
         except InvalidSignature:
             raise ValueError("invalid signature") from None
-        used.append((name, key))
-    signers = [nodes[key] for _, key in used if key in nodes]
-    require(len({key[1:] for _, key in used}) == len(used) and len(set(signers)) == len(signers), "signed twice")
+        # A cosignature does not cover the key's name, so a key counts once under any name.
+        if all(key[1:] != other[1:] for _, other in used):
+            used.append((name, key))
+    signers = {nodes[key] for _, key in used if key in nodes}
     require(any(name == origin and key[0] == 1 for name, key in used), "the cluster has not signed")
     require(2 * len(signers) > len(set(nodes.values())), "too few cosignatures")
     return Checkpoint(int(size), decode(root))
@@ -169,10 +183,14 @@ class Reader(io.BytesIO):
     def timeline(self) -> Timeline:
         _salt, subject = self.take(16), self.text()
         variables = {self.text(): self.text() for _ in range(self.number())}
+        wording = None
+        if list(variables)[-len(WORDING) :] == WORDING:
+            flow, language, prompt, spoken, calls = (variables.pop(name) for name in WORDING)
+            wording = Wording(flow, language, prompt, spoken.split(), calls.split())
         verified_call, _opened = self.optional(self.text), self.stamp()
         callbacks = [self.callback() for _ in range(self.number())]
         require(not self.read(), "bytes after the timeline")
-        return Timeline(subject, variables, verified_call, callbacks)
+        return Timeline(subject, variables, verified_call, callbacks, wording)
 
 
 def verify(file: bytes, keys: Keys) -> Outcome:
