@@ -1,4 +1,4 @@
-"""Checks a real cluster's webhooks: signatures, failures, operator actions, a leader kill and a restore."""
+"""Checks a real cluster's webhooks: signatures, failures, alerts, operator actions, a leader kill and a restore."""
 
 import base64
 import contextlib
@@ -50,6 +50,7 @@ class Check:
         endpoints = {name: endpoint(name) for name in ("good", "stale")}
         endpoints |= {name: endpoint(name, states=["cancelled"]) for name in FAILURES}
         endpoints |= {name: endpoint(name, states=["cancelled"], retry_schedule=[0]) for name in ("seconds", "date")}
+        endpoints["alerts"] = endpoint("alerts", stream="alerts")
         del endpoints["untrusted"]["ca"]
         endpoints["misnamed"]["url"] = f"https://127.0.0.2:{self.misnamed.port}/misnamed"
         endpoints["refused"]["url"] = f"https://127.0.0.1:{self.closed.getsockname()[1]}/"
@@ -79,19 +80,19 @@ class Check:
 
         return wait_until("a leader is known", known)
 
+    def send(self, node: int, method: str, path: str, body: object) -> None:
+        def accepted() -> bool:
+            status, reply = self.cluster.request(node, method, f"/v1/attempts/{path}", body, role="ingest")
+            assert status in (200, 201, 503), reply
+            return status != 503
+
+        wait_until(f"{path} is accepted", accepted)
+
     def decide(self, count: int, callback: dict[str, str] | None = None, node: int = 1) -> None:
-        def send(method: str, path: str, body: object) -> None:
-            def accepted() -> bool:
-                status, reply = self.cluster.request(node, method, path, body, role="ingest")
-                assert status in (200, 201, 503), reply
-                return status != 503
-
-            wait_until(f"{path} is accepted", accepted)
-
         for _ in range(count):
             attempt = f"va_{len(self.decided)}"
-            send("PUT", f"/v1/attempts/{attempt}", {"flow": "app"})
-            send("POST", f"/v1/attempts/{attempt}/callbacks", callback or {"event": "outcome", "outcome": "verified"})
+            self.send(node, "PUT", attempt, {"flow": "app"})
+            self.send(node, "POST", f"{attempt}/callbacks", callback or {"event": "outcome", "outcome": "verified"})
             self.decided.append(attempt)
 
     def arrivals(self, name: str, attempt: str | None = None) -> list[Arrival]:
@@ -145,6 +146,27 @@ class Check:
             assert self.decided[item["sequence"]] == item["attempt"]
             leaf_hash = hashlib.sha256(b"\0" + base64.b64decode(item["leaf"])).hexdigest()
             assert arrival.headers["webhook-id"] == f"msg_{leaf_hash[:32]}"
+
+    def alert(self) -> None:
+        assert not self.arrivals("alerts"), "an outcome was sent as an alert"
+        attempt = f"va_{len(self.decided)}"
+        self.send(1, "PUT", attempt, {"flow": "payment", "subject": "ann", "variables": {"amount": "5", "payee": "Bo"}})
+        for callback in ({"event": "answered"}, {"event": "digits", "sequence": 1, "digits": "9"}):
+            self.send(1, "POST", f"{attempt}/callbacks", callback | {"call": "CA1"})
+        self.decided.append(attempt)
+        self.await_all("good")
+        arrival = wait_until("the alert arrives", lambda: self.arrivals("alerts"))[0]
+        for secret in self.secrets["alerts"]:
+            event = Webhook(secret).verify(arrival.body, arrival.headers)
+        at = event["timestamp"]
+        item = {"sequence": 0, "type": "fraud_reported", "attempt": attempt, "flow": "payment", "at": at}
+        assert event == {"type": "alert.fraud_reported", "timestamp": at, "data": item}, event
+        for each in self.arrivals("good", attempt):
+            outcome = Webhook(self.secrets["good"][0]).verify(each.body, each.headers)
+            assert (outcome["type"], outcome["data"]["reason"]) == ("attempt.rejected", "fraud"), outcome
+        # A receiver of both streams drops repeated IDs.
+        assert arrival.headers["webhook-id"] not in {each.headers["webhook-id"] for each in self.arrivals("good")}
+        assert self.statuses()["alerts"]["stream"] == "alerts"
 
     def actions(self) -> None:
         self.receiver.repaired = True
@@ -237,6 +259,7 @@ def main() -> None:
         check.start()
         check.failures()
         check.deliveries()
+        check.alert()
         check.actions()
         check.rotation()
         check.leader_kill()
