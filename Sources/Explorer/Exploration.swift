@@ -14,6 +14,7 @@ package struct Exploration: Sendable {
 
     /// At most one for each rule.
     package private(set) var violations: [Violation] = []
+    /// Distinct states that sequences were continued from.
     package private(set) var states = 1
     package private(set) var sequences = 0
 
@@ -26,15 +27,16 @@ package struct Exploration: Sendable {
                 for event in world.possibleEvents {
                     var after = world
                     sequences += 1
-                    for rule in after.run(event)
+                    let isLast = event.isLast || remaining == 0
+                    for rule in after.run(event, isLast: isLast)
                     where !violations.contains(where: { $0.rule == rule }) {
                         violations.append(
                             Violation(rule: rule, events: after.events.map(\.description))
                         )
                     }
-                    guard !event.isLast, seen.insert(after.fingerprint).inserted else { continue }
+                    guard !isLast, seen.insert(after.fingerprint).inserted else { continue }
                     states += 1
-                    if remaining > 0 { next.append(after) }
+                    next.append(after)
                 }
             }
             frontier = next

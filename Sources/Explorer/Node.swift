@@ -1,3 +1,4 @@
+internal import Digest
 internal import HTTP
 internal import Providers
 internal import Verification
@@ -18,6 +19,8 @@ struct Node: ~Copyable {
 
     private static let origin = "https://verdict.example"
     private static let secret = "the auth token of the explorer"
+    private static let key = HMACKey(algorithm: .sha1, key: Array(secret.utf8))
+    private static let origins = [PublicOrigin(origin)].compactMap(\.self)
     private static let provider = try? TwilioProvider(secrets: [Secret(secret)])
 
     private(set) var machine = StateMachine()
@@ -132,7 +135,7 @@ struct Node: ~Copyable {
         let signature = TwilioSignature.sign(
             url: Self.origin + target,
             form: form,
-            authToken: Self.secret
+            key: Self.key
         )
         let signed = Request(
             method: .post,
@@ -144,7 +147,7 @@ struct Node: ~Copyable {
             body: Array(form.map { "\($0)=\($1)" }.joined(separator: "&").utf8)
         )
         let context = CallbackContext(
-            origins: [PublicOrigin(Self.origin)].compactMap(\.self),
+            origins: Self.origins,
             keys: Scenario.keys,
             now: WallTime(milliseconds: milliseconds),
             level: scenario.level,

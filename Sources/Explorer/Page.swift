@@ -14,23 +14,26 @@ struct Page: Hashable {
     private(set) var target: String?
 
     init(_ response: Response) {
-        var isInGather = false
-        func query(_ url: Substring) -> String {
-            String(url.drop { $0 != "?" }).split(separator: "&amp;").joined(separator: "&")
+        func text(_ bytes: ArraySlice<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
+        func query(_ url: ArraySlice<UInt8>) -> String {
+            let pairs = url.drop(before: "?").prefix(before: "\"").split(
+                separator: UInt8(ascii: ";")
+            )
+            return pairs.dropLast().map { text($0.dropLast("amp".count)) }.joined()
+                + text(pairs.last ?? [])
         }
-        for piece in String(decoding: response.body, as: UTF8.self).split(separator: "<") {
-            let text = piece.drop { $0 != ">" }.dropFirst()
-            switch piece.prefix(while: { $0 != " " && $0 != ">" }) {
+        var isInGather = false
+        for piece in response.body.split(separator: UInt8(ascii: "<")) {
+            let content = piece.drop(before: ">").dropFirst()
+            switch text(piece.prefix(before: ">").prefix(before: " ")) {
             case "Say":
-                prompts.append(String(text.prefix { $0 != " " }))
+                prompts.append(text(content.prefix(before: " ")))
                 if isInGather { isInterruptible = true }
-            case "Gather":
-                isInGather = true
-                gather = query(piece.drop { $0 != "?" }.prefix { $0 != "\"" })
+            case "Gather": (isInGather, gather) = (true, query(piece))
             case "/Gather": isInGather = false
-            case "Redirect" where text.hasPrefix(Scenario.target):
-                target = String(text.dropFirst(Scenario.target.count))
-            case "Redirect": next = query(text)
+            case "Redirect" where content.starts(with: Scenario.target.utf8):
+                target = text(content.dropFirst(Scenario.target.utf8.count))
+            case "Redirect": next = query(content)
             default: break
             }
         }
@@ -39,4 +42,11 @@ struct Page: Hashable {
     func says(_ prompt: Prompt) -> Bool { prompts.contains(Self.names[Int(prompt.rawValue)]) }
 
     private static let names = Prompt.allCases.map { "\($0)" }
+}
+
+extension ArraySlice<UInt8> {
+    fileprivate func prefix(before mark: Unicode.Scalar) -> Self {
+        prefix { $0 != UInt8(ascii: mark) }
+    }
+    fileprivate func drop(before mark: Unicode.Scalar) -> Self { drop { $0 != UInt8(ascii: mark) } }
 }

@@ -95,7 +95,9 @@ struct World {
     // MARK: Events
 
     /// Runs an event, and returns the rules that it has broken.
-    mutating func run(_ event: Event) -> [Rule] {
+    ///
+    /// With `isLast` no event follows, so the fingerprint is not needed.
+    mutating func run(_ event: Event, isLast: Bool) -> [Rule] {
         events.append(event)
         var node = Node(scenario, replaying: log)
         switch event {
@@ -142,7 +144,10 @@ struct World {
             }
             witness.require(results[0] == results[1], else: .guessesByOpen)
         }
-        if !event.isLast { settle(node) }
+        for attempt in scenario.ids.indices where !event.isLast {
+            witness.observe(attempt, node.machine, scenario)
+        }
+        if !isLast { settle(node) }
         defer { witness.broken = [] }
         return witness.broken
     }
@@ -182,7 +187,9 @@ struct World {
         )
         guard isQueued else { return send(request, entry, &node) }
         let (response, callback) = node.hold(request)
-        (calls[call].page, calls[call].held, queued[call]) = (Page(response), entry, callback)
+        let page = Page(response)
+        (calls[call].page, calls[call].held, queued[call]) = (page, entry, callback)
+        witness.play(page, to: call, of: attempt, after: nil, scenario)
     }
 
     private mutating func drain(_ call: Int, _ node: inout Node) {
@@ -242,7 +249,6 @@ struct World {
         var hasher = Hasher()
         openAttempts = []
         for (number, id) in scenario.ids.enumerated() {
-            witness.observe(number, node.machine, scenario)
             guard let view = node.machine.attempt(id) else { continue }
             if view.state == .open { openAttempts.append(number) }
             hasher.combine(view.outcome?.verifiedCall)

@@ -14,7 +14,7 @@ struct PromiseTests {
     func hold(scenario: Scenario) {
         let result = Exploration(scenario, depth: Self.depth)
         for violation in result.violations { Issue.record("\(violation)") }
-        #expect(result.states > 100)
+        #expect(result.sequences > 1000)
     }
 
     /// Attempts of level 2 keep their rules, so they show that the checks can fail.

@@ -16,6 +16,7 @@ struct RoomTests {
         ("Backup", ["Raft", "Verification", "Journal", "Store", "Digest"]),
         ("Providers", ["Verification", "HTTP", "Digest"]),
         ("Chaos", []),
+        ("Explorer", ["Providers", "Verification", "HTTP", "Digest"]),
     ]
 
     /// The module of an import line: `package import struct Raft.Term` imports Raft.

@@ -8,7 +8,7 @@ enum ExploreCommand {
         details: """
             Plays two calls, two attempts and an app against the real state machine and dialogue, for each kind
             of flow. Prints a shortest sequence for each rule that is broken, and then exits 1. Each further event
-            takes about five times as long.
+            takes about eight times as long.
             """,
         options: [
             .init(name: "--depth", value: "N", help: "events in a sequence, 1–12 (default 5)"),
