@@ -1605,7 +1605,7 @@ components:
         next: { type: [string, "null"], description: The cursor of the following page. }
     Subject:
       type: object
-      required: [subject, failures, locked, locks, failures_by_flow, audit_id]
+      required: [subject, failures, locked]
       properties:
         subject: { type: string }
         failures: { type: integer, description: Wrong codes added up over all flows. }
@@ -1623,7 +1623,6 @@ components:
               flow: { type: string, description: Only for a flow's own limit. }
               until: { $ref: "#/components/schemas/Time" }
         failures_by_flow: { type: object, additionalProperties: { type: integer } }
-        audit_id: { type: string, description: Stands for the subject in the audit log. }
     Callback:
       type: object
       additionalProperties: false

@@ -47,11 +47,6 @@ package struct AttemptKeys: Sendable {
         )
     }
 
-    /// Stands for a subject in the audit log, which is often kept longer and read more widely than attempts.
-    package func auditID(ofSubject subject: String) -> String {
-        token("audit of subject \(subject)")
-    }
-
     /// A password that is valid only with the URLs of the attempt's steps.
     func password(of attempt: AttemptID?) -> String { token("password of \(attempt?.text ?? "")") }
 

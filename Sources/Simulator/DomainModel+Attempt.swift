@@ -170,10 +170,11 @@ extension DomainModel.Attempt {
         guard open.level >= .three, isGuess(callback), !isKey(callback) else {
             return claim(of: callback)
         }
-        guard lateComparisons < 3, !wasLocked,
+        let isKnown = lateEntries.contains(callback.digits)
+        guard isKnown || lateEntries.count < 3, !wasLocked,
             callback.origin.receivedAt.milliseconds < expiresAt + 3_600_000
         else { return nil }
-        lateComparisons += 1
+        if !isKnown { lateEntries.append(callback.digits) }
         return claim(of: callback)
     }
 

@@ -52,7 +52,7 @@ struct DomainModel {
         var readings: [Callback] = []
         /// Keys that did not count and were asked for again.
         var askedAgain = 0
-        var lateComparisons = 0
+        var lateEntries: [[UInt8]?] = []
         var wasLocked = false
         /// The calls that have reported fraud, in time or not.
         var reporters: [String?] = []

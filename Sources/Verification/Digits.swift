@@ -65,7 +65,7 @@ extension AttemptRecord {
     static let maxIncompleteEntries = 3
     /// Other digits per key that may be told apart from a right code sent under that key.
     static let maxRevealingMismatches = 3
-    /// Entries per attempt that are compared after the decision, and how long after the expiry they may be received.
+    /// Different entries per attempt that are compared after the decision, and how long after the expiry they may be received.
     static let maxLateComparisons = 3
     static let lateComparisonSeconds: UInt32 = 3600
 
@@ -102,10 +102,10 @@ extension AttemptRecord {
     private func mayCompareLate(_ callback: Callback) -> Bool {
         guard level >= .three, !isKey(callback) else { return true }
         let end = expiresAt.advanced(bySeconds: Self.lateComparisonSeconds)
-        let compared = callbacks.count {
+        let compared = callbacks.filter {
             $0.disposition != .accepted && ($0.check == .right || $0.check == .wrong)
         }
-        return compared < Self.maxLateComparisons
+        return Set(compared.map(\.digits) + [callback.digits]).count <= Self.maxLateComparisons
             && callback.origin.receivedAt.milliseconds < end.milliseconds
             && !callbacks.contains { $0.check == .locked }
     }

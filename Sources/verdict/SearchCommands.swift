@@ -31,23 +31,16 @@ enum SearchCommands {
         var failures: UInt32
         var locked: Bool
         var locked_until: String?
-        // Release 0.2.0 sends none of these.
         var locks: [Lock]?
-        var failures_by_flow: [String: UInt32]?
-        var audit_id: String?
 
         var table: String {
             let lock = locked ? "yes, until \(locked_until ?? "it is unlocked")" : "no"
-            let counts = (failures_by_flow ?? [:]).sorted(by: <).map { "  \($1) in \($0)" }
-            let causes = (locks ?? []).map {
-                "  for \($0.reason)\($0.flow.map { " in \($0)" } ?? ""), until \($0.until ?? "it is unlocked")"
+            // The lock that all flows share needs no explanation.
+            let causes = (locks ?? []).filter { $0.flow != nil || $0.reason != "failures" }.map {
+                "\n  for \($0.reason)\($0.flow.map { " in \($0)" } ?? ""), until \($0.until ?? "it is unlocked")"
             }
-            let lines =
-                ["subject   \(subject)", "failures  \(failures)"] + counts + ["locked    \(lock)"]
-                + causes
-            return (lines + [audit_id.map { "audit ID  \($0)" }].compactMap(\.self)).joined(
-                separator: "\n"
-            )
+            return
+                "subject   \(subject)\nfailures  \(failures)\nlocked    \(lock)\(causes.joined())"
         }
     }
 

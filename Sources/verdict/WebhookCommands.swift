@@ -31,6 +31,8 @@ enum WebhookCommands {
     private struct Status: Decodable {
         var name: String
         var destination: String
+        /// Release 0.2.0 does not send it.
+        var stream: String?
         var registered: Bool
         var paused: Bool
         var cursor: UInt64
@@ -108,13 +110,13 @@ enum WebhookCommands {
             return [
                 webhook.name, webhook.destination, state, "\(webhook.cursor)", "\(webhook.lag)",
                 "\(webhook.retries)", "\(webhook.dead_letter_sequences.count)",
-                "\(webhook.skipped)",
+                "\(webhook.skipped)", webhook.stream ?? "outcomes",
             ]
         }
         var text = Terminal.table(
             [
                 "name", "destination", "state", "cursor", "lag", "retries", "dead letters",
-                "skipped",
+                "skipped", "stream",
             ],
             rows,
             right: [3, 4, 5, 6, 7]

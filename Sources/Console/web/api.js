@@ -56,8 +56,8 @@
  * @typedef {object} Subject
  * @property {string} subject
  * @property {number} failures
- * @property {Record<string, number>} failures_by_flow
- * @property {Lock[]} locks
+ * @property {Record<string, number>} [failures_by_flow]
+ * @property {Lock[]} [locks]
  */
 
 /**

@@ -81,7 +81,7 @@ function describeLock({ reason, flow, until }) {
  * @param {import("./api.js").Subject} subject
  * @returns {HTMLElement}
  */
-function lockNotice({ subject, failures, failures_by_flow: byFlow, locks }) {
+function lockNotice({ subject, failures, failures_by_flow: byFlow = {}, locks = [] }) {
   const flows = Object.entries(byFlow).map(([flow, number]) => `${number} in ${flow}`);
   const wrong = `${count(failures, "wrong code")} in a row${flows.length ? ` (${flows.join(", ")})` : ""}`;
   if (!locks.length) return notice("good", failures ? `Not locked; ${wrong}.` : "Not locked.");

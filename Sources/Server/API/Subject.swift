@@ -1,5 +1,4 @@
 import HTTP
-import Providers
 import Verification
 
 /// A subject in URLs and in responses.
@@ -28,7 +27,7 @@ enum Subject {
         return text
     }
 
-    static func body(_ subject: String, _ view: SubjectView, keys: AttemptKeys) -> [UInt8] {
+    static func body(_ subject: String, _ view: SubjectView) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
         json.member("subject", subject)
@@ -37,15 +36,18 @@ enum Subject {
         if let end = view.lockedUntil {
             json.member("locked_until", milliseconds: end.milliseconds)
         }
-        json.key("locks")
-        json.beginArray()
-        for lock in view.locks { write(lock, to: &json) }
-        json.endArray()
-        json.key("failures_by_flow")
-        json.beginObject()
-        for (flow, count) in view.flowFailures { json.member(flow, count) }
-        json.endObject()
-        json.member("audit_id", keys.auditID(ofSubject: subject))
+        if view.isLocked {
+            json.key("locks")
+            json.beginArray()
+            for lock in view.locks { write(lock, to: &json) }
+            json.endArray()
+        }
+        if !view.flowFailures.isEmpty {
+            json.key("failures_by_flow")
+            json.beginObject()
+            for (flow, count) in view.flowFailures { json.member(flow, count) }
+            json.endObject()
+        }
         json.endObject()
         return json.bytes
     }

@@ -37,10 +37,6 @@ extension FlowSettings {
             isChecked ? nil : problem(in: occasion)($0)
         }
         guard text.isEmpty else { return own(text) }
-        // The flow's own words are better than English ones.
-        if occasion == .lateFraud, fields.has(Prompt.fraud.setting) {
-            return own(fields.text(Prompt.fraud.setting))
-        }
         let asksAgain = occasion == .retry || occasion == .incomplete
         // A caller who has pressed another key hears the request again.
         if asksAgain, kind == .approve { return own(prompt) }
@@ -51,7 +47,10 @@ extension FlowSettings {
         guard LanguageTag.primary(language) != "en" else { return own(standard) }
         // Asking again in the caller's language is better than explaining in English.
         let repeatsPrompt = asksAgain && fields.has("prompt")
-        if occasion.isHeard(in: kind) || occasion == .fraud && call?.speakHasFraudKey == true {
+        if occasion.isHeard(
+            in: kind,
+            hasFraudKey: kind == .approve || call?.speakHasFraudKey == true
+        ) {
             fields.document.warn(
                 fields.path.appending(occasion.setting),
                 "has no translation for \(language); callers hear "
@@ -118,15 +117,14 @@ extension Prompt {
         }
     }
 
-    fileprivate func isHeard(in kind: FlowKind) -> Bool {
+    fileprivate func isHeard(in kind: FlowKind, hasFraudKey: Bool) -> Bool {
         switch self {
         case .first, .hold, .otherCall, .error: true
         case .retry: kind != .speak
         case .incomplete: kind == .code
         case .code: kind == .speak
-        case .approved, .fraud: kind == .approve
-        // Its default is `fraud_prompt`, which gets the warning.
-        case .lateFraud: false
+        case .approved: kind == .approve
+        case .fraud, .lateFraud: hasFraudKey
         }
     }
 }

@@ -18,13 +18,8 @@ extension NodeLoop {
         }
         exchange.client = client
         guard route.isOperatorAction else { return }
-        var subject: String?
-        if case .unlockSubject(let encoded) = exchange.route {
-            subject = try? Subject.text(inPath: encoded)
-        }
         audit.operatorAction(
             route,
-            subject: subject.map(bodies.keys.auditID),
             node: exchange.route?.member ?? (try? bodies.transfer(request).node)
                 ?? (try? MemberChange(adding: request).node.number),
             by: client.name,

@@ -35,7 +35,10 @@ extension NodeLoop {
             guard case .subject(let view) = reply else {
                 return answer(exchange, problem(reply).response)
             }
-            answer(exchange, json(Subject.body(subject, view, keys: bodies.keys)))
+            if exchange.route?.kind == .unlockSubject {
+                audit.subjectUnlocked(newestAttempt: view.newestAttempt, by: exchange.client?.name)
+            }
+            answer(exchange, json(Subject.body(subject, view)))
         }
     }
 }

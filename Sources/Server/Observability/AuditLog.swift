@@ -20,22 +20,26 @@ struct AuditLog {
     }
 
     /// Written before the action, which may outlast its connection or the process.
-    ///
-    /// `subject` is a subject's audit ID.
-    func operatorAction(
-        _ route: RouteKind,
-        subject: String?,
-        node: UInt32?,
-        by client: String,
-        from remote: String?
-    ) {
+    func operatorAction(_ route: RouteKind, node: UInt32?, by client: String, from remote: String?)
+    {
         log.info(
             "audit",
             "operator action requested",
             [
                 "client": .text(client), "route": .text(route.name),
                 "target_node": .text(node.map(String.init) ?? "-"), "remote": .text(remote ?? "-"),
-                "subject": .text(subject ?? "-"),
+            ]
+        )
+    }
+
+    /// The subject's newest attempt identifies it, so that no subject gets into a log that outlasts its attempts.
+    func subjectUnlocked(newestAttempt: AttemptID?, by client: String?) {
+        log.info(
+            "audit",
+            "subject unlocked",
+            [
+                "client": .text(client ?? "-"),
+                "subject_of_attempt": .text(newestAttempt?.text ?? "-"),
             ]
         )
     }

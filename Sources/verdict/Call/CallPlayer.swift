@@ -116,14 +116,19 @@ struct CallPlayer {
 
     private func run(_ document: CallDocument, _ caller: any Caller) throws(CommandFailure) -> Next
     {
+        var said: [CallDocument.Speech] = []
         steps: for step in document.steps {
             switch step {
-            case .say(let speech): hear(speech)
+            case .say(let speech):
+                hear(speech)
+                said.append(speech)
             case .pause(let seconds):
                 note(.pause, "\(seconds)")
                 sleep(UInt32(clamping: min(seconds, 60)))
-            case .gather(let gather):
+            case .gather(var gather):
                 gather.prompts.forEach(hear)
+                // A prompt that no key may interrupt comes before the gather.
+                gather.prompts = said + gather.prompts
                 guard case .press(let keys) = try caller.answer(gather) else {
                     return .callerHangsUp(document.hangupLink)
                 }

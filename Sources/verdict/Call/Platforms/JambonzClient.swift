@@ -42,7 +42,7 @@ struct JambonzClient: PlatformClient {
             case "hangup": steps.append(.hangup)
             case "gather":
                 let gather = CallDocument.Gather(
-                    prompts: [speech(verb["say"])],
+                    prompts: verb["say"]["text"].text == nil ? [] : [speech(verb["say"])],
                     maxDigits: verb["numDigits"].number ?? .max,
                     endsAtHash: verb["finishOnKey"].text == "#",
                     action: CallLink(try url.absolute(hook)),
