@@ -19,7 +19,9 @@ struct RestoredFeedTests {
             let (context, now) = (node.takeContext(), node.now)
             let isReady =
                 node.replica.machine.unloadedFeedPage(page) == nil
-                || node.with { $0.makeAvailable(.feedPage(page), context: context, at: now) }
+                || node.with {
+                    $0.makeAvailable(.page(page, of: .outcomes), context: context, at: now)
+                }
                     == .loading
             return isReady ? node.replica.machine.feedItems(page: page, in: 0..<UInt64.max) : []
         }

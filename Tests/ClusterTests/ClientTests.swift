@@ -13,7 +13,7 @@ extension LocalCluster {
         }
     }
 
-    fileprivate func send(
+    func send(
         as client: String,
         _ method: String,
         _ target: String,

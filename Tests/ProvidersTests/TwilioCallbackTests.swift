@@ -124,7 +124,7 @@ import Verification
         #expect(poll.sequence == nil)
         for digits in [[], [("Digits", "")]] {
             let silent = try receive("?step=7", Example.document(digits))
-            #expect(silent.event == .poll && silent.pollNumber == 0 && silent.sequence == nil)
+            #expect(silent.event == .poll && silent.pollNumber == 1 && silent.sequence == nil)
         }
         // Digits that a redirect drags along are not keyed in for it.
         let dragged = try receive("?poll=2", Example.document([("Digits", "1")]))

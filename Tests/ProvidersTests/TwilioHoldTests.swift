@@ -53,7 +53,7 @@ import Verification
     func poll() throws {
         let callback = try receive("?poll=2", Example.document())
         #expect(try hold(callback) == document("?poll=2"))
-        #expect(try hold(receive("?step=4", Example.document())) == document("?poll=0"))
+        #expect(try hold(receive("?step=4", Example.document())) == document("?poll=1"))
     }
 
     @Test("digits come again by their digest, under the same step: one try, however often held")

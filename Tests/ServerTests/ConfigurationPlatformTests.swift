@@ -110,11 +110,50 @@ struct ConfigurationPlatformTests {
     }
 
     @Test(
+        "a variable that a translation's request leaves out is named, though another prompt has it"
+    )
+    func missingVariable() throws {
+        var lines = ConfigurationFixture.lines
+        lines[21] = """
+            app: { kind: 'approve', prompt: 'Pay {amount} to {payee}?',
+            languages: { 'en-GB': { prompt: 'Pay {payee}?', approved_prompt: 'Paid {amount}.' } } },
+            """
+        let warnings = try ConfigurationFixture.read(lines).warnings(with: SecretsFixture.read())
+        #expect(warnings.contains { $0.hasSuffix("leaves out {amount}") }, "\(warnings)")
+    }
+
+    @Test(
+        "protections are off unless set, and the half of a guess limit that is left out is the shared one"
+    )
+    func protections() throws {
+        #expect(try flow("kind: 'code'").flow.protections == FlowProtections())
+        let set = try flow(
+            """
+            kind: 'speak', fraud_key: '7', max_attempts: { count: 5, seconds: 600 }, lock_seconds: 60,
+            fraud_lock_seconds: 3600, require_subject: true
+            """
+        ).flow
+        #expect(set.protections.limits.maxAttempts == .init(count: 5, seconds: 600))
+        #expect(set.protections.limits.guessLimit == GuessLimit(failures: 100, lockSeconds: 60))
+        #expect(set.protections.limits.fraudLockSeconds == 3600 && set.protections.requiresSubject)
+        #expect(
+            set.definition.words(.first, variables: []).hasSuffix(
+                "Press 7 if you did not ask for it."
+            )
+        )
+        #expect(
+            try flow("kind: 'code', fraud_lock_seconds: 5").warnings == [
+                "flows.app.fraud_lock_seconds"
+            ]
+        )
+    }
+
+    @Test(
         "a missing translation is reported only for prompts that the kind plays",
         arguments: [
             ("confirm", ["retry", "hold", "other_call", "error"]),
             ("speak", ["hold", "other_call", "error", "code"]),
-            ("approve", ["hold", "other_call", "error", "approved", "fraud"]),
+            ("approve", ["hold", "other_call", "error", "approved", "fraud", "late_fraud"]),
         ]
     )
     func missingTranslations(kind: String, prompts: [String]) throws {
@@ -135,6 +174,11 @@ struct ConfigurationPlatformTests {
             ("kind: 'approve', approve_key: '12'", "approve_key"),
             ("kind: 'approve', fraud_key: '#'", "fraud_key"),
             ("kind: 'approve', approve_key: '9'", "fraud_key"),
+            ("kind: 'speak', fraud_key: '1'", "fraud_key"),
+            ("kind: 'code', fraud_key: '9'", "fraud_key"),
+            ("kind: 'code', max_attempts: { count: 5 }", "max_attempts.seconds"),
+            ("kind: 'code', max_attempts: { count: 0, seconds: 1 }", "max_attempts.count"),
+            ("kind: 'code', max_failures: -1", "max_failures"),
             ("kind: 'code', approve_key: '1'", "approve_key"),
             ("kind: 'speak', prompt: 'It is {code}.'", "prompt"),
             ("kind: 'speak', hold_prompt: 'It is {code}.'", "hold_prompt"),

@@ -174,10 +174,10 @@ struct EvidenceTests {
     func signatures() throws {
         #expect(refusal(try signed(by: [11, 3])) == "accepted")
         #expect(refusal(try signed(by: [1, 2], at: .max)) == "accepted")
-        #expect(refusal(try signed(by: [1, 22])).contains("signed with an unknown key"))
+        #expect(refusal(try signed(by: [1, 22])).contains("a signature has an unknown key"))
         #expect(refusal(try signed(by: [1])).contains("too few cosignatures: 1 of 3"))
-        #expect(refusal(try signed(by: [1, 1])).hasSuffix("signed twice"))
-        #expect(refusal(try signed(by: [1, 11])).hasSuffix("signed twice"))
+        #expect(refusal(try signed(by: [1, 1])).contains("1 of 3"))
+        #expect(refusal(try signed(by: [1, 11])).contains("1 of 3"))
         var unsigned = file
         unsigned.checkpoint.signatures.removeFirst()
         #expect(refusal(unsigned).hasSuffix("the cluster's signature is missing"))
@@ -186,6 +186,17 @@ struct EvidenceTests {
         var all = keys
         all.quorum = 3
         #expect(refusal(file, with: all).contains("2 of 3 nodes signed, and 3 must"))
+    }
+
+    @Test("signatures of unknown keys, and repeated ones, are ignored")
+    func witnesses() throws {
+        var witnessed = file
+        witnessed.checkpoint.signatures += [
+            NoteSignature(name: "witness.example/w1", bytes: Array(repeating: 7, count: 76)),
+            NoteSignature(name: "zeuge.example/köln", bytes: Array(repeating: 8, count: 2432)),
+            file.checkpoint.signatures[1],
+        ]
+        #expect(try verify(witnessed.bytes) == verify(file.bytes))
     }
 
     @Test("callbacks after the decision change nothing", .inMemoryAndPaged)

@@ -1,7 +1,6 @@
 import Testing
 import Verification
 
-private let fraud = [UInt8](repeating: 0xF0, count: 32)
 private let salt = Salt(high: 1, low: 2)
 
 extension Script {
@@ -28,7 +27,7 @@ extension Script {
         var open = opening(flow: flow, subject: "ann", targets: [], stated: [])
         (open.level, open.salt, open.codeShape) = (.two, salt, DigitsShape(rawValue: 6))
         open.guessLimit = GuessLimit(failures: 2, lockSeconds: 0)
-        if kind == .approve { open.fraudKey = fraud }
+        if kind == .approve { open.fraudKey = Script.fraud }
         change(&open)
         return apply(.open(open))
     }
@@ -184,7 +183,7 @@ struct ApproveTests {
     func report(isLocked: Bool) {
         var script = Script.opened(.approve)
         if isLocked { script.lockSubject() }
-        let answer = script.press(fraud, step: 1)?.answer
+        let answer = script.press(Script.fraud, step: 1)?.answer
         #expect(answer?.state == .rejected && answer?.prompt == .fraud)
         #expect(script.checks == [.fraud])
         script.pass(seconds: RetentionSettings.defaultRetentionSeconds + 1)
@@ -204,14 +203,14 @@ struct ApproveTests {
     func late() {
         var script = Script.opened(.approve)
         script.press(Script.right, step: 1)
-        let late = script.press(fraud, step: 1)
+        let late = script.press(Script.fraud, step: 1)
         #expect(late?.disposition == .contradicted && script.checks == [.right, .fraud])
         #expect(script.state == .verified && script.view?.outcome?.isFraud == false)
     }
 
     @Test("the state digest tells a fraud report from another rejection")
     func digest() {
-        let fingerprints = [fraud, Script.right].map { key in
+        let fingerprints = [Script.fraud, Script.right].map { key in
             var script = Script.opened(.approve)
             script.lockSubject()
             script.press(key, step: 1)

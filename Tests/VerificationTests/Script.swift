@@ -62,10 +62,10 @@ struct Script: ~Copyable {
         return machine.paged(through: store) { $0.apply(command, at: entry, time: time) }
     }
 
-    mutating func activate() {
+    mutating func activate(_ level: FeatureLevel = .two) {
         index += 1
         let (entry, time) = (entry, time)
-        machine.activate(.two, at: entry, time: time)
+        machine.activate(level, at: entry, time: time)
     }
 
     mutating func advance(seconds: UInt64) { milliseconds += seconds * 1000 }

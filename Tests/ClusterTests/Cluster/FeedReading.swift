@@ -26,6 +26,7 @@ final class FeedEventStream {
     init(
         _ cluster: LocalCluster,
         _ query: String = "",
+        of path: String = "/v1/feed",
         at node: Int = 1,
         method: String = "GET",
         token: String? = nil,
@@ -39,7 +40,7 @@ final class FeedEventStream {
         )
         let request = Wire.request(
             method,
-            "/v1/feed\(query)",
+            path + query,
             token: token ?? cluster.document.tokens.read,
             headers: [("Accept", "text/event-stream")] + headers
         )

@@ -358,7 +358,8 @@ final class LocalCluster {
         secret: String? = nil,
         origin: String? = nil
     ) throws -> String {
-        let target = "/v1/callbacks/twilio/\(attempt)" + callback.query
+        let target =
+            "/v1/callbacks/twilio" + (attempt.isEmpty ? "" : "/\(attempt)") + callback.query
         let signature = TwilioSignature.sign(
             url: try (origin ?? member(node).public) + target,
             form: callback.form,

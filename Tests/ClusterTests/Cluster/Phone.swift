@@ -14,6 +14,7 @@ final class Phone {
     var origin: String?
     private(set) var document = Response(status: 0)
 
+    /// Without an attempt, it requests the fixed URL.
     init(_ cluster: LocalCluster, _ attempt: String, call: String = "CA1", at node: Int = 1) {
         self.cluster = cluster
         self.attempt = attempt
@@ -73,7 +74,7 @@ final class Phone {
     }
 
     private static func query(of url: String) -> String {
-        String(url.drop { $0 != "?" }.prefix { $0 != "#" })
+        String(url.drop { $0 != "?" }.prefix { $0 != "#" }).replacing("&amp;", with: "&")
     }
 }
 

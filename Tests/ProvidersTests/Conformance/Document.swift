@@ -12,6 +12,8 @@ struct Document {
     private(set) var gatherURL: String?
     private(set) var gatherLength: Int?
     private(set) var gatherTimeout: Int?
+    /// A key can cut a prompt short.
+    private(set) var isInterruptible = false
     /// Verdict's URL that the call requests if no key is pressed.
     private(set) var next: String?
     /// The bank's URL that the call is sent to.
@@ -45,11 +47,16 @@ struct Document {
         case "Say", "Speak", "SpeakSentence", "prompt", "voice", "say", "talk":
             // Vonage's pause is speech too.
             if let text = element["text"], !text.hasPrefix("<speak><break") { spoken.append(text) }
+            let isInField = element.name == "prompt" && element["bargein"] != "false"
+            if gatherURL != nil || element["bargeIn"] != nil || isInField { isInterruptible = true }
         case "Gather", "GetDigits", "gather", "input":
             gatherURL = element["action", "gatherUrl", "actionHook", "eventUrl"].flatMap(resolve)
             gatherLength = element["numDigits", "maxDigits"].flatMap { Int($0) }
             gatherTimeout = element["timeout", "firstDigitTimeout", "timeOut"].flatMap { Int($0) }
-            if let text = element["text"] { spoken.append(text) }
+            if let text = element["text"] {
+                spoken.append(text)
+                isInterruptible = true
+            }
         case "Redirect", "redirect", "notify":
             link = element["text", "redirectUrl", "actionHook", "eventUrl"]
         case "field", "item":
@@ -118,6 +125,7 @@ private struct Element {
         func add(_ name: String, _ node: JSONNode, to values: inout [String: String]) {
             switch node {
             case .string(let text): values[name] = text
+            case .bool(let value): values[name] = "\(value)"
             case .integer(let number): values[name] = "\(number)"
             case .array(let items): for item in items { add(name, item.value, to: &values) }
             case .object(let members):

@@ -24,6 +24,7 @@ final class Stage {
         _ platform: Platform,
         kind: FlowKind = .code,
         code: String = Stage.code,
+        call: String? = nil,
         variables: [String: String] = [:],
         configure: (inout CallSettings) -> Void = { _ in }
     ) throws {
@@ -42,7 +43,7 @@ final class Stage {
             expirySeconds: 600,
             waitSeconds: 2
         )
-        var settings = CallSettings(speech: flow.speech)
+        var settings = CallSettings(level: .newest, speech: flow.speech)
         configure(&settings)
         flow.call = settings
         flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
@@ -50,7 +51,7 @@ final class Stage {
         let generated = Example.keys.digits(of: GeneratedCode(salt: .zero, length: 6), attempt)
         self.code = kind == .speak ? generated : kind == .approve ? settings.approveKey : code
 
-        machine.activate(.two, at: EntryIndex(index), time: LogTime(milliseconds: now))
+        machine.activate(.newest, at: EntryIndex(index), time: LogTime(milliseconds: now))
         apply(.defineFlow(flow))
         var open = OpenAttempt(
             attempt: attempt,
@@ -62,9 +63,10 @@ final class Stage {
             targets: [Target(state: .verified, url: Self.verifiedTarget)],
             origin: origin
         )
-        open.level = .two
+        open.level = .newest
         open.codeShape = DigitsShape(of: self.code.utf8)
-        open.fraudKey = kind == .approve ? digest(settings.fraudKey) : nil
+        open.fraudKey = flow.fraudKey.map(digest)
+        open.call = call
         open.variables = variables.keys.sorted().map {
             Variable(name: $0, value: variables[$0] ?? "")
         }
@@ -147,7 +149,7 @@ final class Stage {
             occurredAt: nil,
             origin: origin
         )
-        callback.level = .two
+        callback.level = .newest
         apply(.callback(callback))
     }
 
@@ -185,7 +187,7 @@ final class Stage {
                 ?? received.digitsDigest,
             origin: origin
         )
-        callback.level = .two
+        callback.level = .newest
         return callback
     }
 

@@ -1,0 +1,226 @@
+import Digest
+import FoundationEssentials
+import HTTP
+import Testing
+
+extension LocalCluster {
+    /// Opens a payment of 9000 Euro; `members` are added to its body.
+    @discardableResult
+    fileprivate func pay(
+        _ attempt: String,
+        flow: String = "payment",
+        amount: String = "9000 Euro",
+        _ members: String = #""subject":"ann","#,
+        at node: Int = 1
+    ) throws -> Response {
+        let body = """
+            {"flow":"\(flow)",\(members)"variables":{"amount":"\(amount)","payee":"Shop","ref":"R1"},\
+            "targets":{"verified":"\(Phone.verifiedTarget)"}}
+            """
+        return try open(attempt, at: node, body: body)
+    }
+
+    fileprivate func verdict(_ words: String...) throws -> String {
+        let result = try command(words + ["--cluster", clusterFile])
+        try #require(result.status == 0, "\(result)")
+        return result.output
+    }
+}
+
+extension ClusterTests {
+    @Suite("approvals, alerts and protections")
+    struct Approvals {
+        private static let guarded = """
+            guarded: { kind: 'approve', prompt: 'Pay {amount}?', require_subject: true,
+            max_attempts: { count: 2, seconds: 600 }, fraud_lock_seconds: 3600 }
+            """
+
+        @Test(
+            "a menu's key at the fixed URL approves nothing, and the proof and evidence say what was approved"
+        )
+        func approval() throws {
+            try withCluster { cluster in
+                try cluster.pay("va_1", #""subject":"ann","call":"CA1","proof":true,"#)
+                let asked = try Phone(cluster, "", at: 2).post("", ["Digits": "1"])
+                #expect(
+                    asked.text.hasPrefix(
+                        #"<Response><Say language="en-US">Press 1 to pay 9000 Euro to Shop."#
+                    )
+                )
+                #expect(try cluster.attempt("va_1").state == "open")
+                #expect(
+                    try Phone(cluster, "va_1", call: "CA2").post("?step=2", ["Digits": "1"])
+                        .isTurnedAway
+                )
+
+                let passed = try Phone(cluster, "va_1", at: 3).post("?step=2", ["Digits": "1"])
+                let token = try #require(
+                    passed.redirect?.firstMatch(of: /verdict_proof=[^.]*\.([^.]*)/)
+                )
+                var text = String(token.1).replacing("-", with: "+").replacing("_", with: "/")
+                while text.count % 4 != 0 { text += "=" }
+                let claims = String(
+                    decoding: try #require(Data(base64Encoded: text)),
+                    as: UTF8.self
+                )
+                let bound = "4:va_1,3:ann,6:amount,9:9000 Euro,5:payee,4:Shop,3:ref,2:R1,"
+                #expect(
+                    claims.contains(
+                        #""flow":"payment","binding":"\#(Hex.string(SHA256.hash(of: Array(bound.utf8))))""#
+                    )
+                )
+
+                let (file, keys) = (cluster.directory + "/file", cluster.directory + "/keys")
+                try Data(cluster.verdict("evidence", "export", "va_1").utf8).write(
+                    to: URL(filePath: file)
+                )
+                try Data(cluster.verdict("evidence", "keys").utf8).write(to: URL(filePath: keys))
+                let report = try cluster.command("evidence", "verify", file, "--keys", keys).output
+                for line in [
+                    /flow +payment/, /language +en-US/, /prompt +Press 1 to pay 9000 Euro to Shop/,
+                    /spoken to +CA1/, /\{ref\}, not in the prompt +R1/,
+                ] {
+                    #expect(report.contains(line), "\(report)")
+                }
+            }
+        }
+
+        @Test("a second check at the fixed URL judges its own code, at any node")
+        func secondCheck() throws {
+            try withCluster { cluster in
+                for number in 1...9 {
+                    try cluster.begin(
+                        "va_\(number)",
+                        code: "11111\(number)",
+                        #""call":"CA1","#,
+                        at: number % 3 + 1
+                    )
+                    let phone = Phone(cluster, "", at: (number + 1) % 3 + 1)
+                    #expect(try !phone.post("", ["Digits": "000000"]).passes)
+                    #expect(try phone.post("", ["Digits": "11111\(number)"]).passes)
+                    #expect(try cluster.attempt("va_\(number)").state == "verified")
+                }
+            }
+        }
+
+        @Test("reports reach the feed, the alerts and their readers, also after a restart")
+        func alerts() throws {
+            try withCluster { cluster in
+                let stream = try FeedEventStream(cluster, of: "/v1/alerts", at: 2)
+                let waiting = try cluster.startWaiting("/v1/alerts?wait=30", at: 3)
+                for attempt in ["va_1", "va_2"] {
+                    try cluster.pay(attempt)
+                    let phone = Phone(cluster, attempt)
+                    try phone.post()
+                    if attempt == "va_2" {
+                        try cluster.report(attempt, #"{"event":"outcome","outcome":"verified"}"#)
+                    }
+                    #expect(
+                        try phone.press("9").text.contains("reported as fraud")
+                            && !phone.document.passes
+                    )
+                }
+                try stream.read(until: #""attempt":"va_2""#)
+                #expect(stream.sequences == [0, 1])
+                let first =
+                    #""items":[{"sequence":0,"type":"fraud_reported","attempt":"va_1","flow":"payment","at":"#
+                #expect(try waiting.receive().response?.text.contains(first) == true)
+                try cluster.start(1)
+                try cluster.awaitReady()
+                let feed = try cluster.get("/v1/feed", at: 1).text
+                #expect(
+                    feed.contains(#""state":"rejected","reason":"fraud""#)
+                        && feed.contains(#""state":"verified","index""#)
+                )
+                #expect(try cluster.get("/v1/alerts?limit=2", at: 1).text.contains(first))
+                #expect(
+                    try cluster.get("/v1/attempts/va_2", at: 1).text.contains("fraud_reported_at")
+                )
+                #expect(
+                    try cluster.verdict("alerts", "--after", "0").hasSuffix(
+                        "fraud_reported  payment  va_2\n"
+                    )
+                )
+                #expect(try cluster.verdict("feed", "--limit", "1").hasSuffix("va_1  fraud\n"))
+            }
+        }
+
+        @Test("a refused open names its limit and its end, at every node")
+        func limits() throws {
+            try withCluster(starts: false) { cluster in
+                try cluster.start(flows: Self.guarded)
+                for members in ["", #""subject":"","#] {
+                    #expect(
+                        try cluster.pay("va_0", flow: "guarded", members).problem?.field
+                            == "subject"
+                    )
+                }
+                for blank in [#"\u00a0"#, #"\u200b \u3000"#, #"\u3164"#] {
+                    #expect(
+                        try cluster.pay("va_0", amount: blank).problem?.field == "variables.amount"
+                    )
+                }
+                let opens = try [1, 1, 2, 3].map {
+                    try cluster.pay("va_\($0)", flow: "guarded", at: $0)
+                }
+                #expect(opens.map(\.status) == [201, 200, 201, 429])
+                #expect(
+                    opens[3].problem?.name == "attempt-limit"
+                        && opens[3].text.contains("max_attempts")
+                )
+                #expect((1...600).contains(Int(opens[3].headers.first("retry-after") ?? "") ?? 0))
+
+                let phone = Phone(cluster, "va_1")
+                try phone.post()
+                try phone.press("9")
+                let locked = try cluster.pay("va_4", at: 2)
+                #expect(
+                    locked.problem?.name == "subject-locked" && locked.text.contains("locked_until")
+                )
+                #expect(try cluster.verdict("subject", "show", "ann").contains("for fraud, until"))
+                _ = try cluster.verdict("subject", "unlock", "ann", "--node", "1")
+                try cluster.awaitLog("subject_of_attempt=va_2", at: 1)
+                #expect(try cluster.pay("va_4", at: 3).status == 201)
+            }
+        }
+
+        @Test(
+            "a client that is limited to flows takes neither all waiting places nor another flow's call"
+        )
+        func limitedClient() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.add(clients: ["shop": "scopes: ['open', 'read'], flows: ['login']"])
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacingFirst("flows: {", with: "limits: { waiting_requests: 4 }, flows: {")
+                }
+                try cluster.start(1)
+                try cluster.awaitReady()
+                try cluster.pay("va_1", #""call":"CA1","#)
+                let taken = try cluster.send(
+                    as: "shop",
+                    "PUT",
+                    "/v1/attempts/va_2",
+                    #"{"flow":"login","call":"CA1"}"#
+                )
+                #expect(taken.problem?.name == "call-in-use")
+
+                #expect(try cluster.open("va_3", at: 1).status == 201)
+                let repeated = try cluster.send(
+                    as: "shop",
+                    "PUT",
+                    "/v1/attempts/va_3",
+                    LocalCluster.openBody
+                )
+                #expect(repeated.status == 409 && repeated.text.contains(#""differs":["client"]"#))
+
+                let target = "/v1/attempts/va_3?wait=60"
+                var waiting = try (0..<2).map { _ in
+                    try cluster.startWaiting(target, token: LocalCluster.token(of: "shop"))
+                }
+                #expect(try cluster.send(as: "shop", "GET", target).problem?.name == "overloaded")
+                waiting += try (0..<2).map { _ in try cluster.startWaiting(target) }
+                #expect(waiting.count == 4)
+            }
+        }
+    }
+}
