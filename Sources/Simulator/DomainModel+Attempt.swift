@@ -172,6 +172,7 @@ extension DomainModel.Attempt {
         }
         let isKnown = lateEntries.contains(callback.digits)
         guard isKnown || lateEntries.count < 3, !wasLocked,
+            open.subject.isEmpty || open.stated.contains(.generate) || flow.kind == .speak,
             callback.origin.receivedAt.milliseconds < expiresAt + 3_600_000
         else { return nil }
         if !isKnown { lateEntries.append(callback.digits) }

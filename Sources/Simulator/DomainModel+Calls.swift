@@ -79,8 +79,10 @@ extension DomainModel.Attempt {
         guard needsPrompt else {
             return callback.call ?? open.call ?? (live.count == 1 ? live[0] : nil)
         }
-        if callback.call != nil, !isOtherCall(callback.call) { return callback.call }
         let told = (flow.kind == .speak ? readings : prompts).map(\.call)
+        if callback.call != nil, !isOtherCall(callback.call) {
+            return callback.event == .outcome || told.contains(callback.call) ? callback.call : nil
+        }
         guard let named = open.call else {
             live.removeAll { !told.contains($0) }
             return live.count == 1 ? live[0] : nil

@@ -32,7 +32,9 @@ extension AttemptRecord {
                 ? callToVerify(named: callback.call, at: callbacks.count)
                 : callback.call ?? namedCall
         }
-        if let call = callback.call, isEntitled(call) { return call }
+        if let call = callback.call, isEntitled(call) {
+            return callback.event == .outcome || hasHeardRequest(call) ? call : nil
+        }
         guard let namedCall else {
             let told = liveCalls(before: callbacks.count).filter(hasHeardRequest)
             return told.count == 1 ? told[0] : nil

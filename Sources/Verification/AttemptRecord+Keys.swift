@@ -86,6 +86,8 @@ extension AttemptRecord {
         callbacks.count { $0.reply == .speak && $0.call == call && $0.disposition == .accepted }
     }
 
+    func mayReportFraud(_ call: String?) -> Bool { fraudKey != nil && hasPrompted(call) }
+
     func hasReportedFraud(_ call: String?) -> Bool {
         firstFraudReport != nil && callbacks.contains { $0.check == .fraud && $0.call == call }
     }

@@ -66,6 +66,7 @@ extension AttemptRecord {
             )
             if level > .one, state == .verified {
                 verifiedCall = callToVerify(by: callback, knowsAllCalls: hasRoomForCall)
+                if callback.call != nil, callback.call != verifiedCall { reply = .turnedAway }
             }
             if state != .open, !isEntitled(callback.call) { reply = .turnedAway }
             if level >= .three, check == .fraud { reply = .fraudReceived }
@@ -100,7 +101,7 @@ extension AttemptRecord {
         if level >= .three, check == .fraud { return .fraudReceived }
         return finalReply(
             to: callback.call,
-            isEntry: callback.event == .digits && !isCompact,
+            isEntry: callback.event == .digits,
             isFallback: callback.isFallback,
             at: callback.level
         )
@@ -351,7 +352,7 @@ extension AttemptRecord {
         else { return nil }
         let check = check(callback)
         let reply = lateReply(to: callback, check)
-        if reply != .fraudReceived, level >= .three, fraudKey != nil, hasPrompted(callback.call) {
+        if reply != .fraudReceived, mayReportFraud(callback.call) {
             return nil
         }
         return Decision(

@@ -426,6 +426,15 @@ package struct StateMachine: ~Copyable {
         }
     }
 
+    /// Whether a poll may be answered from this state, however far it is behind.
+    ///
+    /// An outcome is final, but the verified call can still report fraud at another node.
+    package func hasFinalAnswer(for attempt: AttemptID, call: String?) -> Bool {
+        look(attempt) {
+            $0.state.isTerminal && !(call == $0.verifiedCall && $0.mayReportFraud(call))
+        } ?? false
+    }
+
     /// The flow definition that an attempt was opened with, whose level is the attempt's.
     package func flow(of attempt: AttemptID) -> FlowDefinition? {
         look(attempt) { $0.flow.definition }

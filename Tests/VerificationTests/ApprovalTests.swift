@@ -43,6 +43,17 @@ struct ApprovalTests {
         #expect(script.state == .verified && script.view?.outcome?.verifiedCall == nil)
     }
 
+    @Test("nor does it pass when the code's report names it")
+    func namedSilentCall() {
+        var script = Script.newest()
+        script.open(.speak)
+        script.call("CA2")
+        script.key(Script.wrong, "CA2")
+        script.call()
+        #expect(script.digits(Script.right, step: 9)?.answer.next == .hangup)
+        #expect(script.state == .verified && script.view?.outcome?.verifiedCall == nil)
+    }
+
     @Test("a redial that hears the code passes")
     func redial() {
         var script = Script.newest()

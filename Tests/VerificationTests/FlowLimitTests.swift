@@ -87,7 +87,7 @@ struct FlowLimitTests {
     @Test("only three late entries are compared, under any keys", arguments: [nil, "same"])
     func lateEntries(key: String?) {
         var script = Script.newest()
-        script.open(.code)
+        script.open(.code) { $0.subject = "" }
         script.cancel()
         for byte in 1...UInt8(5) { script.type(Array(repeating: byte, count: 32), key: key) }
         script.type(Script.right, key: key)
@@ -95,11 +95,22 @@ struct FlowLimitTests {
         #expect(script.view?.counts.contradicted == 0)
     }
 
+    @Test("no late entry is compared with a subject's own PIN", arguments: [false, true])
+    func latePIN(isGenerated: Bool) {
+        var script = Script.newest()
+        script.open(.code) { if isGenerated { $0.stated.insert(.generate) } }
+        script.cancel()
+        script.type(Script.right)
+        #expect(script.timeline.compactMap(\.check) == (isGenerated ? [.right] : []))
+    }
+
     @Test("no late entry is compared after a lock, or long after the expiry")
     func noComparison() {
         var script = Script.newest()
         let one = GuessLimit(failures: 1, lockSeconds: 0)
-        for number in 1...2 { script.open(.code, number) { $0.guessLimit = one } }
+        for number in 1...2 {
+            script.open(.code, number) { ($0.guessLimit, $0.stated) = (one, .generate) }
+        }
         for digits in [Script.wrong, Script.right, Script.right] { script.type(digits) }
         #expect(script.timeline.compactMap(\.check) == [.wrong, .locked])
         script.advance(seconds: 600 + 3600)
