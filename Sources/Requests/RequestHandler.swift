@@ -67,6 +67,8 @@ package struct RequestHandler {
     /// The flows that the client is limited to; `nil` if it may use all.
     private let flows: Set<String>?
     private var client = Client()
+    /// Kept apart from the callback, which drops it below level 3: the level can rise while the request waits.
+    private var isNotification = false
     private var state = State.idle
 
     package init(
@@ -121,9 +123,12 @@ package struct RequestHandler {
         case .checkLevel: return read(.level, &replica, now)
         case .callback(let callback, let client):
             self.client = client
+            isNotification = callback.isNotification
             self.callback = callback
             guard callback.event == .poll else { return take(callback, shouldMove, &replica, now) }
-            if isTerminal(&replica) { return finish(.poll, &replica, now) }
+            if replica.machine.hasFinalAnswer(for: attempt, call: callback.call) {
+                return finish(.poll, &replica, now)
+            }
             return shouldMove ? .reply(.unavailable(.undecided)) : read(.poll, &replica, now)
         case .attempt(let isLocal):
             return isLocal || isTerminal(&replica)
@@ -278,13 +283,15 @@ package struct RequestHandler {
     ) -> RequestStep {
         callback.level = replica.machine.level
         if callback.level == .one { callback.origin.client = nil }
-        if callback.level < .three { callback.isNotification = false }
+        callback.isNotification = callback.level >= .three && isNotification
         if flows != nil { callback.requiredFlow = replica.machine.flow(of: attempt)?.name }
         let callback = callback
         self.callback = callback
         guard isFlowChecked else { return read(.existence, &replica, now) }
         if let decision = replica.answerLocally(callback) { return .reply(.decided(decision)) }
+        // A fraud report is committed first if it can be, so that whatever follows its acknowledgement sees it.
         if let late = replica.lateDecision(on: callback),
+            !late.answer.acknowledgesFraud || replica.isWithoutQuorum(at: now),
             let step = queue(callback, late, maySubmit: true, &replica, now)
         {
             return step

@@ -78,7 +78,7 @@ extension ClusterTests {
                 let report = try cluster.command("evidence", "verify", file, "--keys", keys).output
                 for line in [
                     /flow +payment/, /language +en-US/, /prompt +Press 1 to pay 9000 Euro to Shop/,
-                    /spoken to +CA1/, /\{ref\}, not in the prompt +R1/,
+                    /spoken to +CA1/, /\{ref\} unspoken +R1/,
                 ] {
                     #expect(report.contains(line), "\(report)")
                 }
@@ -142,6 +142,39 @@ extension ClusterTests {
                     )
                 )
                 #expect(try cluster.verdict("feed", "--limit", "1").hasSuffix("va_1  fraud\n"))
+            }
+        }
+
+        @Test("a key counts after a first request that could not be read")
+        func unreadableFirstRequest() throws {
+            try withCluster { cluster in
+                try cluster.pay("va_1")
+                let phone = Phone(cluster, "va_1")
+                try phone.post("", ["Digits": "1w"])
+                try phone.press("9")
+                #expect(
+                    try cluster.get("/v1/attempts/va_1", at: 1).text.contains("fraud_reported_at")
+                )
+            }
+        }
+
+        @Test("once a late report is acknowledged, no node lets its call pass")
+        func lateReport() throws {
+            try withCluster { cluster in
+                for number in 1...12 {
+                    try cluster.pay("va_\(number)")
+                    let phone = Phone(cluster, "va_\(number)")
+                    try phone.post()
+                    try cluster.report("va_\(number)", #"{"event":"outcome","outcome":"verified"}"#)
+                    try phone.press("9")
+                    phone.node = number % 3 + 1
+                    #expect(try !phone.post("?poll=1").passes)
+                    #expect(
+                        try cluster.get("/v1/attempts/va_\(number)", at: 1).text.contains(
+                            "fraud_reported_at"
+                        )
+                    )
+                }
             }
         }
 

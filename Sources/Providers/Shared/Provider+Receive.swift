@@ -120,7 +120,7 @@ private struct CallbackReader {
                 // A caller is on the line: the call is told its current step.
                 callback = NormalizedCallback(call: report.call, event: .poll, wantsDocument: true)
                 if case .malformed(let field, _) = error { callback.unreadableField = field }
-                if context.level >= .three { callback.pollNumber = unreadableEntries }
+                if context.level >= .three { continueUnreadable(&callback) }
             }
             callback.isLastResort =
                 callback.wantsDocument && (report.failedURL != nil || isMarkedFallback)
@@ -129,10 +129,16 @@ private struct CallbackReader {
     }
 
     /// An entry that cannot be read counts as a silence, so that such a call ends too.
-    private var unreadableEntries: UInt32 {
-        guard let query = try? ownQuery() else { return 1 }
-        let count = (try? query.number("poll")) ?? (try? query.number("silent"))
-        return UInt32(clamping: count ?? 1)
+    ///
+    /// A call's first request is recorded all the same, since no key counts without a recorded prompt.
+    private func continueUnreadable(_ callback: inout NormalizedCallback) {
+        let query = try? ownQuery()
+        let count = (try? query?.number("poll")) ?? (try? query?.number("silent"))
+        if let query, ["step", "poll", "silent", "digest"].allSatisfy({ query.count($0) == 0 }) {
+            callback.event = .answered
+        } else {
+            callback.pollNumber = UInt32(clamping: count ?? 1)
+        }
     }
 
     private func progress(_ status: CallStatus) -> NormalizedCallback {

@@ -61,15 +61,29 @@ extension NodeLoop {
         }
         // Without a quorum, the call may belong to an attempt that this node does not know yet.
         guard !shouldMove(exchange) else { return holdOn(exchange) }
-        // A poll may wait once more, and both waits must fit the platform's timeout.
-        let maxHold = received.wantsDocument ? provider.traits.maxHold / 4 : provider.traits.maxHold
-        let query = Query.attemptOfCall(received.call, mayBeStale: !received.wantsDocument)
-        run(query, maxHold: maxHold, exchange) {
+        findAttempt(of: received, from: provider, request, exchange, hasWaited: false)
+    }
+
+    private func findAttempt(
+        of received: NormalizedCallback,
+        from provider: any Provider,
+        _ request: Request,
+        _ exchange: Exchange,
+        hasWaited: Bool
+    ) {
+        let name = provider.name
+        // A status callback can be queued without a quorum, for the attempt that this node knows.
+        let mayBeStale = !received.wantsDocument && (hasWaited || replica.isWithoutQuorum(at: now))
+        let query = Query.attemptOfCall(received.call, mayBeStale: mayBeStale)
+        // The request may wait once more, and all waits must fit the platform's timeout.
+        run(query, maxHold: provider.traits.maxHold / 4, exchange) {
             [unowned self] reply, exchange in
             switch reply {
             case .attemptOfCall(let attempt?): serveInbound(name, attempt, request, exchange)
             case .unavailable(.notServing) where replica.quarantine != nil && !replica.isRebuilding:
                 answer(exchange, problem(reply).response)
+            case .unavailable where !received.wantsDocument && !mayBeStale:
+                findAttempt(of: received, from: provider, request, exchange, hasWaited: true)
             case .unavailable(let reason): holdOn(exchange, else: reason)
             case .attemptOfCall(nil) where !received.isAuthentic:
                 // Whoever has no token must not learn which calls exist.

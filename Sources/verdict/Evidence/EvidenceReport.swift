@@ -91,7 +91,7 @@ struct EvidenceReport: Encodable {
         ]
         for (name, value) in (variables ?? [:]).sorted(by: <) {
             let isSilent = spoken_variables?.contains(name) == false
-            rows.append(("{\(name)}\(isSilent ? ", not in the prompt" : "")", value))
+            rows.append(("{\(name)}\(isSilent ? " unspoken" : "")", value))
         }
         let listeners = prompted_calls.map {
             $0.isEmpty ? "no call by Verdict" : $0.joined(separator: ", ")
@@ -104,8 +104,9 @@ struct EvidenceReport: Encodable {
             ("position", "log entry \(index), feed item \(sequence) of \(tree_size)"),
             ("origin", origin),
         ]
+        let width = rows.map(\.0.count).max() ?? 0
         let facts = rows.compactMap { label, value in
-            value.map { "\(label.padded(to: 13))  \($0)".escapingControls() + "\n" }
+            value.map { "\(label.padded(to: width))  \($0)".escapingControls() + "\n" }
         }
         let signatures = signers.map { "  node \($0.node) in \($0.region) at \($0.signed_at)\n" }
         return """
