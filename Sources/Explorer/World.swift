@@ -232,8 +232,8 @@ struct World {
     }
 
     private mutating func guessLate(_ node: inout Node) {
-        for key in [Key.wrong, .wrong, .wrong, .right] {
-            node.report(scenario.digits(key, of: 0, isTyped: true), for: 0)
+        for code in ["900001", "900002", "900003", scenario.digits(.right, of: 0, isTyped: true)] {
+            node.report(code, for: 0)
         }
         witness.require(
             node.machine.timeline(scenario.ids[0])?.last?.check != .right,

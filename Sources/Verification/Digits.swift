@@ -102,7 +102,9 @@ extension AttemptRecord {
     private func mayCompareLate(_ callback: Callback) -> Bool {
         guard level >= .three, !isKey(callback) else { return true }
         // A subject's PIN may be in many attempts, and no limit counts late entries across them.
-        guard subject.isEmpty || generatedCode != nil else { return false }
+        let wasInTime =
+            state == .expired && callback.origin.receivedAt.milliseconds < expiresAt.milliseconds
+        guard subject.isEmpty || generatedCode != nil || wasInTime else { return false }
         let end = expiresAt.advanced(bySeconds: Self.lateComparisonSeconds)
         let compared = callbacks.filter {
             $0.disposition != .accepted && ($0.check == .right || $0.check == .wrong)
