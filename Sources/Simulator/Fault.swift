@@ -67,6 +67,8 @@ package struct Fault: Sendable {
     package var amount: Int64
     /// It hits whoever leads when it comes, instead of `node`.
     package var aimsAtLeader = false
+    /// `node` and `peer` count on from the leader of the moment.
+    var countsFromLeader = false
 
     var endsAt: UInt64 { at + duration }
 }

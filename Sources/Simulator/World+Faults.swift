@@ -95,6 +95,13 @@ extension World {
 
     private func aim(_ planned: Fault, _ number: Int) -> Fault {
         let leader = hosts.firstIndex { $0.process?.replica.raft.role == .leader }
+        if planned.countsFromLeader, let leader {
+            var fault = planned
+            fault.node = (planned.node + leader) % hosts.count
+            fault.peer = (planned.peer + leader) % hosts.count
+            aimed[number] = fault
+            return fault
+        }
         guard planned.aimsAtLeader, let leader, planned.kind != .bitRot,
             planned.kind != .restoreCopy
         else { return planned }

@@ -103,8 +103,9 @@ extension WorldPlan {
         let ms = WorldPlan.millisecond
         var at = random.between(5, 20) * WorldPlan.second
         while at + 10 * WorldPlan.second < chaosEnds {
-            let node = random.below(nodes)
-            let slow = (node + 1 + random.below(2)) % nodes
+            let node = 1 + random.below(2)
+            let slow = 3 - node
+            let first = faults.count
             add(.hungDisk, at, 6 * WorldPlan.second, slow)
             let cut = at + random.between(50, 1000) * ms
             let rot = cut + random.between(500, 3000) * ms
@@ -112,6 +113,7 @@ extension WorldPlan {
                 add(.oneWay, cut, rot - cut + ms, node, peer)
             }
             add(.bitRot, rot, random.between(1, 200) * ms, node, amount: 1)
+            for staged in first..<faults.count { faults[staged].countsFromLeader = true }
             at += random.between(8, 40) * WorldPlan.second
         }
     }
