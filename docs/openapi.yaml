@@ -699,7 +699,7 @@ paths:
   /v1/cluster/members/{node}:
     delete:
       operationId: removeMember
-      summary: Remove a member; a running node drains and exits first
+      summary: Remove a member; a running node drains first, and exits afterwards
       security: [{ bearer: [operate] }]
       parameters: [{ $ref: "#/components/parameters/member" }]
       responses:

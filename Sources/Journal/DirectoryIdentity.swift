@@ -49,6 +49,10 @@ package struct DirectoryIdentity: Hashable, Sendable {
     package var isFormed: Bool
     /// It did before it was copied, or another one took its place: its log is that of these members still.
     package var wasFormed = false
+    /// It was made from a backup or a survivor, so an operator meant it to found a cluster.
+    package var wasRestored = false
+    /// It founded a cluster beside the one that it belongs to; its log must never be used again.
+    package var isSecondCluster = false
     /// Set while this node may have lost what it promised: it takes part again when its log is
     /// durable through this entry, at least.
     package var repairingThrough: LogIndex?

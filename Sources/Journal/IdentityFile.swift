@@ -117,11 +117,12 @@ package struct IdentityFile: Sendable {
         bytes.append(littleEndian: identity.run)
         bytes.append(littleEndian: identity.place)
         bytes.append(littleEndian: identity.repairingThrough?.number ?? 0)
-        bytes.append(
-            littleEndian: UInt32(identity.isFormed ? 1 : 0)
-                | UInt32(identity.repairingThrough == nil ? 0 : 2)
-                | UInt32(identity.wasFormed ? 4 : 0)
-        )
+        // From the highest bit to the lowest.
+        let flags = [
+            identity.isSecondCluster, identity.wasRestored, identity.wasFormed,
+            identity.repairingThrough != nil, identity.isFormed,
+        ]
+        bytes.append(littleEndian: flags.reduce(UInt32(0)) { $0 << 1 | ($1 ? 1 : 0) })
         bytes.append(littleEndian: UInt32(identity.members.count))
         bytes.append(littleEndian: UInt32(identity.cluster.utf8.count))
         bytes.append(contentsOf: identity.cluster.utf8)
@@ -186,6 +187,8 @@ package struct IdentityFile: Sendable {
             index: LogIndex(bytes.uint64(at: Self.restoredAt + 8))
         )
         identity.restoredThrough = restored == .zero ? nil : restored
+        identity.wasRestored = flags & 8 != 0 || restored != .zero
+        identity.isSecondCluster = flags & 16 != 0
         identity.members = []
         for member in 0..<count {
             let at = Self.membersAt + member * Self.memberSize
@@ -301,6 +304,8 @@ extension IdentityFile {
                 file.identity.copiedFrom = known.identity.directory
                 file.identity.restoredThrough = known.identity.restoredThrough
                 file.identity.wasFormed = known.identity.isFormed || known.identity.wasFormed
+                file.identity.wasRestored = known.identity.wasRestored
+                file.identity.isSecondCluster = known.identity.isSecondCluster
             }
         } else {
             origin = hasLog ? .lost : .fresh
@@ -308,8 +313,11 @@ extension IdentityFile {
         }
         file.identity.level = max(level, found.file?.identity.level ?? 1)
         if let membership { file.identity.adopt(membership) } else { file.identity.expect(members) }
-        // Alone, there is nobody who could know better.
-        if isSoleVoter ?? (members == [configuration.node]) {
+        // Alone, there is nobody who could know better; but a learner may have what this directory lacks.
+        let isVouchedFor = file.identity.isFormed || file.identity.members.count == 1
+        if isSoleVoter ?? (members == [configuration.node]), isVouchedFor,
+            !file.identity.isSecondCluster
+        {
             file.identity.isFormed = true
             file.identity.repairingThrough = nil
             file.identity.restoredThrough = nil

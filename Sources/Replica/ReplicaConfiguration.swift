@@ -32,6 +32,8 @@ package struct ReplicaConfiguration: Sendable {
     package var diskStall: Duration = .seconds(2)
     /// The data directory; `nil` where there are no directories to mix up (in tests).
     package var identity: IdentityConfiguration?
+    /// A lone node with an empty directory waits this long before it founds a cluster, in case its old peers call.
+    package var foundingDelay = Duration.zero
     /// The leader has the replicas compare their states this often; `nil`: never.
     package var digestInterval: Duration? = .seconds(10)
     /// Bytes of the log and of runs that are read a second to look for damage; 0 for none.

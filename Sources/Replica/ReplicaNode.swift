@@ -89,6 +89,7 @@ package struct ReplicaNode: ~Copyable {
     var placement: Placement
     var activation: Activation
     var notary: Notary
+    var departure = Departure()
     var backups: [Backup] = []
     package var counters = ReplicaCounters()
     /// As in `RaftNode`: without it each call of a method that does not change the node copies all of it.
@@ -409,6 +410,8 @@ package struct ReplicaNode: ~Copyable {
         watchIntake(at: now)
         watchClock()
         watchGaps()
+        driveDeparture(at: now)
+        endFoundingDelay(at: now)
         pingPeers(at: now)
         watchPlacement(at: now)
         if nextNotesAt <= now {

@@ -291,6 +291,7 @@ private func replicaConfiguration(
         if timers.isHeartbeatFixed { timing.fixedHeartbeat = timers.heartbeat }
         replica.timing = timing
     }
+    replica.foundingDelay = PeerLink.longestBackoff + .milliseconds(250)
     replica.requestHold = configuration.timers.requestHold
     replica.diskStall = configuration.timers.diskStall
     replica.maxPendingRequests = configuration.limits.pendingRequests

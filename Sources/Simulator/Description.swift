@@ -63,6 +63,7 @@ func describe(_ message: PeerMessage) -> String {
     case .cosignature: "cosignature"
     case .membership(let membership): "membership of \(membership.index)"
     case .stopForRemoval: "stop for removal"
+    case .leaving(let isReady): "leaving, ready: \(isReady)"
     case .transferWanted(let target, _): "transfer leadership to \(target)"
     case .members(let tags, let isFormed): "members \(tags.count), formed: \(isFormed)"
     }

@@ -68,6 +68,7 @@ extension World {
             transfer(fault)
         case .rotateSecret: rotateSecret(within: fault.duration)
         case .wipe:
+            if tolerance == 0 { startOnEmptyDirectory(host, for: fault.duration) }
             replaceDirectory(host, by: nil, after: fault.duration)
             ends = false
         case .restoreCopy: copyDirectory(host)

@@ -6,12 +6,12 @@ internal import Verification
 struct MembershipPlan: Sendable {
     /// The first hosts found the cluster, and the others may join it.
     let founders: Int
-    /// With three, faults may destroy one node's data at a time; with fewer, none.
+    /// With three, faults may destroy one node's data at a time; with fewer, a lost directory is put back.
     let fewestVoters: Int
 
     init?(seed: UInt64, nodes: Int) {
         var random = SeededRandom(seed: seed, stream: "membership")
-        guard nodes >= 3, random.chance(percent: 45) else { return nil }
+        guard nodes >= 3, random.chance(percent: 85) else { return nil }
         founders = random.pick(nodes > 3 ? [1, 3, 3, 4, 4] : [1, 2, 2, 3])
         fewestVoters = founders >= 3 && nodes > 3 && random.chance(percent: 60) ? 3 : 1
     }
@@ -34,6 +34,9 @@ struct MemberOperator {
     var change: MemberChange?
     /// Until then it waits for a moment at which a follower has inferred more than the leader has committed.
     var waitsUntil: UInt64 = 0
+
+    /// The removal was appended while its node was unreachable.
+    var losesIntake = false
 
     static let firstReadContext: UInt64 = 1 << 61
 
@@ -63,6 +66,7 @@ extension World {
             isBusy
             ? memberOperator.random.between(5, 400) : memberOperator.random.between(100, 60_000)
         queue.schedule(.operateMembers, at: now + pause * WorldPlan.millisecond)
+        for host in hosts where !host.isPaused { stopIfLeaving(host) }
         if !isBusy, !isHealing { memberOperator.change = chooseChange() }
         guard let change = memberOperator.change else { return }
         calmSince = now
@@ -74,6 +78,18 @@ extension World {
             checker.observe(host.number, &process.replica, at: now)
             wake(host.number, after: plan.turnDelay)
         }
+    }
+
+    /// Does what the server does for a removal, each step after a random delay.
+    private func stopIfLeaving(_ host: Host) {
+        guard let process = host.process, process.replica.isLeaving,
+            memberOperator.random.chance(percent: 20)
+        else { return }
+        process.replica.finishServing()
+        guard process.replica.mayExit else { return }
+        // It may be started again, as by a supervisor.
+        kill(host.number)
+        restartLater(host, after: memberOperator.random.below(10 * WorldPlan.second))
     }
 
     /// Makes the change, and reads at the leader, just as a follower is ahead of it.
@@ -114,16 +130,14 @@ extension World {
         }
         let membership = checker.members.committed
         var choices: [MemberChange] = []
-        if let spare = hosts.first(where: { $0.standing == .spare }) {
+        if let spare = hosts.first(where: { $0.standing == .spare }), spare.release == .current {
             choices += repeatElement(.add(Member(spare.id, isVoter: false)), count: 2)
         }
         for host in members where !host.isOut && !host.isCorrupt {
             if !membership.isVoter(host.id) {
                 choices += repeatElement(.promote(host.id), count: 3)
             }
-            // Its intake would be lost.
-            guard host.process?.replica.hasDrainedIntake == true, host[.intake].batch == nil,
-                membership.voters.count > fewest || !membership.isVoter(host.id),
+            guard membership.voters.count > fewest || !membership.isVoter(host.id),
                 memberOperator.random.chance(percent: 15)
             else { continue }
             choices.append(.remove(host.id))
@@ -140,14 +154,21 @@ extension World {
             restartLater(host, after: 0)
         } else if case .remove = change {
             host.standing = .leaving
-            kill(host.number)
-            restartLater(host, after: memberOperator.random.below(2 * WorldPlan.second))
         }
         return change
     }
 
     private func ask(_ change: MemberChange, of leader: Host, _ process: Process) {
         let target = hosts[Int(change.node.number) - 1]
+        let isReachable = process.replica.link(from: leader.id, to: target.id, at: instant)?.isUp
+        let before = process.replica.raft.membership.index
+        defer {
+            let membership = process.replica.raft.membership
+            // The intake of an unreachable node is lost with it; that of any other must be committed.
+            if membership.index > before, membership[target.id] == nil, isReachable != true {
+                memberOperator.losesIntake = true
+            }
+        }
         switch process.replica.changeMembers(
             change,
             probed: target.process?.replica.greeting,
@@ -160,15 +181,14 @@ extension World {
             if target.standing == .joining { target.standing = .member }
             if target.standing == .leaving { retire(target) }
         case .needsTransfer: _ = process.replica.transferLeadership(to: nil, at: instant)
-        case .needsStop:
-            // It comes back, and may run for a while without knowing that it was removed.
-            kill(target.number)
-            restartLater(target, after: memberOperator.random.below(2 * WorldPlan.second))
-        case .refused, .waiting, .catchingUp, .needsProbe: break
+        case .needsStop: process.replica.requestStop(of: target.id)
+        case .refused, .blocked, .waiting, .catchingUp, .needsProbe: break
         }
     }
 
     private func retire(_ host: Host) {
+        if memberOperator.losesIntake { oracle.replaced(host.number) }
+        memberOperator.losesIntake = false
         host.standing = .removed
         (host.isOut, host.hasLost, host.isCorrupt) = (false, false, false)
     }

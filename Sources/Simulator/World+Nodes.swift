@@ -6,7 +6,7 @@ internal import Store
 internal import Verification
 
 extension World {
-    private func configuration(of host: Host) -> ReplicaConfiguration {
+    func configuration(of host: Host) -> ReplicaConfiguration {
         var raft = RaftConfiguration(
             node: host.id,
             membership: foundingMembership(of: host),

@@ -179,7 +179,7 @@ package struct WorldPlan: Sendable {
         drawWrongClock(seed)
         drawPace(seed)
         upgrade = UpgradePlan(seed: seed, nodes: nodes, until: chaosEnds, mayRestart: story == nil)
-        if story == nil, upgrade.first == .current {
+        if story == nil, upgrade.finishAt != nil, !faults.contains(where: \.countsFromLeader) {
             members = MembershipPlan(seed: seed, nodes: nodes)
         }
         attempts = WorkloadPlan.draw(options, nodes: nodes, until: chaosEnds, hasTime: forgets)

@@ -142,6 +142,65 @@ extension ClusterTests {
             }
         }
 
+        @Test("the first host is replaced, however slowly it exits")
+        func slowExit() throws {
+            try unlessNotHere {
+                try withCluster(nodes: 1, starts: false) { cluster in
+                    let faulty = try FaultyDisk(in: cluster.directory)
+                    try cluster.start(1, variables: faulty.variables(for: 1))
+                    try cluster.awaitReady()
+                    try cluster.grow()
+                    try faulty.hangExit(1)
+                    try cluster.members("remove", "1")
+                    try eventually("node 1 tries to exit") { faulty.hangsInExit(1) }
+                    _ = try cluster.decide("va_1", at: 2)
+                    faulty.mend(1)
+                }
+            }
+        }
+
+        @Test("late callbacks in a follower's intake do not make its removal fail")
+        func busyIntake() throws {
+            try withCluster(timers: LocalCluster.quickTimers + ", drain_ms: 1000") { cluster in
+                let leaving = try cluster.leader() % 3 + 1
+                _ = try cluster.decide("va_1", at: leaving)
+                let path = cluster.directory + "/removal"
+                let removal = try Child(
+                    ["member", "remove", "\(leaving)", "--cluster", cluster.clusterFile],
+                    output: path + ".out",
+                    errors: path + ".err"
+                )
+                var accepted = 0
+                try eventually("the removal ends") {
+                    let body = #"{"event":"ended","call":"late","sequence":\#(accepted)}"#
+                    if (try? cluster.report("va_1", body, at: leaving))?.status == 200 {
+                        accepted += 1
+                    }
+                    return !removal.isRunning
+                }
+                #expect(try removal.exitStatus() == 0, "\(removal.errors)")
+                #expect(try cluster.child(leaving).exitStatus() == 0)
+                let timeline = try cluster.timeline("va_1", at: leaving % 3 + 1)
+                #expect(timeline.entries.count { $0.call == "late" } >= accepted)
+            }
+        }
+
+        @Test("an emptied first node whose peers list only itself gives no second outcome")
+        func emptiedFounder() throws {
+            try withCluster(nodes: 1) { cluster in
+                let alone = try cluster.text(cluster.configuration(of: 1))
+                for _ in 1...2 { try cluster.grow() }
+                let answer = try cluster.decide("va_1", at: 1)
+                cluster.kill(1)
+                try FileManager.default.removeItem(atPath: cluster.dataDirectory(of: 1))
+                try cluster.edit(cluster.configuration(of: 1)) { _ in alone }
+                try cluster.start(1)
+                try cluster.awaitLog("this node is excluded", at: 1)
+                #expect(try cluster.get("/readyz", at: 1).status == 503)
+                #expect(try cluster.decide("va_1", at: 2) == answer)
+            }
+        }
+
         @Test("a node moves to other ports")
         func move() throws {
             try withCluster { cluster in

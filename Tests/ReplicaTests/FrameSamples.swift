@@ -79,7 +79,7 @@ enum FrameSamples {
             .message(.transferWanted(to: NodeID(3), term: Term(.max))),
             .message(.cosignRequest(size: .max)),
             .message(.membership(membership)),
-            .message(.stopForRemoval(term: Term(.max))),
+            .message(.stopForRemoval(term: Term(.max))), .message(.leaving(isReady: true)),
             .message(.cosignature([UInt8](1...76))),
             .message(
                 .details(

@@ -6,7 +6,10 @@ import Verification
 
 extension Cluster {
     /// Five nodes, of which the first ones found the cluster and the others wait to be added.
-    fileprivate static func founded(by founders: UInt32) throws -> Cluster {
+    fileprivate static func founded(
+        by founders: UInt32,
+        configure: @escaping (inout ReplicaConfiguration) -> Void = { $0.keepLittleLog() }
+    ) throws -> Cluster {
         let voters = (1...founders).map { NodeID($0) }
         let cluster = try Cluster(hasDirectories: true, size: 5) { configuration in
             let node = configuration.raft.node
@@ -14,7 +17,7 @@ extension Cluster {
                 voters: voters,
                 learners: voters.contains(node) ? [] : [node]
             )
-            configuration.keepLittleLog()
+            configure(&configuration)
             // The round-trip reports announce the release.
             configuration.release = .current
             configuration.placement = PlacementSettings()
@@ -54,6 +57,25 @@ extension Cluster {
                 connect(added, other)
             }
         }
+    }
+
+    /// Asks a node to stop, as the leader's server does.
+    fileprivate func requestStop(of node: Int) throws {
+        try #require(try step(.remove(members[node].id)) == .needsStop)
+        with(try #require(leader)) { $0.requestStop(of: self.members[node].id) }
+        try #require(run(atMost: .seconds(1)) { look(node) { $0.isLeaving } == true })
+    }
+
+    fileprivate func restart(_ node: Int, isEmptied: Bool = false) throws {
+        crash(node)
+        if isEmptied { members[node].disk = MemoryDisk() }
+        try start(node)
+        run(for: .seconds(3))
+    }
+
+    fileprivate func expectExcluded(_ node: Int, _ reason: String) {
+        #expect(look(node) { $0.exclusion?.contains(reason) } == true)
+        #expect(look(node) { $0.raft.participation } == .barred)
     }
 
     fileprivate func voters(at node: Int) -> [UInt32]? {
@@ -126,10 +148,13 @@ struct MembershipTests {
         let cluster = try Cluster.founded(by: 3)
         #expect(try cluster.step(.remove(1)) == .needsTransfer)
         #expect(try cluster.step(.remove(3)) == .needsStop)
-        let queued = IntakeDepth(records: 1, bytes: 9, oldestMilliseconds: 1)
-        cluster.with(2) { $0.share(NodeDetails(intake: queued, certificates: [])) }
-        cluster.run(for: .milliseconds(100))
-        #expect(try cluster.step(.remove(3)) == .refused(.hasQueuedCallbacks))
+        for (age, step) in [(1, MemberChangeStep.needsStop), (9000, .blocked(.hasQueuedCallbacks))]
+        {
+            let queued = IntakeDepth(records: 1, bytes: 9, oldestMilliseconds: UInt64(age))
+            cluster.with(2) { $0.share(NodeDetails(intake: queued, certificates: [])) }
+            cluster.run(for: .milliseconds(100))
+            #expect(try cluster.step(.remove(3)) == step)
+        }
         cluster.crash(2)
         try cluster.make(.remove(3))
         let term = cluster.term(0)
@@ -138,6 +163,108 @@ struct MembershipTests {
         #expect(cluster.look(2) { $0.isRemoved } == true)
         #expect(cluster.leader == 0 && cluster.term(0) == term)
         #expect(try cluster.step(.add(3)) == .refused(.numberWasUsed))
+    }
+
+    @Test("a leaving node keeps the quorum until its removal is committed")
+    func leavesLast() throws {
+        let cluster = try Cluster.founded(by: 2)
+        try cluster.requestStop(of: 1)
+        cluster.run(for: .seconds(5))
+        #expect(try cluster.decides("a", at: 0))
+        #expect(cluster.voters(at: 0) == [1, 2] && cluster.look(1) { $0.mayExit } == false)
+        cluster.with(1) { $0.finishServing() }
+        cluster.run(for: .seconds(1))
+        #expect(try cluster.step(.remove(2)) == .done)
+        cluster.connect(1, 0)
+        #expect(cluster.look(1) { $0.mayExit } == true)
+    }
+
+    @Test("a removal that has begun is not refused, and the next leader completes it unasked")
+    func nextLeader() throws {
+        let cluster = try Cluster.founded(by: 3)
+        try cluster.requestStop(of: 2)
+        cluster.crash(1)
+        cluster.run(for: .seconds(1))
+        #expect(try cluster.step(.remove(3)) == .needsStop)
+        try cluster.start(1)
+        cluster.run(for: .seconds(1))
+        try cluster.lead(with: 2, among: [0, 1, 2])
+        cluster.with(2) { $0.finishServing() }
+        #expect(cluster.run(atMost: .seconds(5)) { cluster.voters(at: 0) == [1, 2] })
+    }
+
+    @Test(
+        "a removal waits for the old log, and a gap that stays is reported",
+        arguments: [false, true]
+    )
+    func oldLog(isGivenUp: Bool) throws {
+        let cluster = try Cluster.founded(by: 1) {
+            ($0.snapshotLag, $0.state.checkpointAttempts) = (20, 10)
+            $0.raft.maxCachedBytes = 0
+        }
+        for number in 0..<60 { try cluster.open("a\(number)", at: 0) }
+        cluster.intercept = { if case .pull(.entries) = $2 { nil } else { $2 } }
+        try cluster.make(.add(2), .promote(2))
+        try cluster.lead(with: 1, among: [0, 1])
+        let missing = try #require(cluster.look(1) { $0.missingEntries })
+        try #require(missing > 0)
+        #expect(try cluster.step(.remove(1)) == .blocked(.logIncomplete(missing: missing)))
+        if isGivenUp {
+            // The leader can remove a node that has just died before it misses the quorum.
+            cluster.crash(0)
+            try cluster.make(.remove(1))
+        }
+        cluster.intercept = { $2 }
+        cluster.run(for: .seconds(10))
+        #expect(try cluster.step(.remove(1)) == (isGivenUp ? .done : .needsStop))
+        #expect(cluster.look(1) { $0.missingEntries } == (isGivenUp ? missing : 0))
+    }
+
+    @Test(
+        "the only voter decides nothing on an emptied or copied directory",
+        arguments: [false, true]
+    )
+    func onlyVoter(isCopy: Bool) throws {
+        var listsLearner = false
+        let cluster = try Cluster.founded(by: 1) {
+            if listsLearner { $0.raft.membership = Membership(voters: [NodeID(1), NodeID(2)]) }
+        }
+        try cluster.make(.add(2))
+        try cluster.open("a", at: 0)
+        cluster.run(for: .seconds(1))
+        let own = cluster.members[0]
+        listsLearner = true
+        if isCopy { cluster.members[0].place += 100 }
+        try cluster.restart(0, isEmptied: !isCopy)
+        cluster.expectExcluded(0, "run verdict recover on a learner")
+        cluster.crash(1)
+        for _ in 1...2 {
+            try cluster.restart(0)
+            cluster.expectExcluded(0, "run verdict recover on a learner")
+        }
+        (cluster.members[0].disk, cluster.members[0].place) = (own.disk, own.place)
+        try cluster.restart(0)
+        #expect(try cluster.decides("b", at: 0))
+    }
+
+    @Test(
+        "an emptied founder gives way to its peers, however late they call",
+        arguments: [false, true]
+    )
+    func secondCluster(isLate: Bool) throws {
+        let cluster = try Cluster.founded(by: 1) { $0.foundingDelay = .seconds(1) }
+        try cluster.make(.add(2), .add(3), .promote(2), .promote(3))
+        cluster.run(for: .seconds(1))
+        if isLate { cluster.cannotConnect = [(0, 1), (0, 2)] }
+        try cluster.restart(0, isEmptied: true)
+        cluster.cannotConnect = []
+        cluster.connect(1, 0)
+        cluster.run(for: .seconds(1))
+        for _ in 1...2 {
+            cluster.expectExcluded(0, isLate ? "second cluster" : "verdict readmit 1")
+            #expect(cluster.look(0) { $0.isServing && $0.raft.lastIndex > .zero } == false)
+            try cluster.restart(0)
+        }
     }
 
     @Test("a refused change leaves the membership as it is")

@@ -23,7 +23,7 @@ package enum RebuildRefusal: Hashable, Sendable {
 extension ReplicaNode {
     /// Whether answers from this node's state may be given.
     @inline(__always)
-    package var isServing: Bool { health.isServing }
+    package var isServing: Bool { health.isServing && registry?.isSecondCluster != true }
     /// Set while this replica's state is known to differ from the others'.
     package var quarantine: Quarantine? { health.quarantine }
     @inline(__always)

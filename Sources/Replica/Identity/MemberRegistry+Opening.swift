@@ -69,6 +69,13 @@ extension MemberRegistry {
             mayForm: membership.index == .zero && membership.isVoter(configuration.raft.node),
             fresh: directory.fresh
         )
+        if identity.isSecondCluster {
+            registry.exclude(.secondCluster(identity.node))
+        } else if isSoleVoter, !identity.isFormed {
+            registry.exclude(.onlyVoterLostData(identity.node))
+        } else if seeds.count == 1, isSoleVoter, !hasLog, configuration.foundingDelay > .zero {
+            registry.delaysFounding = true
+        }
         return (registry, notices)
     }
 }

@@ -16,6 +16,8 @@ final class MemberRegistry {
     /// False for a node that joins a cluster, or knows of a membership change.
     private var mayForm: Bool
     private(set) var isRemoved = false
+    /// True for the first moments of a lone node with an empty directory.
+    var delaysFounding = false
     /// For when this directory turns out to have lost its promises: its new name.
     private let fresh: DirectoryID
 
@@ -58,6 +60,7 @@ final class MemberRegistry {
     /// Whether this node may take part, by what its disk has.
     var participation: Participation {
         guard durable.isFormed, identity.isFormed, !isRemoved else { return .barred }
+        if delaysFounding { return .barred }
         if let own = identity[member: node], successor(of: own) != nil { return .barred }
         return identity.repairingThrough.map { .repairing(through: $0) } ?? .full
     }
@@ -207,6 +210,24 @@ final class MemberRegistry {
                 || greeting.members.contains { member($0.node)?.directory == $0.directory })
     }
 
+    /// Gives up a cluster that this directory has founded, if a stranger's committed membership has this node with
+    /// another directory: then this one was emptied, and its configuration still lists only the founders.
+    ///
+    /// Without a log it is like any emptied directory. A log would reuse the real cluster's terms and indexes.
+    func checkFounding(against greeting: PeerIdentity, from peer: NodeID, hasLog: Bool) {
+        guard identity.isFormed, identity.membership == nil, !identity.wasRestored,
+            member(peer) == nil,
+            greeting.isFormed, greeting.membership?[node] != nil, !trusts(greeting)
+        else { return }
+        leaveCluster(as: identity.directory)
+        mayForm = false
+        guard hasLog else { return }
+        file.identity.isSecondCluster = true
+        exclude(.secondCluster(node))
+    }
+
+    var isSecondCluster: Bool { file.identity.isSecondCluster }
+
     /// Follows a committed membership; nothing more is stored in the log until that is durable.
     func adopt(_ membership: Membership) {
         guard membership.index > identity.membership?.index ?? .zero else { return }
@@ -250,10 +271,16 @@ final class MemberRegistry {
         for tag in tags { admit(tag) }
     }
 
+    func exclude(_ refusal: IdentityRefusal) {
+        if exclusion == nil { exclusion = refusal.description }
+    }
+
     private func exclude(known: DirectoryID?) {
-        guard exclusion == nil else { return }
-        let refusal = IdentityRefusal.replaced(node, found: identity.directory, known: known)
-        exclusion = refusal.description
+        exclude(
+            identity.membership?.voters == [node]
+                ? .onlyVoterLostData(node)
+                : .replaced(node, found: identity.directory, known: known)
+        )
     }
 
     private func take(_ tag: MemberTag) {

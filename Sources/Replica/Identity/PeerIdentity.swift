@@ -97,6 +97,10 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
     case secondProcess(NodeID)
     /// The peer's cluster counts on another directory of this node.
     case replaced(NodeID, found: DirectoryID, known: DirectoryID?)
+    /// The only voter's directory is not the one that its learners know; no majority could readmit it.
+    case onlyVoterLostData(NodeID)
+    /// It founded a cluster on an emptied directory, while the real one went on.
+    case secondCluster(NodeID)
     /// This node is not let in itself.
     case excluded(String)
     /// Its configuration names other members.
@@ -156,6 +160,17 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
             "node \(node.number) is not a member; add it with verdict member add"
         case .removed(let node):
             "node \(node.number) was removed from the cluster; a new node needs a new number"
+        case .onlyVoterLostData(let node):
+            """
+            node \(node.number) is the only voter, and its data directory was emptied or is a copy, so it may lack \
+            outcomes; put the right one back, or run verdict recover on a learner
+            """
+        case .secondCluster(let node):
+            """
+            node \(node.number) founded a second cluster on an emptied data directory, and what it decided there does \
+            not count; stop it, set that directory aside, list all members in peers, and start it on an empty one; \
+            then readmit it
+            """
         case .excluded(let reason): reason
         case .otherRestore(let node, let found, let restored):
             """
@@ -175,11 +190,11 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
     /// The one who is refused has lost promises, and should know it itself.
     package var kind: RefusalKind {
         switch self {
-        case .olderCopy, .brokenPromise: .lostPromises
+        case .olderCopy, .brokenPromise, .onlyVoterLostData: .lostPromises
         case .otherDirectory, .otherRestore: .notMember
         case .removed: .removed
         case .beingReplaced, .secondProcess, .replaced, .excluded, .noIdentity, .otherDigestKey,
-            .otherMembers, .notAMember:
+            .otherMembers, .notAMember, .secondCluster:
             .other
         }
     }

@@ -124,13 +124,18 @@ extension ReplicaNode {
     ) -> IdentityRefusal? {
         guard registry != nil else { return nil }
         guard !raft.committedMembership.removed.contains(peer) else { return .removed(peer) }
+        if let greeting, greeting.digestKeyMark == digestKeyMark {
+            registry?.checkFounding(against: greeting, from: peer, hasLog: raft.currentTerm > .zero)
+            membersChanged(at: now)
+        }
+        guard registry?.isSecondCluster != true else { return .secondCluster(node) }
         if let greeting, let membership = greeting.membership,
             greeting.digestKeyMark == digestKeyMark, registry?.trusts(greeting) == true
         {
             learn(committed: membership, at: now)
         }
         guard peers[peer] != nil else { return .notAMember(peer) }
-        let refusal: IdentityRefusal?
+        var refusal: IdentityRefusal?
         if let greeting {
             // Before anything is learned of it: nodes of different keys never form a cluster.
             refusal =
@@ -144,6 +149,11 @@ extension ReplicaNode {
                 ) : .otherDigestKey(peer)
         } else {
             refusal = .noIdentity(peer)
+        }
+        switch refusal {
+        case .otherDirectory, .olderCopy, .brokenPromise:
+            if raft.membership.voters == [peer] { refusal = .onlyVoterLostData(peer) }
+        default: break
         }
         if peers.greeted(by: peer, refusal: refusal, isRunning: isRunning) {
             output.disconnects.append(peer)
@@ -176,6 +186,14 @@ extension ReplicaNode {
         membersChanged(at: now)
         // It may not have got what was said when this node knew.
         if !isFormed, registry?.durable.isFormed == true { sendMembers(to: peer) }
+    }
+
+    mutating func endFoundingDelay(at now: Instant) {
+        guard registry?.delaysFounding == true,
+            startedAt.advanced(by: configuration.foundingDelay) <= now
+        else { return }
+        registry?.delaysFounding = false
+        membersChanged(at: now)
     }
 
     /// Carries out what follows from a change of the registry.

@@ -109,7 +109,9 @@ extension ReplicaNode {
         maxHold: Duration? = nil,
         at now: Instant
     ) -> IntakeSubmission {
-        guard isServing, !isRetired, condition != .excluded else { return .refused(.notServing) }
+        guard isServing, !isRetired, !departure.isIdle, condition != .excluded else {
+            return .refused(.notServing)
+        }
         let waiter = Intake.Waiter(
             context: context,
             since: now,

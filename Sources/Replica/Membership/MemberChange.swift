@@ -85,6 +85,8 @@ package enum MemberRefusal: Error, Hashable, Sendable {
     case otherDigestKey
     /// The node to be removed has acknowledged callbacks that are not committed yet.
     case hasQueuedCallbacks
+    /// The leader lacks this many retained entries, which the node to be removed may have.
+    case logIncomplete(missing: UInt64)
 }
 
 /// What a change needs next; the caller does it, and asks again.
@@ -101,6 +103,8 @@ package enum MemberChangeStep: Hashable, Sendable {
     case needsTransfer
     /// The node is running, and should finish its requests and its intake first.
     case needsStop
+    /// The cause may pass; if it does not, the change is refused.
+    case blocked(MemberRefusal)
 }
 
 extension Member {

@@ -17,6 +17,23 @@ extension ReplicaNode {
         at now: Instant
     ) -> MemberChangeStep {
         guard raft.role == .leader else { return .refused(.notLeader(known: raft.leader)) }
+        let step = advance(change, probed: probed, caughtUpAt: caughtUpAt, at: now)
+        // A node that has been told to stop goes on asking for its removal, so that can only be late.
+        guard case .remove(let member) = change, peers[member]?.departure != nil else {
+            return step
+        }
+        switch step {
+        case .refused, .blocked: return .needsStop
+        default: return step
+        }
+    }
+
+    private mutating func advance(
+        _ change: MemberChange,
+        probed: PeerIdentity?,
+        caughtUpAt: LogIndex,
+        at now: Instant
+    ) -> MemberChangeStep {
         // A new leader may not have applied the activation or a readmission yet.
         guard raft.term(at: appliedIndex) == raft.currentTerm else { return .waiting }
         guard machine.level > .one else { return .refused(.needsUpgrade) }
@@ -55,8 +72,12 @@ extension ReplicaNode {
         case .remove(node): return .needsTransfer
         case .remove(let member):
             guard let peer = peers[member], peer.isReachable(at: now) else { break }
-            let queued = peer.details?.intake.records ?? 0
-            return queued > 0 ? .refused(.hasQueuedCallbacks) : .needsStop
+            // Late callbacks pass through the intake all the time; only old ones are stuck.
+            if peer.departure == nil, peer.details?.intake.oldestMilliseconds ?? 0 >= 2000 {
+                return .blocked(.hasQueuedCallbacks)
+            }
+            if isFetchingLog { return .blocked(.logIncomplete(missing: missingEntries)) }
+            if peer.departure != .ready { return .needsStop }
         case .promote: break
         }
         _ = raft.changeMembership(to: new, at: now, into: &actions)
@@ -64,9 +85,38 @@ extension ReplicaNode {
         return .waiting
     }
 
-    /// Asks a node that is about to be removed to finish its work and exit.
+    /// Asks a node that is about to be removed to finish its requests and its intake.
     package mutating func requestStop(of member: NodeID) {
+        peers.note(.draining, of: member)
         output.send(.stopForRemoval(term: raft.currentTerm), to: member)
+    }
+
+    /// The leader has asked this node to stop for its removal.
+    package var isLeaving: Bool { departure.isRequested }
+
+    /// Tells a leaving node that its owner takes no more requests.
+    package mutating func finishServing() { departure.finishServing() }
+
+    /// Whether a leaving node may exit. A leader of release 0.2 removes it only after that.
+    package var mayExit: Bool {
+        guard !isRemoved else { return true }
+        let level = raft.leader.flatMap { peers[$0]?.announcedLevel }
+        return departure.isIdle && hasDrainedIntake && level == .two
+    }
+
+    /// Tells whichever node leads how far this one is, so that a new leader completes the removal too.
+    mutating func driveDeparture(at now: Instant) {
+        guard departure.isRequested, let leader = raft.leader else { return }
+        if leader == node {
+            if departure.isIdle { _ = transferLeadership(to: nil, at: now) }
+        } else if peers[leader]?.announcedLevel ?? .one >= .three {
+            output.send(.leaving(isReady: departure.isIdle && hasDrainedIntake), to: leader)
+        }
+    }
+
+    mutating func receiveLeaving(isReady: Bool, from peer: NodeID, at now: Instant) {
+        peers.note(isReady ? .ready : .draining, of: peer)
+        if isReady { _ = changeMembers(.remove(peer), caughtUpAt: .zero, at: now) }
     }
 
     private func isCaughtUp(_ learner: NodeID, through index: LogIndex, at now: Instant) -> Bool {

@@ -72,6 +72,7 @@ struct PeerSet {
         all[i].roundTrip = nil
         all[i].release = nil
         all[i].marks = []
+        all[i].departure = nil
         // `clock` stays: both clocks keep running, so it still tells which are right.
         all[i].clockOffset = nil
         return true
@@ -119,6 +120,10 @@ struct PeerSet {
 
     mutating func received(_ details: NodeDetails, from node: NodeID) {
         if let i = index(of: node) { all[i].details = details }
+    }
+
+    mutating func note(_ stage: DepartureStage, of node: NodeID) {
+        if let i = index(of: node), all[i].departure != .ready { all[i].departure = stage }
     }
 
     /// Records a pong: the peer's clock and a round trip in nanoseconds.

@@ -34,11 +34,15 @@ package struct PeerState: Hashable, Sendable {
     /// What it last said for operators, on this link or an earlier one.
     package var details: NodeDetails?
 
-    /// It has announced level 2 since this link came up; an earlier announcement may be another process's.
-    var understandsLevelTwo: Bool {
-        guard isConnected, let release, reportedAt >= connectedAt else { return false }
-        return release.level >= .two
+    /// Set while it is being removed.
+    var departure: DepartureStage?
+
+    /// What it has announced since this link came up; an earlier announcement may be another process's.
+    var announcedLevel: FeatureLevel? {
+        isConnected && reportedAt >= connectedAt ? release?.level : nil
     }
+
+    var understandsLevelTwo: Bool { announcedLevel ?? .one >= .two }
 
     /// A peer heard from within this time counts as reachable.
     static let reachableWithin = Duration.seconds(2)

@@ -114,8 +114,10 @@ extension ReplicaNode {
         case .membership(let membership): learn(committed: membership, at: now)
         case .stopForRemoval(let term):
             if raft.leader == peer, term == raft.currentTerm {
+                departure.request()
                 output.notices.append(.identity(.stopForRemoval))
             }
+        case .leaving(let isReady): receiveLeaving(isReady: isReady, from: peer, at: now)
         case .transferWanted(let target, let term):
             // A delayed request must not move a later leader.
             if term == raft.currentTerm { _ = transferLeadership(to: target, at: now) }

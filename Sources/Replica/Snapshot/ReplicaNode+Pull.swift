@@ -24,13 +24,11 @@ struct Pulling {
 extension ReplicaNode {
     /// How many entries of the log should be on this disk and are not.
     package var missingEntries: UInt64 {
-        var count: UInt64 = 0
-        // Alone, it has nobody to fetch from what its log once began with.
-        for hole in journal.holes where !isAlone || hole.upperBound >= journal.firstIndex {
-            count += hole.upperBound.number - hole.lowerBound.number + 1
-        }
-        return count
+        journal.holes.reduce(0) { $0 + $1.upperBound.number - $1.lowerBound.number + 1 }
     }
+
+    /// Entries are missing, and a connected peer may still have some of them.
+    var isFetchingLog: Bool { missingEntries > 0 && missingEntries != pulling.rest.missing }
 
     /// Part of the house-keeping: tells when part of the log begins to be missing, and when it is there again.
     mutating func watchGaps() {

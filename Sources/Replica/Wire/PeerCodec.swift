@@ -94,6 +94,7 @@ extension PeerMessage {
         static let cosignature: UInt8 = 29
         static let membership: UInt8 = 30
         static let stopForRemoval: UInt8 = 31
+        static let leaving: UInt8 = 32
     }
 
     func encode(into out: inout [UInt8]) {
@@ -153,6 +154,7 @@ extension PeerMessage {
         case .membership(let membership):
             out.append(Tag.membership)
             out.append(block: membership.encoded)
+        case .leaving(let isReady): out += [Tag.leaving, isReady ? 1 : 0]
         case .stopForRemoval(let term):
             out.append(Tag.stopForRemoval)
             out.append(littleEndian: term.number)
@@ -190,6 +192,7 @@ extension PeerMessage {
         case Tag.cosignRequest: self = .cosignRequest(size: try reader.uint64())
         case Tag.cosignature: self = .cosignature(try reader.block(limit: 76, field: "cosignature"))
         case Tag.membership: self = .membership(try reader.membership())
+        case Tag.leaving: self = .leaving(isReady: try reader.bool())
         case Tag.stopForRemoval: self = .stopForRemoval(term: Term(try reader.uint64()))
         default: throw .invalid(field: "message type")
         }

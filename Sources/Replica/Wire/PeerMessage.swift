@@ -32,8 +32,10 @@ package enum PeerMessage: Hashable, Sendable {
     case cosignature([UInt8])
     /// The sender's committed membership, whenever that has changed.
     case membership(Membership)
-    /// The leader is about to remove the receiver, which should finish its requests and exit.
+    /// The leader is about to remove the receiver, which should finish its requests and its intake.
     case stopForRemoval(term: Term)
+    /// The sender was told to stop, and can be removed if it `isReady`; sent only to a node that has announced level 3.
+    case leaving(isReady: Bool)
     /// What one node fetches from another.
     case pull(PullMessage)
 }

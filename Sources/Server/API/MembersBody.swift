@@ -161,6 +161,10 @@ extension Problem {
                 refused(
                     "\(node) has queued callbacks; wait until its intake is empty, or stop the node first to give them up"
                 )
+            case .logIncomplete(let missing):
+                refused(
+                    "the leader lacks \(missing) log entries that \(node) may have; repeat this when they are fetched, or stop the node first to give them up"
+                )
             case .otherDigestKey: refused("\(node) has another digest_key; give it this cluster's")
             }
     }

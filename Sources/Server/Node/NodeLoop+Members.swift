@@ -23,12 +23,32 @@ extension NodeLoop {
             learners: membership.nodes.filter { !membership.isVoter($0) }
         )
         needsTurn = true
+        warnOfIgnoredOrigins()
         guard configuration.peers.count == 1, membership.members.count > 1, members.takeWarning()
         else { return }
         log.warning(
             "node",
-            "the cluster has grown, but peers lists only this node, which would found a second cluster after losing its disk; list the members"
+            "the cluster has grown, but peers lists only this node, which could found a second cluster after losing its disk; list the members"
         )
+    }
+
+    /// After the first change the origins come from the log, and an edit of `peers` has no effect.
+    private func warnOfIgnoredOrigins() {
+        for member in currentPeers {
+            guard
+                let own = configuration.peers.first(where: { $0.node == member.node })?
+                    .publicOrigin,
+                own.text != member.publicOrigin?.text
+            else { continue }
+            log.warning(
+                "node",
+                "peers[].public differs from the cluster's and is ignored; change that with verdict member set-address --public",
+                [
+                    "peer": .number(Int64(member.node.number)), "configured": .text(own.text),
+                    "used": .text(member.publicOrigin?.text ?? ""),
+                ]
+            )
+        }
     }
 
     func membersBody() -> Response {
@@ -92,6 +112,13 @@ extension NodeLoop {
             // A stop cannot be cancelled, so the removal has to follow however long the node drains.
             members.extend(until: now.advanced(by: configuration.timers.requestHold))
             if members.start(step) { replica.requestStop(of: node) }
+        case .blocked(let refusal):
+            // Another step than last time is progress.
+            if members.start(step) {
+                members.extend(until: now.advanced(by: configuration.timers.requestHold))
+            } else if isOverdue {
+                finishMemberChange(Problem(refusal, of: node))
+            }
         case .catchingUp where isOverdue: finishMemberChange(.notCaughtUp(node))
         case _ where isOverdue: finishMemberChange(problem(.undecided))
         case .waiting, .catchingUp: break

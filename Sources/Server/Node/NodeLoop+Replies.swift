@@ -51,7 +51,9 @@ extension NodeLoop {
             return replica.canCommit
                 ? .undecidedInTime(retryAfter: 1, leader: leader)
                 : .noQuorum(retryAfter: 2, leader: leader)
-        case .notServing: return .quarantined(isRebuilding: replica.isRebuilding)
+        case .notServing:
+            if replica.condition == .excluded, let admissionProblem { return admissionProblem }
+            return .quarantined(isRebuilding: replica.isRebuilding)
         case .decisionWithdrawn: return .undecidedInTime(retryAfter: 1)
         case .overloaded: return .overloaded(retryAfter: 1)
         case .recordUnread: return .recordUnread(retryAfter: 1)

@@ -77,12 +77,14 @@ extension NodeLoop {
     }
 
     private func exitIfDone(by deadline: Instant) {
-        // The leader removes this node once it has exited, and no later start could replicate the intake.
-        guard !members.isLeaving || replica.isRemoved || replica.hasDrainedIntake else { return }
         let isDrained =
             !transferIsUnderWay && replica.pendingRequests == 0 && http.connectionCount == 0
             && (!replica.hasUnreportedRepeats || !replica.canCommit)
         guard isDrained || deadline <= now else { return }
+        if members.isLeaving {
+            replica.finishServing()
+            guard replica.mayExit else { return }
+        }
         log.info(
             "node",
             "stopped",

@@ -107,8 +107,8 @@ enum MembershipCommands {
         operands: ["N"],
         summary: "remove node N from the cluster for good",
         details: """
-            A running node first transfers leadership, finishes its requests and exits. Its files are kept, and
-            its number cannot be used again.
+            A running node first transfers leadership and finishes its requests, and exits once it is removed. Its
+            files are kept, and its number cannot be used again.
             \(exitStatuses)
             """,
         options: options
