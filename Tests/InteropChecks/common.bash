@@ -2,6 +2,12 @@
 # Sourced by the checks, which Tests/interop runs at the repository root with VERDICT_BINARY set.
 set -euo pipefail
 
+same() { [ "$1" = "$2" ] || { echo "expected \"$2\", got \"$1\"" >&2 && return 1; }; }
+eventually() {
+    for _ in {1..600}; do if "$@"; then return; else sleep 0.1; fi; done
+    return 1
+}
+
 as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
 
 # Runs a command, and once more with fresh package lists if it fails.

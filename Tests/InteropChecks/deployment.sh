@@ -2,7 +2,7 @@
 # Runs the sh blocks of the deployment page with the packaged binary; only the ports differ.
 # shellcheck source=Tests/InteropChecks/common.bash
 source "$(dirname "${BASH_SOURCE[0]}")/common.bash"
-need binutils curl python3
+need binutils ca-certificates curl python3
 
 work=$(mktemp -d)
 trap 'jobs -pr | xargs -r kill -KILL; tail -n 20 "$work"/prod/*.log; rm -rf "$work"' EXIT

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Builds both archives and uses them outside the checkout, as an operator would.
+# Builds the package and the tarball and uses them outside the checkout, as an operator would.
 # shellcheck source=Tests/InteropChecks/common.bash
 source "$(dirname "${BASH_SOURCE[0]}")/common.bash"
-need binutils curl python3 shellcheck strace systemd
+need binutils ca-certificates curl python3 shellcheck strace systemd
 
 repository=$PWD
 work=$(mktemp -d)
@@ -10,11 +10,6 @@ up=
 trap 'if [ -n "$up" ]; then kill -KILL "$up"; fi; rm -rf "$work"' EXIT
 trap 'echo "line $LINENO failed: $BASH_COMMAND" >&2' ERR
 
-same() { [ "$1" = "$2" ] || { echo "expected \"$2\", got \"$1\"" >&2 && return 1; }; }
-eventually() {
-    for _ in {1..600}; do if "$@"; then return; else sleep 0.1; fi; done
-    return 1
-}
 port=$(PYTHONPATH=Tests/InteropChecks/lib python3 -c 'import cluster; print(cluster.free_base_port())')
 cd "$work"
 

@@ -1,0 +1,37 @@
+# Three nodes on one machine. docs/containers.md creates ./prod and ./.env. This file has not run on a real engine.
+name: verdict
+
+x-node: &node
+  image: localhost/verdict:0.3.0
+  pull_policy: never
+  # The node reads its secrets through the group that owns ./prod.
+  group_add: ["${VERDICT_GROUP:?set it to the number of the group that owns ./prod}"]
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+  # A core dump would contain secrets.
+  ulimits: {core: 0, nofile: 65536}
+  restart: unless-stopped
+  # Above timers.drain_ms plus timers.shutdown_ms.
+  stop_grace_period: 30s
+  # Passes while the cluster has a leader. No node may wait for another: a new cluster needs all three to form.
+  healthcheck:
+    test: [CMD, verdict, status, --cluster, cluster.json]
+    interval: 10s
+    start_period: 60s
+
+services:
+  verdict-1:
+    <<: *node
+    ports: ["127.0.0.1:8441:8443"]
+    volumes: ["./prod/node-1:/etc/verdict:ro", "data-1:/var/lib/verdict"]
+  verdict-2:
+    <<: *node
+    ports: ["127.0.0.1:8442:8443"]
+    volumes: ["./prod/node-2:/etc/verdict:ro", "data-2:/var/lib/verdict"]
+  verdict-3:
+    <<: *node
+    ports: ["127.0.0.1:8443:8443"]
+    volumes: ["./prod/node-3:/etc/verdict:ro", "data-3:/var/lib/verdict"]
+
+volumes: {data-1: {}, data-2: {}, data-3: {}}

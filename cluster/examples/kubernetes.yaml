@@ -1,0 +1,113 @@
+# Three nodes for Kubernetes 1.31 or later. docs/containers.md creates the namespace and the Secrets.
+# This file has not run on a real engine.
+apiVersion: v1
+kind: Service
+metadata: {name: verdict, namespace: verdict}
+spec:
+  clusterIP: None
+  # No node is ready until it has reached its peers, so their names must resolve before that.
+  publishNotReadyAddresses: true
+  selector: {app: verdict}
+  ports: [{name: https, port: 8443}, {name: peer, port: 9443}]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: verdict, namespace: verdict}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: verdict}}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: verdict, namespace: verdict}
+spec:
+  serviceName: verdict
+  replicas: 3
+  # The pod verdict-N is node N.
+  ordinals: {start: 1}
+  # A new cluster needs all three nodes to form. Updates still replace one pod at a time.
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector: {matchLabels: {app: verdict}}
+  template:
+    metadata: {labels: {app: verdict}}
+    spec:
+      automountServiceAccountToken: false
+      # Above timers.drain_ms plus timers.shutdown_ms.
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        # Lets the image's user read the Secrets and write to the volume.
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: verdict}}}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm: {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app: verdict}}}
+      containers:
+        - name: verdict
+          image: registry.example/verdict:0.3.0
+          env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
+          ports: [{name: https, containerPort: 8443}, {name: peer, containerPort: 9443}]
+          resources: {requests: {cpu: 250m, memory: 1Gi}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts:
+            # Each container sees only its own node's keys.
+            - {name: files, mountPath: /etc/verdict, subPathExpr: $(POD), readOnly: true}
+            - {name: data, mountPath: /var/lib/verdict}
+          # Allows a day: recovery takes time in proportion to the data, and a restart only starts it over.
+          startupProbe:
+            httpGet: {path: /livez, port: https, scheme: HTTPS}
+            periodSeconds: 5
+            failureThreshold: 17280
+          # Allows five minutes, because /livez also fails at the connection limit.
+          livenessProbe:
+            httpGet: {path: /livez, port: https, scheme: HTTPS}
+            timeoutSeconds: 5
+            failureThreshold: 30
+          # Updates and evictions wait until the last restarted node can commit.
+          readinessProbe:
+            httpGet: {path: /readyz, port: https, scheme: HTTPS}
+            periodSeconds: 2
+      volumes:
+        - name: files
+          projected:
+            # A node refuses secrets with the default mode, 0644.
+            defaultMode: 0440
+            sources:
+              - secret:
+                  name: verdict-1
+                  items:
+                    - {key: verdict.json5, path: verdict-1/verdict.json5}
+                    - {key: secrets.json5, path: verdict-1/secrets.json5}
+                    - {key: cluster.json, path: verdict-1/cluster.json}
+                    - {key: ca.pem, path: verdict-1/ca.pem}
+                    - {key: node.pem, path: verdict-1/node.pem}
+                    - {key: node.key, path: verdict-1/node.key}
+              - secret:
+                  name: verdict-2
+                  items:
+                    - {key: verdict.json5, path: verdict-2/verdict.json5}
+                    - {key: secrets.json5, path: verdict-2/secrets.json5}
+                    - {key: cluster.json, path: verdict-2/cluster.json}
+                    - {key: ca.pem, path: verdict-2/ca.pem}
+                    - {key: node.pem, path: verdict-2/node.pem}
+                    - {key: node.key, path: verdict-2/node.key}
+              - secret:
+                  name: verdict-3
+                  items:
+                    - {key: verdict.json5, path: verdict-3/verdict.json5}
+                    - {key: secrets.json5, path: verdict-3/secrets.json5}
+                    - {key: cluster.json, path: verdict-3/cluster.json}
+                    - {key: ca.pem, path: verdict-3/ca.pem}
+                    - {key: node.pem, path: verdict-3/node.pem}
+                    - {key: node.key, path: verdict-3/node.key}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: 20Gi}}
