@@ -2,13 +2,13 @@
 # Unpacks the container image, and runs the clusters of docs/containers.md from it without an engine.
 # shellcheck source=Tests/InteropChecks/common.bash
 source "$(dirname "${BASH_SOURCE[0]}")/common.bash"
-need binutils ca-certificates curl jq python3 python3-yaml umoci
+need binutils ca-certificates curl jq procps python3 python3-yaml umoci
 
 repository=$PWD
 work=$(mktemp -d)
-# Prints the pid of a job's node, which is a child of unshare if that forked.
-node_of() { grep -o '[0-9]\+' "/proc/$1/task/$1/children" 2>/dev/null || echo "$1"; }
-signal_nodes() { for job in $(jobs -pr); do kill "-$1" "$(node_of "$job")"; done; }
+# Each job is an unshare, and its child is the node.
+node_of() { pgrep --parent "$1"; }
+signal_nodes() { for job in $(jobs -pr); do kill "-$1" "$(node_of "$job")" || true; done; }
 trap 'signal_nodes KILL; tail -n 20 "$work"/*/*.log 2>/dev/null || true; rm -rf "$work"' EXIT
 set -E
 trap 'echo "line $LINENO failed: $BASH_COMMAND" >&2' ERR
@@ -38,21 +38,13 @@ same "$(grep -c BEGIN bundle/rootfs/etc/ssl/certs/ca-certificates.crt)" \
     "$(find /usr/share/ca-certificates/mozilla -name '*.crt' | wc -l)"
 
 # Replaces this shell with a command in a root, as the image's user: enter ROOT COMMAND…
+# A plain chroot is not enough, because the Swift runtime needs /proc to read the arguments.
 enter() {
-    local root=$1 init=(--pid --fork --mount-proc "--root=$1" "--wd=$directory") tool
-    shift
-    case "$method" in
-        namespaces) tool=(unshare "${init[@]}" --setuid "$user" --setgid "$user") ;;
-        user-namespace) tool=(unshare --map-user "$user" --map-group "$user" "${init[@]}") ;;
-        chroot) tool=(chroot "--userspec=$user:$user" "$root") ;;
-    esac
-    exec env -i "${environment[@]}" "$(command -v "${tool[0]}")" "${tool[@]:1}" "$@"
+    local become=(--setuid "$user" --setgid "$user")
+    if [ "$(id -u)" -ne 0 ]; then become=(--map-user "$user" --map-group "$user"); fi
+    exec env -i "${environment[@]}" "$(command -v unshare)" "${become[@]}" --pid --fork --mount-proc \
+        --root "$1" --wd "$directory" "${@:2}"
 }
-# The probe uses this machine's root, so that a broken image fails instead of being skipped.
-for method in namespaces user-namespace chroot skipped; do
-    if [ "$method" = skipped ] || (directory=/ enter / true); then break; fi
-done
-echo "Entering the image: $method"
 cli() { (enter "$PWD/root-1" verdict "$@"); }
 
 # try_example NAME BLOCK: creates the files with the page's sh block of that number, and runs the nodes.
@@ -80,8 +72,9 @@ try_example() {
         # No lookup may leave this machine.
         echo "hosts: files" >"root-$n/etc/nsswitch.conf"
     done <nodes
-    if [ "$method" = skipped ]; then
-        echo "Running the nodes is skipped: this machine allows neither chroot nor namespaces."
+    # The probe uses this machine's root, so that a broken image fails instead of being skipped.
+    if ! (directory=/ enter / true); then
+        echo "Running the nodes is skipped: this machine does not allow namespaces."
         return
     fi
 
@@ -95,7 +88,7 @@ try_example() {
     for n in 1 2 3; do eventually request "$n" /readyz; done
     same "$(stat -c %u "/proc/$(node_of $!)")" "$(stat -c %u root-3/var/lib/verdict)"
 
-    cli attempt open va_1 --flow login --digits 482913 --cluster "$directory/cluster.json"
+    cli attempt open va_1 --flow login --digits 482913 --cluster cluster.json
     request 2 /v1/attempts/va_1/callbacks -H "Authorization: Bearer $(jq -r .tokens.ingest prod/cluster.json)" \
         -H 'Content-Type: application/json' -d '{"call":"CA1","event":"digits","sequence":1,"digits":"482913"}' |
         grep '"state":"verified"'
