@@ -26,7 +26,7 @@ package enum FaultKind: String, Hashable, Sendable, CaseIterable {
     /// All disks are slow, and all nodes are killed while they sync.
     case killSyncing = "kill-syncing"
     case corrupt
-    /// An extra node is added, promoted and removed.
+    /// An extra node is added, promoted and removed, or a member is replaced by a new node.
     case members
 
     /// Needs the library that stands between a node and the C library.
@@ -53,6 +53,8 @@ package struct PlannedFault: Hashable, Sendable {
     package var peer: Int
     /// Milliseconds of a jump, of a delay on a link, of a sync: what the kind needs.
     package var amount: Int
+    /// A `members` fault replaces a member instead of adding an extra node.
+    package var replacesMember = false
     package var ends: Int { at + duration }
 
     package var description: String {
@@ -81,6 +83,8 @@ package struct PlannedFault: Hashable, Sendable {
             case .fullDisk: "the disk of \(who) is full"
             case .killSyncing: "syncs take \(amount) ms, then all nodes are killed"
             case .corrupt: "\(who) is killed and a bit of its files flips"
+            case .members where replacesMember:
+                "remove \(aimsAtLeader ? who : "a member"), founders first, and add a new node"
             case .members: "a new node joins, votes and is removed"
             }
         return what
@@ -97,6 +101,7 @@ package struct FaultSchedule: Hashable, Sendable {
     /// not repaired yet on more than a minority of the nodes could be lost.
     package init(seed: UInt64, seconds: Int, nodes: Int, diskNode: Int, kinds: Set<FaultKind>) {
         var random = ChaosRandom(seed: seed, stream: "faults")
+        var replacements = ChaosRandom(seed: seed, stream: "replacements")
         var faults: [PlannedFault] = []
         var deck: [FaultKind] = []
         let end = seconds * 1000
@@ -121,8 +126,11 @@ package struct FaultSchedule: Hashable, Sendable {
                 amount: FaultSchedule.amount(of: kind, &random)
             )
             switch kind {
-            case .cutPlatform, .loseAnswers, .killAll, .killSyncing, .rollingRestart, .members:
+            case .cutPlatform, .loseAnswers, .killAll, .killSyncing, .rollingRestart:
                 fault.aimsAtLeader = false
+            case .members:
+                fault.replacesMember = replacements.chance(percent: 65)
+                if !fault.replacesMember { fault.aimsAtLeader = false }
             case .fullDisk, .corrupt:
                 fault.aimsAtLeader = false
                 fault.node = diskNode

@@ -32,6 +32,15 @@ struct ScheduleTests {
         }
     }
 
+    @Test("members faults add an extra node, replace a member, and replace the leader")
+    func members() {
+        let faults = schedule(1, seconds: 3600).faults.filter { $0.kind == .members }
+        #expect(
+            Set(faults.map { [$0.replacesMember, $0.aimsAtLeader] })
+                == [[false, false], [true, false], [true, true]]
+        )
+    }
+
     @Test("a run without kinds has no faults; a short one has several")
     func short() {
         let none = FaultSchedule(seed: 1, seconds: 60, nodes: 3, diskNode: 0, kinds: [])

@@ -87,6 +87,23 @@ extension ClusterTests {
             }
         }
 
+        @Test("a founder is replaced while nodes are killed, and every promise holds")
+        func founder() throws {
+            try withDirectory { directory in
+                let run = try start(
+                    ["--seconds", "8", "--seed", "20", "--rate", "10", "--faults", "members,kill"],
+                    in: directory
+                )
+                let status = try run.exitStatus(within: .seconds(200))
+                #expect(status == 0, "\(run.output)\n\(run.errors)")
+                #expect(run.errors.contains("members: remove the leader"), "\(run.errors)")
+                #expect(run.output.contains(" of 3 founders"), "\(run.output)")
+                #expect(!run.output.contains("removed 0 of"), "\(run.output)")
+                #expect(left(in: directory) == [])
+                #expect(try processes(of: directory) == [])
+            }
+        }
+
         private struct Operation: Decodable {
             var client: String
             var op: String

@@ -11,6 +11,8 @@ enum ChaosCommand {
             receiver run throughout. Then it heals the cluster, replays requests at every node, reads every
             timeline and feed, and checks the history. Evidence exported during the faults is verified after
             the nodes have stopped. Exits 1 if an invariant is violated.
+            The fault members adds and removes an extra node, or replaces a member with a new node, founders
+            first and the leader included. The report says how many founders were removed.
             Disk and clock faults need --faults-source; cluster/chaos builds Verdict and sets it.
 
             Ctrl-C ends the faults early and checks the history so far. A second Ctrl-C or SIGTERM stops at

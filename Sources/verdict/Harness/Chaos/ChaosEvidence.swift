@@ -11,8 +11,10 @@ final class ChaosEvidence {
     private let client: HarnessClient
     private let nodeCount: Int
     private let newest: () -> ObservedItem?
-    private var keys: [UInt8]?
-    private var exports: [(item: ObservedItem, response: Response)] = []
+    /// One for each set of voters, oldest first.
+    private var keyFiles: [[UInt8]] = []
+    /// `keyFiles` is how many were known at the time.
+    private var exports: [(item: ObservedItem, response: Response, keyFiles: Int)] = []
     private var turn = 0
     private var isStopped = false
 
@@ -29,8 +31,11 @@ final class ChaosEvidence {
     }
 
     /// The keys are fetched before the faults, as a verifier gets them before a dispute.
-    var hasKeys: Bool { keys != nil }
+    var hasKeys: Bool { !keyFiles.isEmpty }
     var count: Int { exports.count }
+
+    /// Adds the keys file that an operator hands out after a change of members.
+    func trust(_ keys: [UInt8]) { keyFiles.append(keys) }
 
     func stop() {
         isStopped = true
@@ -39,16 +44,22 @@ final class ChaosEvidence {
 
     /// Verifies the files; it needs no node.
     func verify() -> [ObservedEvidence] {
-        exports.map { item, response in
-            ObservedEvidence(item: item, problem: problem(with: response, of: item))
+        exports.map { item, response, known in
+            // A node may lag behind a change of members, or be one change ahead of the keys files.
+            let problems = keyFiles.prefix(known + 1).map { problem(with: response, of: item, $0) }
+            return ObservedEvidence(
+                item: item,
+                problem: problems.contains(nil) ? nil : problems[known - 1]
+            )
         }
     }
 
-    private func problem(with response: Response, of item: ObservedItem) -> String? {
+    private func problem(with response: Response, of item: ObservedItem, _ keys: [UInt8]) -> String?
+    {
         guard response.status == 200 else { return ClusterClient.problem(of: response) }
         do {
             let file = try EvidenceFile(parsing: response.body)
-            let proved = try file.verify(with: TrustedKeys(parsing: keys ?? []))
+            let proved = try file.verify(with: TrustedKeys(parsing: keys))
             guard proved.timeline != nil else { return "the file has no timeline" }
             return proved.leaf == Base64.decode(item.leaf).flatMap { OutcomeLeaf($0) }
                 ? nil : "the file proves another outcome"
@@ -70,9 +81,9 @@ final class ChaosEvidence {
             self.askLater()
             guard case .answered(let response) = end, response.status < 500 else { return }
             if let item {
-                self.exports.append((item, response))
+                self.exports.append((item, response, self.keyFiles.count))
             } else if response.status == 200 {
-                self.keys = response.body
+                self.trust(response.body)
             }
         }
     }

@@ -8,6 +8,7 @@ final class ChaosFaults {
     private let nodes: ChaosNodes
     private let load: ChaosLoad
     private let monitor: ClusterMonitor
+    let members: ChaosMembers
     private var random: ChaosRandom
     private(set) var injected: [InjectedFault] = []
     /// Those that are under way, with what ends each.
@@ -23,12 +24,14 @@ final class ChaosFaults {
         _ nodes: ChaosNodes,
         _ load: ChaosLoad,
         _ monitor: ClusterMonitor,
+        _ members: ChaosMembers,
         seed: UInt64
     ) {
         self.loop = loop
         self.nodes = nodes
         self.load = load
         self.monitor = monitor
+        self.members = members
         random = ChaosRandom(seed: seed, stream: "injection")
     }
 
@@ -51,6 +54,9 @@ final class ChaosFaults {
 
     private func begin(_ fault: PlannedFault) {
         guard !isOver else { return }
+        guard !mustWait(fault) else {
+            return loop.after(milliseconds: 100) { [weak self] in self?.begin(fault) }
+        }
         let leader = monitor.leader
         let target = fault.aimsAtLeader ? leader ?? fault.node + 1 : fault.node + 1
         var peer = fault.peer + 1
@@ -108,13 +114,23 @@ final class ChaosFaults {
         case .failWrite: heal = disk(target, .writeMode, 2)
         case .fullDisk: heal = fill(target)
         case .corrupt: heal = damage(target, fault.number)
+        case .members where fault.replacesMember: hit = [members.replace(preferring: target)]
         case .members:
             hit = []
-            do throws(CommandFailure) { heal = try nodes.members.join() } catch { failure = error }
+            heal = members.join()
         }
         active.append((fault, loop.now, hit, heal))
         if fault.kind != .rollingRestart {
             loop.after(milliseconds: fault.duration) { [weak self] in self?.end(fault) }
+        }
+    }
+
+    private func mustWait(_ fault: PlannedFault) -> Bool {
+        switch fault.kind {
+        case .members: members.pending != nil
+        // A replacement may leave two voters, which cannot elect a leader while one has a corrupt log.
+        case .corrupt: members.isReplacing
+        default: false
         }
     }
 

@@ -21,6 +21,12 @@ final class ChaosLoad {
     private let settings: Settings
     private let requests: ScriptRequests
     private let nodes: Int
+    /// The number of the node in a slot.
+    let number: (Int) -> Int
+    /// The index of a node that gets no new callbacks; they go to the next one.
+    var avoided: Int?
+    /// Callbacks that wait for a response, by node index.
+    private(set) var postsInFlight: [Int]
     private(set) var history = History()
     /// The platforms of each region, in the order of the nodes: their nearest is the node of theirs.
     private(set) var platforms: [HarnessClient] = []
@@ -55,8 +61,11 @@ final class ChaosLoad {
         _ settings: Settings,
         _ requests: ScriptRequests,
         addresses: [ResolvedAddress],
-        regions: [String]
+        regions: [String],
+        number: @escaping (Int) -> Int
     ) {
+        self.number = number
+        postsInFlight = addresses.map { _ in 0 }
         self.loop = loop
         self.settings = settings
         self.requests = requests
@@ -154,12 +163,15 @@ final class ChaosLoad {
     private static let maxTries = 8
 
     private func deliver(_ delivery: Delivery) {
+        var delivery = delivery
         underWay += 1
         let script = history.scripts[delivery.attempt]
         let client: HarnessClient
         let bytes: [UInt8]
         switch delivery.kind {
         case .post(let post):
+            if delivery.node == avoided { delivery.node = (delivery.node + 1) % nodes }
+            postsInFlight[delivery.node] += 1
             let isOwn = script.posts[post].isOwnForm
             client = isOwn ? channels[delivery.region] : platforms[delivery.region]
             bytes = requests.post(post, of: script, node: delivery.node)
@@ -181,6 +193,7 @@ final class ChaosLoad {
         _ ended: UInt64
     ) {
         underWay -= 1
+        if case .post = delivery.kind { postsInFlight[delivery.node] -= 1 }
         let exchange = note(
             client.number,
             delivery.attempt,
@@ -235,7 +248,7 @@ final class ChaosLoad {
         var exchange = Exchange(
             client: client,
             attempt: attempt,
-            node: node + 1,
+            node: number(node + 1),
             kind: kind,
             invoked: sent,
             returned: ended,

@@ -1,120 +1,195 @@
-import HTTP
+import Glibc
 import Reactor
 
-/// The fault `members`: an extra node joins, votes and is removed, while other faults go on.
+/// The fault `members`: adds and removes an extra node, or replaces a member, while other faults go on.
 ///
-/// The founders stay, so the load and the checks need not know about it. Each change is repeated until it succeeds.
+/// A new member takes over the slot of the old one, so the load, the faults and the checks keep their addresses.
+/// Begin a fault only while nothing is `pending`.
 final class ChaosMembers {
-    private struct Change {
-        var method = "POST"
-        var path: String
-        var body = ""
-        var done: () -> Void = {}
-    }
-
     private let loop: HarnessLoop
-    private let cluster: RelayedCluster
-    private let requests: HarnessRequests
-    private let token: String
-    /// By node number, for the nodes that may lead.
-    private var clients: [Int: HarnessClient] = [:]
-    private var queue: [Change] = []
+    private let nodes: ChaosNodes
+    private let load: ChaosLoad
+    private let evidence: ChaosEvidence
+    private let steps: MemberSteps
     private var decoys: [Relay] = []
     private var lastNumber: Int
-    private var asked = 1
-    private var lastResponse = ""
-    private(set) var completed = 0
+    private(set) var isReplacing = false
     /// Extra nodes that have failed.
     private(set) var unexpectedEnds: [String] = []
 
-    init(_ loop: HarnessLoop, _ cluster: RelayedCluster) throws(CommandFailure) {
-        self.loop = loop
-        self.cluster = cluster
-        requests = try HarnessRequests(cluster.file)
-        token = try cluster.file.tokens.operate
-        lastNumber = cluster.count
-        for (number, address) in zip(1..., cluster.addresses) {
-            clients[number] = HarnessClient(loop, addresses: [address], limit: 1)
-        }
+    init(
+        _ loop: HarnessLoop,
+        _ nodes: ChaosNodes,
+        _ load: ChaosLoad,
+        _ evidence: ChaosEvidence
+    ) throws(CommandFailure) {
+        (self.loop, self.nodes, self.load, self.evidence) = (loop, nodes, load, evidence)
+        steps = try MemberSteps(loop, nodes.cluster)
+        lastNumber = nodes.count
     }
 
-    /// The change that has not succeeded yet, with the latest response to it.
-    var pending: String? { queue.first.map { "\($0.method) \($0.path): \(lastResponse)" } }
+    private var cluster: RelayedCluster { nodes.cluster }
+    private var slots: ClosedRange<Int> { 1...cluster.count }
+    private var founders: [Int] { slots.filter { cluster.number(in: $0) == $0 } }
+    var pending: String? { steps.pending }
+
+    /// Lines for the report.
+    var notes: [String] {
+        guard steps.changes > 0 else { return [] }
+        let numbers = slots.map { String(cluster.number(in: $0)) }.joined(separator: ", ")
+        return [
+            "\(steps.changes) changes of members removed \(slots.count - founders.count) of "
+                + "\(slots.count) founders; the nodes are now \(numbers)"
+        ]
+    }
+
+    // MARK: An extra node
 
     /// Starts a node, adds it and promotes it.
     ///
-    /// - Returns: a function that removes it.
-    func join() throws(CommandFailure) -> () -> Void {
-        if decoys.isEmpty { try hideFounders() }
-        lastNumber += 1
-        let number = lastNumber
-        let node = try cluster.startExtraNode(number, loop)
-        let address = node.origin.flatMap { ResolvedAddress.numeric($0.address) }
-        clients[number] = address.map { HarnessClient(loop, addresses: [$0], limit: 1) }
-        let member = MemberList.Member(
-            node: number,
-            region: node.region,
-            peer: node.peer,
-            http: node.host
-        )
-        enqueue(Change(path: "", body: try JSON.text(member)))
-        enqueue(Change(path: "/\(number)/promote"))
-        return { [unowned self] in
-            enqueue(
-                Change(method: "DELETE", path: "/\(number)") { [unowned self] in retire(number) }
+    /// - Returns: a function that has it removed.
+    func join() -> () -> Void {
+        let number = prepareChange()
+        var member: MemberList.Member?
+        var isOver = false
+        steps.run("starting node \(number)") { [unowned self] in
+            let node = try cluster.startExtraNode(number, loop)
+            if let address = node.origin.flatMap({ ResolvedAddress.numeric($0.address) }) {
+                steps.connect(number, to: address)
+            }
+            member = .init(node: number, region: node.region, peer: node.peer, http: node.host)
+        }
+        steps.change("POST", "") { try JSON.text(member) }
+        steps.change("POST", "/\(number)/promote")
+        steps.wait(for: "the end of the fault") { isOver }
+        steps.change("DELETE", "/\(number)")
+        steps.run("ending node \(number)") { [unowned self] in
+            if let process = cluster.process(of: number), !process.isRunning, process.status != 0 {
+                unexpectedEnds.append("node \(number) ended: \(cluster.lastLines(of: number))")
+            }
+            steps.disconnect(number)
+            cluster.endExtraNode(number)
+        }
+        return { isOver = true }
+    }
+
+    // MARK: A replacement
+
+    /// Replaces the node in the `wanted` slot, or a founder if that node is none and one is left.
+    ///
+    /// - Returns: the slot.
+    func replace(preferring wanted: Int) -> Int {
+        let slot = founders.contains(wanted) ? wanted : founders.first ?? wanted
+        let number = prepareChange()
+        let others = slots.filter { $0 != slot }
+        let remaining = others.map(cluster.number)
+        isReplacing = true
+        remove(slot)
+        awaitKeys(of: remaining, at: others[0], then: evidence.trust)
+        add(number, in: slot)
+        awaitKeys(of: remaining + [number], at: slot, then: evidence.trust)
+        // As in the manual, platforms get the node last: until it has the log, it serves at feature level 1.
+        steps.run("ending the diversion") { [load] in load.avoided = nil }
+        for other in others {
+            // A founder refuses to start with other peers until it has seen a change.
+            awaitKeys(of: remaining + [number], at: other) { _ in }
+            reconfigure(other)
+        }
+        steps.run("hiding node \(number)") { [unowned self] in
+            decoys.last?.refuse()
+            isReplacing = false
+        }
+        return slot
+    }
+
+    private func remove(_ slot: Int) {
+        let (node, number) = (nodes.node(slot), cluster.number(in: slot))
+        // Any fault may make the node unreachable, and its intake would then be lost with it.
+        steps.run("diverting callbacks") { [load] in load.avoided = slot - 1 }
+        steps.wait(for: "responses of node \(number)") { [load] in
+            load.postsInFlight[slot - 1] == 0
+        }
+        steps.get("/v1/cluster", at: slot) { body in
+            let view: ClusterView? = JSON.decode(body)
+            return view?.nodes.first { $0.node == number }?.intake?.records == 0
+        }
+        steps.run("releasing node \(number)") { node.isLeaving = true }
+        steps.change("DELETE", "/\(number)")
+        steps.wait(for: "node \(number) to exit with status 0") { node.hasLeft }
+    }
+
+    private func add(_ number: Int, in slot: Int) {
+        let (node, old) = (nodes.node(slot), cluster.members[slot - 1])
+        var peer = ""
+        steps.run("starting node \(number)") { [unowned self] in
+            // The end of another fault may have just started the removed node again.
+            nodes.kill(node)
+            try cluster.replace(slot: slot, by: number)
+            node.isLeaving = false
+            if node.downs == 0 { try nodes.start(node) }
+            peer = try openDecoy(to: slot)
+        }
+        steps.change("POST", "") {
+            try JSON.text(
+                MemberList.Member(node: number, region: old.region, peer: peer, http: old.host)
             )
         }
+        steps.change("POST", "/\(number)/promote")
     }
 
-    /// Moves each founder's committed address to a relay that then refuses connections.
+    /// Waits until the node in a slot serves the evidence keys of exactly these voters.
+    private func awaitKeys(of voters: [Int], at slot: Int, then: @escaping ([UInt8]) -> Void) {
+        steps.get("/v1/checkpoint/keys", at: slot) { body in
+            // A node's key is named verdict/CLUSTER/node-NUMBER/REGION.
+            let names = String(decoding: body, as: UTF8.self).split(separator: "/")
+            guard Set(names.filter { $0.hasPrefix("node-") }) == Set(voters.map { "node-\($0)" })
+            else { return false }
+            then(body)
+            return true
+        }
+    }
+
+    /// Restarts a node with the current peers, so that it reaches a new member through their own relay.
+    private func reconfigure(_ slot: Int) {
+        let node = nodes.node(slot)
+        steps.run("stopping slot \(slot)") { [cluster] in
+            try cluster.configure(slot: slot)
+            node.downs += 1
+            node.process?.send(SIGTERM)
+        }
+        steps.wait(for: "the exit in slot \(slot)") { node.process?.isRunning != true }
+        steps.run("starting slot \(slot)") { [nodes] in
+            node.downs -= 1
+            if node.downs == 0 { try nodes.start(node) }
+        }
+        steps.get("/readyz", at: slot)
+    }
+
+    // MARK: Addresses
+
+    /// Hides the founders before the first change.
+    ///
+    /// - Returns: an unused node number.
+    private func prepareChange() -> Int {
+        if lastNumber == cluster.count { slots.forEach(hideFounder) }
+        lastNumber += 1
+        return lastNumber
+    }
+
+    /// Moves a founder's committed address to a relay that then refuses connections.
     ///
     /// A node falls back to that address when its own relay is cut, and would bypass the partition.
-    private func hideFounders() throws(CommandFailure) {
-        for node in cluster.file.nodes {
-            let relay = try cluster.relay(from: 0, to: node, loop)
-            decoys.append(relay)
-            let body = #"{"peer":"127.0.0.1:\#(relay.port)"}"#
-            enqueue(Change(path: "/\(node.node)/address", body: body) { relay.refuse() })
-        }
+    private func hideFounder(_ slot: Int) {
+        var peer = ""
+        steps.run("opening a relay") { [unowned self] in peer = try openDecoy(to: slot) }
+        steps.change("POST", "/\(slot)/address") { #"{"peer":"\#(peer)"}"# }
+        steps.run("hiding node \(slot)") { [unowned self] in decoys.last?.refuse() }
     }
 
-    private func retire(_ number: Int) {
-        if let process = cluster.process(of: number), !process.isRunning, process.status != 0 {
-            unexpectedEnds.append("node \(number) ended: \(cluster.lastLines(of: number))")
-        }
-        clients.removeValue(forKey: number)?.abandon()
-        cluster.endExtraNode(number)
-    }
-
-    private func enqueue(_ change: Change) {
-        queue.append(change)
-        if queue.count == 1 { send() }
-    }
-
-    private func send() {
-        struct Redirection: Decodable { var leader: Int? }
-        guard let change = queue.first else { return }
-        if clients[asked] == nil { asked = 1 }
-        let path = MemberList.path + change.path
-        let bytes = requests.ownForm(change.method, path, 0, change.body, token: token)
-        clients[asked]?.send(bytes, to: 0, patience: 3_000_000_000) { [weak self] end, _, _ in
-            guard let self else { return }
-            var leader: Int?
-            var isDone = false
-            if case .answered(let response) = end {
-                lastResponse = ClusterClient.problem(of: response)
-                leader = (JSON.decode(response.body) as Redirection?)?.leader
-                isDone = response.status == 200
-            }
-            asked = leader ?? clients.keys.sorted().first { $0 > self.asked } ?? 1
-            loop.after(milliseconds: 50) { [weak self] in
-                guard let self else { return }
-                if isDone {
-                    completed += 1
-                    queue.removeFirst().done()
-                }
-                send()
-            }
-        }
+    /// - Returns: the relay's address.
+    private func openDecoy(to slot: Int) throws(CommandFailure) -> String {
+        let relay = try cluster.relay(from: 0, to: slot, loop)
+        decoys.append(relay)
+        return "127.0.0.1:\(relay.port)"
     }
 }

@@ -5,6 +5,7 @@ import Reactor
 
 /// The nodes of a run: their supervision, fault pages and disks.
 final class ChaosNodes {
+    /// A slot of the cluster, with whichever node is in it.
     final class Node {
         let number: Int
         let faults: FaultPage
@@ -19,6 +20,9 @@ final class ChaosNodes {
         /// Failures that the library had given to its processes when this one began.
         var failuresBefore: Int64 = 0
         var startsAgainAt: UInt64?
+        /// Its removal has been requested, so it may exit with status 0.
+        var isLeaving = false
+        var hasLeft: Bool { isLeaving && process?.isRunning == false && process?.status == 0 }
         init(_ number: Int, _ faults: FaultPage, _ cluster: RelayedCluster) {
             self.cluster = cluster
             self.number = number
@@ -27,7 +31,6 @@ final class ChaosNodes {
     }
 
     let cluster: RelayedCluster
-    let members: ChaosMembers
     private(set) var nodes: [Node] = []
     /// The node with a small file system of its own, and where that is.
     private(set) var smallDisk: (node: Int, path: String)?
@@ -39,7 +42,6 @@ final class ChaosNodes {
     init(_ loop: HarnessLoop, _ cluster: RelayedCluster) throws(CommandFailure) {
         self.loop = loop
         self.cluster = cluster
-        members = try ChaosMembers(loop, cluster)
         for number in 1...cluster.count {
             nodes.append(Node(number, try FaultPage("\(directory)/faults-\(number)"), cluster))
         }
@@ -135,6 +137,7 @@ final class ChaosNodes {
         let now = loop.now
         for node in nodes {
             guard node.downs == 0, let process = node.process, !process.isRunning else { continue }
+            if node.hasLeft { continue }
             if let again = node.startsAgainAt {
                 if again <= now { try start(node) }
                 continue
@@ -143,7 +146,7 @@ final class ChaosNodes {
             let wasGivenFailure = node.faults[.faultsDone] > node.failuresBefore
             if node.endingFaults == 0, now > node.mayEndUntil, !wasGivenFailure {
                 unexpectedEnds.append(
-                    "node \(node.number) ended at \(now / 1_000_000) ms with status "
+                    "node \(cluster.number(in: node.number)) ended at \(now / 1_000_000) ms with status "
                         + "\(process.status ?? 0): \(cluster.lastLines(of: node.number))"
                 )
             }

@@ -84,7 +84,12 @@ final class ChaosRun: HarnessRun {
                 + schedule.text
         )
         for node in nodes.nodes { try nodes.start(node) }
-        let monitor = ClusterMonitor(loop, requests.plain, addresses: addresses)
+        let monitor = ClusterMonitor(
+            loop,
+            requests.plain,
+            addresses: addresses,
+            number: nodes.cluster.number
+        )
         let outcomes = ChaosOutcomes(loop, requests.plain, receiver, addresses: addresses)
         let evidence = ChaosEvidence(loop, requests.plain, addresses: addresses) { outcomes.newest }
         guard try run(seconds: 30, { monitor.allReady && outcomes.isReady && evidence.hasKeys })
@@ -102,12 +107,14 @@ final class ChaosRun: HarnessRun {
             ),
             requests,
             addresses: addresses,
-            regions: nodes.cluster.file.nodes.map(\.region)
+            regions: nodes.cluster.file.nodes.map(\.region),
+            number: nodes.cluster.number
         )
+        let members = try ChaosMembers(loop, nodes, load, evidence)
         load.begin()
         isLoaded = true
         loadBegan = loop.now
-        let director = ChaosFaults(loop, nodes, load, monitor, seed: settings.seed)
+        let director = ChaosFaults(loop, nodes, load, monitor, members, seed: settings.seed)
         director.plan(schedule, only: Set(faults.map(\.number)), from: loadBegan)
         try chaos(load, director, monitor, until: loadBegan + seconds(settings.seconds))
         notes.append("exported \(evidence.count) evidence files during the faults")
@@ -192,13 +199,11 @@ final class ChaosRun: HarnessRun {
         }
         facts.decidedAfter = decided.map { $0 - healed }
         facts.readyAfter = ready.map { $0 - healed }
-        try run(seconds: settings.recovery) { nodes.members.pending == nil }
-        if let change = nodes.members.pending {
+        try run(seconds: settings.recovery) { director.members.pending == nil }
+        if let change = director.members.pending {
             throw CommandFailure(.no, "a change of members did not finish: \(change)")
         }
-        if nodes.members.completed > 0 {
-            notes.append("\(nodes.members.completed) changes of members")
-        }
+        notes += director.members.notes
         // What was posted into the faults is still being retried; new attempts show the calm.
         try run(seconds: 2) { false }
         load.stopOpening()
@@ -239,7 +244,7 @@ final class ChaosRun: HarnessRun {
         let observed = try outcomes.finish(in: self, seconds: settings.recovery)
         try sweep.readDecided(in: observed.feeds[0], until: isOver)
         facts.unread += sweep.unread
-        facts.unexpectedEnds = nodes.unexpectedEnds + nodes.members.unexpectedEnds
+        facts.unexpectedEnds = nodes.unexpectedEnds + director.members.unexpectedEnds
         if failure is Aborted { throw Aborted() }
         monitor.end()
         load.abandon()
@@ -326,7 +331,7 @@ final class ChaosRun: HarnessRun {
             """
             \((loop.now - loadBegan) / 1_000_000_000)/\(settings.seconds) s  \(decisions - earlier)/s  \
             p50 \(latency.quantile(0.5) / 1_000_000) ms  p99 \(latency.quantile(0.99) / 1_000_000) ms  \
-            leader \(monitor.leader.map(String.init) ?? "none") term \(monitor.term)  \
+            leader \(monitor.leader.map { String(nodes.cluster.number(in: $0)) } ?? "none") term \(monitor.term)  \
             waiting \(load.underWay)  violations \(load.liveViolations + nodes.unexpectedEnds.count)  \
             \(director.names.joined(separator: ", "))
             """

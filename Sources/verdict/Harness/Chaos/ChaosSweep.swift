@@ -207,7 +207,7 @@ final class ChaosSweep {
     private func note(_ attempt: Int, _ node: Int, _ shown: Response, _ timeline: Response) {
         let body = load.intern(timeline.body)
         var view = FinalView(
-            node: node + 1,
+            node: load.number(node + 1),
             state: nil,
             decidedAt: nil,
             triesLeft: 0,

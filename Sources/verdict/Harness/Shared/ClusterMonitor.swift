@@ -15,6 +15,7 @@ final class ClusterMonitor {
     private let client: HarnessClient
     private let requests: HarnessRequests
     private let nodes: Int
+    private let number: (Int) -> Int
     private var views: [View?]
     private var ready: [Bool]
     /// Grows when what was asked before does not count any more.
@@ -25,11 +26,14 @@ final class ClusterMonitor {
     private static let interval = 200
     private static let patience: UInt64 = 800_000_000
 
+    /// `number` gives the number of the node in a slot; everything else here names slots.
     init(
         _ loop: HarnessLoop,
         _ requests: HarnessRequests,
-        addresses: [ResolvedAddress]
+        addresses: [ResolvedAddress],
+        number: @escaping (Int) -> Int = { $0 }
     ) {
+        self.number = number
         self.loop = loop
         self.requests = requests
         nodes = addresses.count
@@ -77,7 +81,7 @@ final class ClusterMonitor {
         ask(node, "/v1/cluster") { [weak self] response, at in
             guard let self, response.status == 200,
                 let view: ClusterView = JSON.decode(response.body),
-                let own = view.nodes.first(where: { $0.node == node + 1 })
+                let own = view.nodes.first(where: { $0.node == self.number(node + 1) })
             else { return }
             let leads = own.role == "leader"
             self.views[node] = View(

@@ -4,8 +4,14 @@ import Reactor
 import Server
 
 /// A cluster of real node processes on loopback, with a relay for each direction between two nodes.
+///
+/// Ports, relays, the process and the log file belong to a slot, which has its founder's number. A node that
+/// replaces another takes over its slot.
 final class RelayedCluster {
+    /// The founders.
     let file: ClusterFile
+    /// The node in each slot.
+    private(set) var members: [ClusterFile.Node]
     /// The nodes' HTTP addresses, in node order.
     let addresses: [ResolvedAddress]
     private(set) var relays: [Relay] = []
@@ -28,6 +34,7 @@ final class RelayedCluster {
         let base = try RelayedCluster.freeBasePort(nodes: count)
         name = try local.create(nodes: count, basePort: base, secretLines: secretLines)
         file = try local.load()
+        members = file.nodes
         addresses = (1...count).compactMap { ResolvedAddress.numeric(loopback(base + $0)) }
         do throws(SystemError) {
             for from in 1...count {
@@ -80,46 +87,65 @@ final class RelayedCluster {
         throws(CommandFailure)
     {
         self.settings = settings
-        for number in 1...count {
-            var nodes = file.nodes
-            for index in nodes.indices { adjust(&nodes[index]) }
-            for relay in relays(of: number, incoming: false) {
-                nodes[relay.to - 1].peer = "127.0.0.1:\(relay.port)"
-            }
-            try local.configure(
-                nodes[number - 1],
-                of: nodes,
-                cluster: name,
-                writer: "a harness",
-                settings: settings
-            )
+        for index in members.indices { adjust(&members[index]) }
+        for slot in 1...count { try configure(slot: slot) }
+    }
+
+    /// Writes the configuration of a slot's node, with the current members as its peers.
+    func configure(slot: Int) throws(CommandFailure) {
+        var nodes = members
+        for relay in relays(of: slot, incoming: false) {
+            nodes[relay.to - 1].peer = "127.0.0.1:\(relay.port)"
         }
+        try local.configure(
+            nodes[slot - 1],
+            of: nodes,
+            cluster: name,
+            writer: "a harness",
+            settings: settings
+        )
+    }
+
+    /// The number of the node in a slot; an extra node is addressed by its own number.
+    func number(in slot: Int) -> Int { slot > count ? slot : members[slot - 1].node }
+
+    /// Gives the slot of a node that has exited to a new node with an empty directory; does not start it.
+    func replace(slot: Int, by number: Int) throws(CommandFailure) {
+        let data = "\(directory)/\(members[slot - 1].data)"
+        do { try FileManager.default.removeItem(atPath: data) } catch {
+            throw CommandFailure(.no, "cannot remove \(data): \(error)")
+        }
+        members[slot - 1].node = number
+        var secrets = try SettingsText(local.secretsFile, isSecret: true)
+        try secrets.addEvidenceKey(for: number)
+        try [secrets.file(at: local.secretsFile)].replace()
+        try local.certify(number, by: ClusterAuthority(loadingFrom: directory))
+        try configure(slot: slot)
     }
 
     /// The node's latest process, which may have exited.
     func process(of node: Int) -> HarnessProcess? { processes[node] }
 
     func start(_ node: Int, environment: [String] = []) throws(CommandFailure) {
+        let number = number(in: node)
         processes[node] = try HarnessProcess(
-            [binary, "serve", "--config", local.configuration(of: node)]
-                + (node > count ? ["--join"] : []),
+            [binary, "serve", "--config", local.configuration(of: number)]
+                + (number > count ? ["--join"] : []),
             environment: ["SWIFT_BACKTRACE=enable=no"] + environment,
             output: log(of: node)
         )
     }
 
-    func relay(from: Int, to node: ClusterFile.Node, _ loop: HarnessLoop) throws(CommandFailure)
-        -> Relay
-    {
-        let target = loopback(Int(SocketAddress(node.peer)?.port ?? 0))
-        do { return try Relay(loop: loop, from: from, to: node.node, target: target) } catch {
+    func relay(from: Int, to slot: Int, _ loop: HarnessLoop) throws(CommandFailure) -> Relay {
+        let target = loopback(Int(SocketAddress(members[slot - 1].peer)?.port ?? 0))
+        do { return try Relay(loop: loop, from: from, to: slot, target: target) } catch {
             throw CommandFailure(.no, "\(error)")
         }
     }
 
     /// Starts a node that waits to be added.
     ///
-    /// It reaches the founders through relays; they reach it directly.
+    /// It reaches the members through relays; they reach it directly.
     func startExtraNode(_ number: Int, _ loop: HarnessLoop) throws(CommandFailure)
         -> ClusterFile.Node
     {
@@ -133,16 +159,16 @@ final class RelayedCluster {
             pid: nil,
             data: "node-\(number)"
         )
-        var founders = file.nodes
-        for index in founders.indices {
-            let relay = try relay(from: number, to: founders[index], loop)
+        var peers = members
+        for slot in 1...count {
+            let relay = try relay(from: number, to: slot, loop)
             relays.append(relay)
-            founders[index].peer = "127.0.0.1:\(relay.port)"
+            peers[slot - 1].peer = "127.0.0.1:\(relay.port)"
         }
         try local.certify(number, by: ClusterAuthority(loadingFrom: directory))
         try local.configure(
             node,
-            of: founders + [node],
+            of: peers + [node],
             cluster: name,
             writer: "a harness",
             settings: settings
@@ -151,7 +177,7 @@ final class RelayedCluster {
         return node
     }
 
-    /// A founder that is down still owns its ports.
+    /// A member that is down still owns its ports.
     private func freeExtraPort() throws(CommandFailure) -> Int {
         while true {
             let port = try RelayedCluster.freeBasePort(nodes: 1) + 1
