@@ -461,6 +461,7 @@ paths:
         - { name: after, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
         - { name: before, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
         - { name: since, in: query, description: Inclusive., schema: { $ref: "#/components/schemas/Time" } }
+        - { name: origin, in: query, description: Any other origin than the feed's gets 400., schema: { type: string } }
         - { name: order, in: query, schema: { type: string, enum: [asc, desc], default: asc } }
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
         - $ref: "#/components/parameters/wait"
@@ -482,7 +483,7 @@ paths:
                   origin: { type: string, description: Changes with a restore. }
                   items: { type: array, items: { $ref: "#/components/schemas/FeedItem" } }
             text/event-stream:
-              schema: { type: string }
+              schema: { type: string, description: Each event's data is an item with the added member origin. }
         "400": { $ref: "#/components/responses/Invalid" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/Forbidden" }
@@ -510,6 +511,7 @@ paths:
         - { name: after, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
         - { name: before, in: query, description: Exclusive., schema: { type: integer, minimum: 0 } }
         - { name: since, in: query, description: Inclusive., schema: { $ref: "#/components/schemas/Time" } }
+        - { name: origin, in: query, description: Any other origin than the feed's gets 400., schema: { type: string } }
         - { name: order, in: query, schema: { type: string, enum: [asc, desc], default: asc } }
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
         - $ref: "#/components/parameters/wait"
@@ -531,7 +533,7 @@ paths:
                   origin: { type: string, description: Changes with a restore. }
                   items: { type: array, items: { $ref: "#/components/schemas/Alert" } }
             text/event-stream:
-              schema: { type: string }
+              schema: { type: string, description: Each event's data is an item with the added member origin. }
         "400": { $ref: "#/components/responses/Invalid" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
         "403": { $ref: "#/components/responses/Forbidden" }
@@ -1416,7 +1418,7 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     UnsupportedType:
       description: >-
-        The problem unsupported-type.
+        The problem unsupported-type, for the body's Content-Type or Content-Encoding.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:

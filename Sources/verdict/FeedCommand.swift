@@ -30,11 +30,17 @@ struct FeedCommand {
                 Prints one line per \(item): sequence, time, \(columns).
                 If a node fails, the next one continues without a gap or a duplicate. Exits 1 if the cursor is refused or
                 the feed's origin changes, as it does after a restore, and 3 if no node responds. Once started, --follow
-                outlasts an outage.
+                outlasts an outage. To continue later, give --after with --origin; --follow prints the origin on
+                standard error.
                 """,
             options: [
                 .init(name: "--follow", help: "keep waiting for new \(item)s"),
                 .init(name: "--after", value: "N", help: "start after this sequence number"),
+                .init(
+                    name: "--origin",
+                    value: "ORIGIN",
+                    help: "exit 1 if the feed has another origin"
+                ),
                 .init(name: "--since", value: "TIME", help: "start at this RFC 3339 time"),
                 .init(name: "--limit", value: "N", help: "stop after this many \(item)s"),
                 .init(name: "--json", help: "print one JSON object per line"),
@@ -94,11 +100,13 @@ struct FeedCommand {
     /// The query parameter that says where to continue.
     private var cursor = ""
     private var origin: String?
+    private var hasStarted = false
     private var nodeIndex = 0
 
     private init(path: String, _ arguments: Arguments) throws(CommandFailure) {
         self.path = path
         follows = arguments.has("--follow")
+        origin = arguments.value("--origin")
         printsJSON = arguments.has("--json")
         remaining = try arguments.integer("--limit", 1...Int.max) ?? Int.max
         if let after = try arguments.integer("--after", 0...Int.max) { cursor = "&after=\(after)" }
@@ -142,7 +150,8 @@ struct FeedCommand {
                         + "its sequence numbers may name other outcomes now; read it again with --since"
                 )
             }
-            origin = seen
+            if follows, origin == nil { Terminal.error("verdict: the origin is \(seen)") }
+            (origin, hasStarted) = (seen, true)
         }
         guard reply.status == 200 else {
             throw CommandFailure(.no, ClusterClient.problem(of: reply))
@@ -169,7 +178,7 @@ struct FeedCommand {
                 }
             }
             let message = failures.joined(separator: "\n         ")
-            guard follows, origin != nil else { throw CommandFailure(.unreachable, message) }
+            guard follows, hasStarted else { throw CommandFailure(.unreachable, message) }
             if !hasWarned {
                 Terminal.error("verdict: no node responds; retrying\n         \(message)")
             }

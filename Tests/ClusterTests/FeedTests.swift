@@ -247,6 +247,46 @@ extension ClusterTests {
             }
         }
 
+        @Test("events carry the origin, and a cursor of another origin is refused")
+        func origins() throws {
+            try withCluster(nodes: 1) { cluster in
+                try cluster.addOutcomes(0..<2)
+                let (origin, other) = (try cluster.feedPage().origin, "verdict/a/0000000000000001")
+                let resumed = [("Last-Event-ID", "0")]
+                try FeedEventStream(cluster, "?origin=\(origin)", headers: resumed)
+                    .read(until: #""origin":"\#(origin)"}"#)
+                for path in ["/v1/feed", "/v1/alerts"] {
+                    try FeedEventStream(cluster, "?origin=\(other)", of: path, headers: resumed)
+                        .read(until: #""field":"origin""#)
+                    #expect(try cluster.get("\(path)?origin=\(other)&wait=60", at: 1).status == 400)
+                }
+                for command in ["feed", "alerts"] {
+                    let words = [command, "--cluster", cluster.clusterFile, "--origin"]
+                    #expect(try cluster.command(words + [origin]).status == 0)
+                    let refused = try cluster.command(words + [other])
+                    #expect(refused.status == 1 && refused.output.isEmpty)
+                }
+            }
+        }
+
+        @Test("a draining node answers new streams and waits with 200")
+        func draining() throws {
+            try withCluster(nodes: 1, timers: "drain_ms: 300000") { cluster in
+                try cluster.addOutcomes(0..<1)
+                #expect(try cluster.open("va_9", at: 1).status == 201)
+                try cluster.signal(1, SIGTERM)
+                try cluster.awaitLog("stopping", at: 1)
+                for target in ["/v1/feed?after=0&", "/v1/alerts?", "/v1/attempts/va_9?"] {
+                    #expect(try cluster.get("\(target)wait=60", at: 1).status == 200)
+                }
+                for (path, sequences) in [("/v1/feed", [0]), ("/v1/alerts", [])] {
+                    let stream = try FeedEventStream(cluster, of: path)
+                    try stream.readToEnd()
+                    #expect(stream.text.hasPrefix("HTTP/1.1 200") && stream.sequences == sequences)
+                }
+            }
+        }
+
         @Test("verdict feed --follow outlasts each node, and stops at another origin")
         func follow() throws {
             try withCluster { cluster in

@@ -4,7 +4,7 @@ internal import Verification
 
 extension FeedItem {
     /// The item as the feed and webhooks show it.
-    func write(into json: inout JSONText) {
+    func write(into json: inout JSONText, origin: String? = nil) {
         json.beginObject()
         json.member("sequence", sequence)
         if let alert { json.member("type", alert.name) }
@@ -19,6 +19,7 @@ extension FeedItem {
         } else {
             json.member("at", milliseconds: decidedAt.milliseconds)
         }
+        if let origin { json.member("origin", origin) }
         json.endObject()
     }
 }
@@ -60,13 +61,13 @@ struct FeedRenderer {
         return json.bytes
     }
 
-    /// One server-sent event for each item.
-    mutating func events(_ items: [FeedItem]) -> [UInt8] {
+    /// One server-sent event for each item, with the origin, because `EventSource` cannot read headers.
+    mutating func events(_ items: [FeedItem], origin: String) -> [UInt8] {
         if let lastEvents, lastEvents.shows(items) { return lastEvents.bytes }
         var bytes: [UInt8] = []
         for item in items {
             var json = JSONText()
-            item.write(into: &json)
+            item.write(into: &json, origin: origin)
             bytes.append(contentsOf: "id: \(item.sequence)\ndata: ".utf8)
             bytes.append(contentsOf: json.bytes)
             bytes.append(contentsOf: "\n\n".utf8)

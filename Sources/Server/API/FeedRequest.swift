@@ -6,7 +6,7 @@ internal import Verification
 struct FeedRequest {
     static let eventStreamType = "text/event-stream"
     private static let names = [
-        "after", "before", "since", "order", "limit", "wait", HoldLimit.parameter,
+        "after", "before", "since", "order", "limit", "wait", "origin", HoldLimit.parameter,
     ]
     /// Items that a stream reads at a time; this bounds its buffer.
     static let streamBatch = 256
@@ -14,6 +14,8 @@ struct FeedRequest {
     private(set) var range: FeedRange
     let wait: Duration?
     let isStream: Bool
+    /// The origin that the client's cursor belongs to, if it says so.
+    let origin: String?
     /// The parameter or header that holds the cursor.
     private(set) var cursorField: String
 
@@ -43,6 +45,7 @@ struct FeedRequest {
         default: throw .invalid(field: "order", "must be asc or desc")
         }
         wait = try Duration.wait(query["wait"])
+        origin = query["origin"]
         isStream = FeedRequest.acceptsEvents(request.headers)
         cursorField = range.isDescending ? "before" : "after"
         try refuseConflicts()

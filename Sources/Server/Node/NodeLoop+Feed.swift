@@ -30,9 +30,7 @@ extension NodeLoop {
         run(.feed(feed.range), isCurrent: isCurrent, maxHold: feed.wait, exchange) {
             [unowned self] reply, exchange in
             do throws(Problem) {
-                guard case .feed(let items, let next) = reply else {
-                    throw refusal(reply, cursorField: feed.cursorField)
-                }
+                let (items, next) = try self.items(in: reply, for: feed)
                 if feed.isStream {
                     try beginStream(feed.range, items, next: next, request, exchange)
                 } else if items.isEmpty, mayWait(exchange) {
@@ -50,19 +48,29 @@ extension NodeLoop {
         }
     }
 
-    private func refusal(_ reply: QueryReply, cursorField: String) -> Problem {
+    private func items(in reply: QueryReply, for feed: FeedRequest) throws(Problem)
+        -> ([FeedItem], next: UInt64)
+    {
+        let cursorField = feed.cursorField
         var refusal: Problem
+        let isForeign = feed.origin.map { $0 != feedOrigin } ?? false
         switch reply {
+        case .feed where isForeign, .beyondEnd where isForeign, .forgotten where isForeign:
+            refusal = .invalid(
+                field: "origin",
+                "is not the feed's origin, \(feedOrigin); after a restore, a sequence number may name another item"
+            )
+        case .feed(let items, let next): return (items, next)
         case .beyondEnd(let count):
             refusal = .invalid(
                 field: cursorField,
                 "is beyond the end of the feed, which has \(count) items; after a restore, the feed has a new origin"
             )
         case .forgotten(let oldest): refusal = .cursorForgotten(field: cursorField, oldest: oldest)
-        default: return problem(reply)
+        default: throw problem(reply)
         }
         refusal.headers = [Problem.Header(name: NodeLoop.originHeader, value: feedOrigin)]
-        return refusal
+        throw refusal
     }
 
     private func wakeReader(of exchange: Exchange, atItem sequence: UInt64, of stream: FeedStream) {
@@ -127,8 +135,10 @@ extension NodeLoop {
             )
         }
         if !items.isEmpty || !mayWait(exchange) {
+            let origin = feedOrigin
             let bytes =
-                items.isEmpty ? Array(": keep-alive\n\n".utf8) : readers.renderer.events(items)
+                items.isEmpty
+                ? Array(": keep-alive\n\n".utf8) : readers.renderer.events(items, origin: origin)
             http.write(bytes, toStream: exchange.context)
             exchange.waitsUntil = now.advanced(by: NodeLoop.keepAliveInterval)
         }

@@ -16,12 +16,13 @@ extension NodeLoop {
     private var isLeaving: Bool { shutdown.isRequested || ending != nil }
 
     /// Gives a request one of the places for waiting readers; `answer` frees it.
+    ///
+    /// A stopping node admits it too and ends it in the same iteration: `EventSource` never retries a 503.
     func admitReader(_ kind: WaitingReader.Kind, _ request: Request, _ exchange: Exchange)
         throws(Problem)
     {
         http.watch(exchange.context)
         guard readers[exchange.context] == nil else { return }
-        guard !isLeaving else { throw .stopping(retryAfter: 1) }
         let reader = WaitingReader(kind, request, exchange, since: now)
         guard readers.hasPlace(for: reader, limit: waitingLimit) else {
             throw .tooManyWaiting(limit: waitingLimit, isShare: readers.count < waitingLimit)
