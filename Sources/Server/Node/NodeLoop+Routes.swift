@@ -24,6 +24,7 @@ extension NodeLoop {
             exchange.route = route
             do {
                 try authorize(request, for: route.kind, exchange)
+                try ContentCoding.check(request)
             } catch {
                 return answer(exchange, error.response)
             }
