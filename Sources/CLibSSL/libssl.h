@@ -44,3 +44,9 @@ static inline STACK_OF(X509) *clibssl_own_chain(SSL_CTX *context) {
     SSL_CTX_get0_chain_certs(context, &chain);
     return chain;
 }
+
+/// The name of the context's cipher suite with this index, or NULL.
+static inline const char *clibssl_cipher_name(const SSL_CTX *context, int index) {
+    const SSL_CIPHER *cipher = sk_SSL_CIPHER_value(SSL_CTX_get_ciphers(context), index);
+    return cipher ? SSL_CIPHER_get_name(cipher) : NULL;
+}

@@ -13,15 +13,26 @@ package struct SignalSource: ~Copyable {
 
     /// Takes over these signals, and ignores SIGPIPE, which writing to a closed socket raises.
     package init(_ signals: [Int32]) throws(SystemError) {
-        var set = sigset_t()
-        unsafe sigemptyset(&set)
-        for number in signals { unsafe sigaddset(&set, number) }
-        let code = unsafe pthread_sigmask(SIG_BLOCK, &set, nil)
-        guard code == 0 else { throw SystemError("pthread_sigmask", code: code) }
+        SignalSource.block(signals)
+        var set = SignalSource.set(of: signals)
         _ = signal(SIGPIPE, SIG_IGN)
         let number = unsafe signalfd(-1, &set, Int32(SFD_NONBLOCK) | Int32(SFD_CLOEXEC))
         guard number >= 0 else { throw SystemError("signalfd", code: errno) }
         descriptor = FileDescriptor(owning: number)
+    }
+
+    /// Keeps these signals pending until a source reads them.
+    package static func block(_ signals: [Int32]) {
+        var set = Self.set(of: signals)
+        // It fails only for an invalid first argument.
+        _ = unsafe pthread_sigmask(SIG_BLOCK, &set, nil)
+    }
+
+    private static func set(of signals: [Int32]) -> sigset_t {
+        var set = sigset_t()
+        unsafe sigemptyset(&set)
+        for number in signals { unsafe sigaddset(&set, number) }
+        return set
     }
 
     /// The next signal that came, if any.

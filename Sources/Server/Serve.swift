@@ -11,6 +11,8 @@ private import Verification
 /// - Returns: the process's exit status: 0 after an orderly stop, 1 if the node could not go on,
 ///   2 for a bad configuration.
 package func serve(configurationAt path: String, joins: Bool = false) -> Int32 {
+    // A renewal hook may send it at any time, and by default it ends the process.
+    SignalSource.block([SignalSource.hangUp])
     guard HMACKey.passesSelfTest() else {
         writeToStandardError(
             "OpenSSL failed the HMAC self-test, so correct codes would be rejected; upgrade libcrypto\n"
@@ -30,7 +32,8 @@ package func serve(configurationAt path: String, joins: Bool = false) -> Int32 {
         tls = try NodeTLS(configuration)
     } catch {
         writeToStandardError("\(error)\n")
-        return 2
+        // The clock may be behind at boot, and systemd does not retry status 2.
+        return error.isTemporary ? 1 : 2
     }
     let settings = configuration.log
     let lines: LineThread

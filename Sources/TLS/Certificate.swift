@@ -11,14 +11,32 @@ internal import CLibSSL
     package static func all(inPEM bytes: [UInt8]) throws(TLSError) -> [Certificate] {
         let buffer = MemoryBuffer(bytes)
         var found: [Certificate] = []
-        while let pointer = unsafe PEM_read_bio_X509(buffer.pointer, nil, noPassword, nil) {
+        while let pointer = unsafe PEM_read_bio_X509_AUX(buffer.pointer, nil, noPassword, nil) {
             found.append(unsafe Certificate(owning: pointer))
         }
         let isAtEnd = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE
         try require(isAtEnd, "has a broken certificate")
         ERR_clear_error()
         guard !found.isEmpty else { throw TLSError("has no certificate in PEM format") }
+        let blocks = certificateBlocks(in: bytes)
+        guard found.count >= blocks else {
+            throw TLSError(
+                "has \(blocks) certificate blocks, but only \(found.count) can be read; "
+                    + "convert PKCS #7 to PEM certificates, and remove any text before -----BEGIN"
+            )
+        }
         return found
+    }
+
+    /// OpenSSL silently skips a block that is indented or of another type.
+    private static func certificateBlocks(in bytes: [UInt8]) -> Int {
+        let labels = ["CERTIFICATE-", "X509 CERTIFICATE-", "TRUSTED CERTIFICATE-", "PKCS", "CMS-"]
+        let lines = bytes.split(separator: UInt8(ascii: "\n"))
+        return lines.count { line in
+            guard line.first != UInt8(ascii: "#"), let begin = line.firstRange(of: "--BEGIN ".utf8)
+            else { return false }
+            return labels.contains { line[begin.upperBound...].starts(with: $0.utf8) }
+        }
     }
 
     package var pem: String { unsafe MemoryBuffer.text { unsafe PEM_write_bio_X509($0, pointer) } }
@@ -38,6 +56,15 @@ internal import CLibSSL
             return text.prefix { $0 != 0 }.map { UInt8($0) }
         }
         return (names(GEN_DNS) + addresses).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// Why this certificate has none of the `expected` URIs or hosts; nil if it has one.
+    ///
+    /// A wildcard never matches, because it would let one node speak for all.
+    package func mismatch(with expected: [String]) -> String? {
+        let own = uris + hosts.map { $0.lowercased() }
+        guard !own.contains(where: expected.contains) else { return nil }
+        return "is for \(own.first ?? "no node"), not \(expected.joined(separator: " or "))"
     }
 
     private func names(_ type: Int32) -> [[UInt8]] {
@@ -66,6 +93,11 @@ internal import CLibSSL
     package func belongs(to key: PrivateKey) -> Bool {
         defer { ERR_clear_error() }
         return unsafe X509_check_private_key(pointer, key.pointer) == 1
+    }
+
+    fileprivate func isIssuer(of other: Certificate) -> Bool {
+        defer { ERR_clear_error() }
+        return unsafe X509_check_issued(pointer, other.pointer) == X509_V_OK
     }
 
     private func seconds(_ time: UnsafePointer<ASN1_TIME>?) -> Int {
@@ -117,11 +149,19 @@ package struct TLSIdentity: Sendable {
     package let intermediates: [Certificate]
     package let key: PrivateKey
 
-    /// - Returns: nil unless the key belongs to the first certificate.
+    /// Takes the chain in any order.
+    ///
+    /// - Returns: nil unless the key belongs to one of the certificates.
     package init?(chain: [Certificate], key: PrivateKey) {
-        guard let first = chain.first, first.belongs(to: key) else { return nil }
-        certificate = first
-        intermediates = Array(chain.dropFirst())
+        guard let own = chain.firstIndex(where: { $0.belongs(to: key) }) else { return nil }
+        var rest = chain
+        var ordered = [rest.remove(at: own)]
+        // TLS 1.2 requires each certificate to certify the one before it.
+        while let next = rest.firstIndex(where: { $0.isIssuer(of: ordered[ordered.count - 1]) }) {
+            ordered.append(rest.remove(at: next))
+        }
+        certificate = ordered[0]
+        intermediates = ordered.dropFirst() + rest
         self.key = key
     }
 }

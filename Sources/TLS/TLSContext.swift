@@ -13,10 +13,8 @@ internal import CLibSSL
         }
         unsafe self.pointer = pointer
         unsafe SSL_CTX_set_options(pointer, clibssl_options)
-        unsafe SSL_CTX_set_security_level(pointer, 2)
-        control(SSL_CTRL_SET_MIN_PROTO_VERSION, minimumVersion)
         control(SSL_CTRL_SET_SESS_CACHE_MODE, SSL_SESS_CACHE_OFF)
-        try require(unsafe SSL_CTX_set_cipher_list(pointer, Self.ciphers) == 1, "cannot set up TLS")
+        try tightenPolicy(minimumVersion: minimumVersion)
     }
 
     deinit { unsafe SSL_CTX_free(pointer) }
@@ -44,10 +42,15 @@ internal import CLibSSL
         try TLSContext(minimumVersion: TLS1_2_VERSION)
     }
 
-    /// For both ends of mutual TLS 1.3; fails if the other end would refuse `identity`.
-    package static func mutual(_ identity: TLSIdentity, trusting authorities: [Certificate])
-        throws(TLSError) -> TLSContext
-    {
+    /// The ends of a connection that a certificate serves.
+    package enum End: CaseIterable, Sendable { case server, client }
+
+    /// For mutual TLS 1.3; fails if the other end would refuse `identity` at one of `ends`.
+    package static func mutual(
+        _ identity: TLSIdentity,
+        trusting authorities: [Certificate],
+        for ends: [End] = End.allCases
+    ) throws(TLSError) -> TLSContext {
         let context = try TLSContext(minimumVersion: TLS1_3_VERSION)
         try context.present(identity)
         try context.trust(authorities)
@@ -55,12 +58,17 @@ internal import CLibSSL
         unsafe SSL_CTX_set_num_tickets(context.pointer, 0)
         context.control(SSL_CTRL_SET_MAX_CERT_LIST, 32 * 1024)
         let chain = unsafe clibssl_own_chain(context.pointer)
-        for purpose in [X509_PURPOSE_SSL_SERVER, X509_PURPOSE_SSL_CLIENT] {
+        for end in ends {
+            let purpose = end == .server ? X509_PURPOSE_SSL_SERVER : X509_PURPOSE_SSL_CLIENT
             let own = unsafe identity.certificate.pointer
             let code = unsafe clibssl_verify(context.pointer, own, chain, purpose, 0)
             ERR_clear_error()
             guard code == X509_V_OK else {
-                throw TLSError("is not accepted by the CA: \(TLSError.verification(Int(code)))")
+                let role = code == X509_V_ERR_INVALID_PURPOSE ? " as a \(end) certificate" : ""
+                throw TLSError(
+                    "is not accepted by the CA\(role): \(TLSError.verification(Int(code)))",
+                    isTemporary: code == X509_V_ERR_CERT_NOT_YET_VALID
+                )
             }
         }
         return context
@@ -92,6 +100,30 @@ internal import CLibSSL
                 "cannot trust the CA"
             )
         }
+    }
+
+    /// A new context has the system's policy; this keeps only what both policies allow.
+    private func tightenPolicy(minimumVersion: Int32) throws(TLSError) {
+        let failure = "cannot set up TLS"
+        unsafe SSL_CTX_set_security_level(pointer, max(2, SSL_CTX_get_security_level(pointer)))
+        let system = legacyCiphers
+        try require(unsafe SSL_CTX_set_cipher_list(pointer, Self.ciphers) == 1, failure)
+        let common = legacyCiphers.filter(system.contains).joined(separator: ":")
+        try require(unsafe common.isEmpty || SSL_CTX_set_cipher_list(pointer, common) == 1, failure)
+        let systemMinimum = unsafe SSL_CTX_ctrl(pointer, SSL_CTRL_GET_MIN_PROTO_VERSION, 0, nil)
+        control(
+            SSL_CTRL_SET_MIN_PROTO_VERSION,
+            max(Int32(systemMinimum), common.isEmpty ? TLS1_3_VERSION : minimumVersion)
+        )
+    }
+
+    /// The enabled cipher suites of the versions before TLS 1.3.
+    private var legacyCiphers: [String] {
+        var names: [String] = []
+        while let name = unsafe clibssl_cipher_name(pointer, Int32(names.count)) {
+            names.append(unsafe String(cString: name))
+        }
+        return names.filter { !$0.hasPrefix("TLS_") }
     }
 
     private func control(_ command: Int32, _ value: Int32) {

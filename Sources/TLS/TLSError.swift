@@ -3,8 +3,13 @@ internal import CLibSSL
 /// Why a certificate, a key or a handshake was refused.
 package struct TLSError: Error, Hashable, Sendable, CustomStringConvertible {
     package var description: String
+    /// Whether a certificate is not valid yet, so that time or a corrected clock ends the error.
+    package var isTemporary: Bool
 
-    package init(_ description: String) { self.description = description }
+    package init(_ description: String, isTemporary: Bool = false) {
+        self.description = description
+        self.isTemporary = isTemporary
+    }
 
     /// OpenSSL's reason for the call that has just failed; clears this thread's error queue.
     static func takeReason() -> String {

@@ -6,8 +6,10 @@ internal import CLibSSL
         case server
         /// The server's certificate must name this host or IP address.
         case client(host: String)
-        /// The server's certificate must have this URI among its names.
-        case peer(uri: String)
+        /// The server's certificate must have one of these URIs or hosts among its names.
+        case peer(names: [String])
+
+        package static func peer(uri: String) -> Role { .peer(names: [uri]) }
     }
 
     /// A record that began in earlier input can make the plaintext this much longer than the input.
@@ -46,9 +48,17 @@ internal import CLibSSL
     deinit { unsafe SSL_free(pointer) }
 
     /// The URIs that the other end's verified certificate names.
-    package var remoteURIs: [String] {
-        guard let certificate = unsafe SSL_get1_peer_certificate(pointer) else { return [] }
-        return unsafe Certificate(owning: certificate).uris
+    package var remoteURIs: [String] { remoteCertificate?.uris ?? [] }
+
+    /// Why the other end's verified certificate has none of these names; nil if it has one.
+    package func mismatch(with names: [String]) -> String? {
+        guard let remoteCertificate else { return "there is no certificate" }
+        return remoteCertificate.mismatch(with: names).map { "the certificate \($0)" }
+    }
+
+    private var remoteCertificate: Certificate? {
+        guard let certificate = unsafe SSL_get1_peer_certificate(pointer) else { return nil }
+        return unsafe Certificate(owning: certificate)
     }
 
     /// Whether a newer context trusts the issuer of the other end's certificate.
@@ -60,7 +70,7 @@ internal import CLibSSL
             context.pointer,
             certificate,
             SSL_get_peer_cert_chain(pointer),
-            X509_PURPOSE_ANY,
+            SSL_is_server(pointer) == 1 ? X509_PURPOSE_SSL_CLIENT : X509_PURPOSE_SSL_SERVER,
             UInt(X509_V_FLAG_NO_CHECK_TIME)
         ) == X509_V_OK
     }
@@ -117,6 +127,11 @@ internal import CLibSSL
     private func expect(host: String) {
         let name = host.hasSuffix(".") ? String(host.dropLast()) : host
         if unsafe X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(pointer), name) == 1 { return }
+        // Only subject alternative names count, and only whole-label wildcards (RFC 9110, section 4.3.4).
+        unsafe SSL_set_hostflags(
+            pointer,
+            UInt32(X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS)
+        )
         var text = Array(name.utf8CString)
         let isSet =
             unsafe !name.isEmpty && SSL_set1_host(pointer, name) == 1
@@ -134,9 +149,7 @@ internal import CLibSSL
         ERR_clear_error()
         let result = unsafe SSL_do_handshake(pointer)
         guard result == 1 else { return check(result) }
-        if case .peer(let uri) = role, !remoteURIs.contains(uri) {
-            return fail("the certificate is for \(remoteURIs.first ?? "no node"), not \(uri)")
-        }
+        if case .peer(let names) = role, let reason = mismatch(with: names) { return fail(reason) }
         isEstablished = true
     }
 

@@ -1,3 +1,5 @@
+import Server
+
 /// A command's options and operands, checked against what it declares.
 package struct Arguments: Sendable {
     let command: String
@@ -52,6 +54,10 @@ package struct Arguments: Sendable {
         }
         guard values[name] == nil || option.isRepeatable else {
             throw failure("\(name) is given twice")
+        }
+        let places = ["DIR", "DIR2", "FILE", "PATH", "URL", "ORIGIN"]
+        if places.contains(option.value ?? ""), Placeholder.isIn(value) {
+            throw failure("\(name) looks like an unexpanded placeholder; write the value itself")
         }
         values[name, default: []].append(value)
     }

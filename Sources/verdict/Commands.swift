@@ -6,7 +6,8 @@ package enum Commands {
     /// The place where a command is made known.
     package static let all: [Command] =
         [
-            ServeCommand.command, CheckConfigCommand.command, StatusCommand.command,
+            ServeCommand.command, CheckConfigCommand.command, ReloadCommand.command,
+            StatusCommand.command,
             BenchCommand.command, SimulateCommand.command, ExploreCommand.command,
             ChaosCommand.command,
             RegionCommand.command, InspectCommand.command, BackupCommand.command,

@@ -131,8 +131,9 @@ struct LocalCluster {
             guard let settings = try? NodeConfiguration.load(configuration(of: node)),
                 settings.tls.peer?.keyPair.certificate == path
             else { continue }
-            let uri = TLSSettings.uri(cluster: settings.cluster, node: settings.node)
-            if (try? PEMFiles.certificates(path))?[0].uris.contains(uri) == true { continue }
+            let names = settings.tls.names(of: settings.node, in: settings.cluster)
+            let chain = (try? PEMFiles.certificates(path)) ?? []
+            if chain.contains(where: { $0.mismatch(with: names) == nil }) { continue }
             if !ClusterFile.access("\(directory)/ca.pem") {
                 try ClusterAuthority(creatingFor: settings.cluster).files(in: directory).create()
             }

@@ -69,6 +69,27 @@ final class InitTests {
         #expect(Commands.run(["check-config", "\(directory)/node-1/verdict.json5"]) == .done)
     }
 
+    @Test("a name that is no host goes into the URI's path", arguments: ["a:eu", "a..b", "a."])
+    func uri(name: String) throws {
+        func uris() throws -> [String] {
+            try PEMFiles.certificates("\(directory)/node-1/node.pem")[0].uris
+        }
+        #expect(run("init", ["--cluster", name] + nodes) == .done)
+        #expect(try uris() == ["verdict:///\(name)/node/1"])
+        #expect(Commands.run(["check-config", "\(directory)/node-1/verdict.json5"]) == .done)
+
+        // A renewal keeps the spelling that older releases need.
+        let old = "verdict://\(name)/node/1"
+        let ca = try PEMFiles.identity(
+            certificate: "\(directory)/ca.pem",
+            key: "\(directory)/ca.key"
+        )
+        try Data(ca.issue("node", names: [.uri(old)], days: 1).certificate.pem.utf8)
+            .write(to: URL(filePath: "\(directory)/node-1/node.pem"))
+        #expect(run("certificate issue", ["--node", "1"]) == .done)
+        #expect(try uris() == [old])
+    }
+
     @Test(
         "bad arguments write nothing",
         arguments: [
@@ -77,6 +98,7 @@ final class InitTests {
             ["--node", "us=a", "--node", "eu=A"],
             ["--node", "us=a", "--peer-port", "8443"],
             ["--node", "us=a", "--allow-target", "bank"],
+            ["--node", "us=a", "--allow-target", "https://bank.example/$STAGE/"],
         ]
     )
     func badArguments(words: [String]) {

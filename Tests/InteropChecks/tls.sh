@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Checks protocol versions and ciphers with openssl s_client, and the notifications that systemd waits for.
+# Checks TLS with openssl's client and certificates, and what systemd needs: notifications and a reload's result.
 # shellcheck source=Tests/InteropChecks/common.bash
 source "$(dirname "${BASH_SOURCE[0]}")/common.bash"
 need openssl python3
 
+unit=$PWD/cluster/packaging/verdict.service
 work=$(mktemp -d)
 trap 'jobs -pr | xargs -r kill -KILL; rm -rf "$work"' EXIT
 port=$(PYTHONPATH=Tests/InteropChecks/lib python3 -c 'import cluster; print(cluster.free_base_port())')
@@ -45,3 +46,57 @@ handshake no "$peer" -tls1_3
 kill -TERM "$node"
 notified STOPPING=1
 wait "$node"
+
+start() {
+    "$VERDICT_BINARY" serve --config "node-$1.json5" &
+    node=$!
+}
+eventually() {
+    for _ in {1..600}; do if "$@" >/dev/null 2>&1; then return; else sleep 0.1; fi; done
+    return 1
+}
+# with_policy SETTING: starts the node under this system-wide TLS policy.
+with_policy() {
+    printf 'openssl_conf = a\n[a]\nssl_conf = b\n[b]\nsystem_default = c\n[c]\n%s\n' "$1" >policy.cnf
+    OPENSSL_CONF=$work/policy.cnf start 1
+    eventually handshake yes "$https" -tls1_3
+}
+stop() { kill -TERM "$node" && wait "$node"; }
+
+echo "== The system's policy is only ever tightened"
+for policy in 'MinProtocol = TLSv1.3' 'CipherString = ECDHE-ECDSA-AES128-SHA'; do
+    with_policy "$policy"
+    handshake no "$https" -tls1_2
+    stop
+done
+with_policy 'CipherString = AES256'
+handshake yes "$https" -tls1_2 -cipher ECDHE-ECDSA-AES256-GCM-SHA384
+handshake no "$https" -tls1_2 -cipher ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-ECDSA-AES256-SHA
+stop
+# Level 4 is beyond the node's P-256 key.
+sed -i 's/AES256/DEFAULT:@SECLEVEL=4/' policy.cnf
+{ OPENSSL_CONF=$work/policy.cnf "$VERDICT_BINARY" check-config node-1.json5 2>&1 || true; } | grep 'too small'
+
+echo "== A company's CA that issues DNS names, each certificate for one purpose"
+"$VERDICT_BINARY" local init --nodes 2 --dir company --base-port "$port"
+cd company
+for number in 1 2; do
+    for purpose in server client; do
+        openssl req -x509 -CA ca.pem -CAkey ca.key -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 90 \
+            -subj "/CN=$purpose" -addext basicConstraints=CA:FALSE -addext "extendedKeyUsage=${purpose}Auth" \
+            -addext "subjectAltName=DNS:n$number.example" -keyout "$purpose-$number.key" -out "$purpose-$number.pem"
+    done
+    sed -i -E "s/node-$number\.(pem|key)/server-$number.\1/g
+        s/peer_tls: \{/& names: { '1': 'n1.example', '2': 'n2.example' },/" "node-$number.json5"
+    { "$VERDICT_BINARY" check-config "node-$number.json5" 2>&1 || true; } | grep 'as a client certificate'
+    sed -i "s/peer_tls: {/& client_certificate: 'client-$number.pem', client_key: 'client-$number.key',/" \
+        "node-$number.json5"
+    start "$number"
+done
+eventually "$VERDICT_BINARY" status --cluster cluster.json
+
+echo "== The unit's reload command reports the node's answer"
+read -ra reload < <(sed -n "s|^ExecReload=/usr/bin/verdict ||; T; s/.MAINPID/$node/p" "$unit")
+"$VERDICT_BINARY" "${reload[@]}"
+sed -i -E "s/digest_key: \"[^\"]+/digest_key: \"$(openssl rand -hex 32)/" secrets.json5
+if "$VERDICT_BINARY" "${reload[@]}"; then exit 1; fi

@@ -92,6 +92,40 @@ struct SessionTests {
         #expect(client.isEstablished == (fault == nil))
     }
 
+    @Test("a host name counts only as an alternative name, and a wildcard only as a whole label")
+    func commonName() throws {
+        for name in [TLSIdentity.Name.uri("n:1"), .dns("ho*.bank.example")] {
+            let client = connect(
+                try .client(trusting: [authority.certificate]),
+                as: .client(host: "hook.bank.example"),
+                to: try .server(authority.issue("hook.bank.example", names: [name], days: 1))
+            ).client
+            #expect(client.failure?.description == "TLS: bad certificate: hostname mismatch")
+        }
+    }
+
+    @Test("a chain is read in any order")
+    func chainOrder() throws {
+        let own = try authority.issue("node", names: [.uri("n:1")], days: 1)
+        let chain = [foreign, authority, own].map(\.certificate)
+        let identity = try #require(TLSIdentity(chain: chain, key: own.key))
+        #expect(identity.certificate === own.certificate)
+        #expect(identity.intermediates.map(\.pem) == [chain[1].pem, chain[0].pem])
+    }
+
+    @Test("every certificate in a file is read or reported")
+    func skippedBlocks() throws {
+        func count(after second: String) throws -> Int {
+            try Certificate.all(inPEM: Array((authority.certificate.pem + second).utf8)).count
+        }
+        let pem = foreign.certificate.pem
+        #expect(try count(after: pem.replacing(" CERT", with: " TRUSTED CERT")) == 2)
+        #expect(try count(after: "# " + pem.replacing("\n", with: "\n# ")) == 1)
+        for skipped in ["  " + pem, pem.replacing("CERTIFICATE", with: "PKCS7")] {
+            #expect(throws: TLSError.self) { try count(after: skipped) }
+        }
+    }
+
     @Test("a session loses its trust when its authority is removed")
     func removedAuthority() throws {
         let both = try node("n:2", by: foreign)

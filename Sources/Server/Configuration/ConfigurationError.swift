@@ -26,6 +26,8 @@ package struct ConfigurationError: Error, Sendable, CustomStringConvertible {
         }
     }
     package var findings: [Finding]
+    /// Whether the same files may be good later, so that another start is worthwhile.
+    var isTemporary = false
 
     package init(_ findings: [Finding]) {
         invariant(!findings.isEmpty, "a configuration error without a finding")

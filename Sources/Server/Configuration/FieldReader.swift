@@ -51,6 +51,28 @@ final class ConfigurationDocument {
     func shown(_ path: FieldPath) -> FieldPath { isSecret ? path.redactingSecrets : path }
     func line(of path: FieldPath) -> Int { map.line(of: path) }
     var hasFindings: Bool { !findings.isEmpty }
+    func hasFinding(at path: FieldPath) -> Bool { findings.contains { $0.field == shown(path) } }
+
+    /// Every string in the file, with the names of the members that lead to it.
+    var strings: [(path: FieldPath, names: [String], text: String)] {
+        var found: [(path: FieldPath, names: [String], text: String)] = []
+        func visit(_ node: JSONNode, _ path: FieldPath, _ names: [String]) {
+            switch node {
+            case .string(let text): found.append((path, names, text))
+            case .array(let items):
+                for (at, item) in items.enumerated() {
+                    visit(item.value, path.appending(at), names)
+                }
+            case .object(let members):
+                for item in members {
+                    visit(item.value, path.appending(item.name), names + [item.name])
+                }
+            default: break
+            }
+        }
+        visit(root, .root, [])
+        return found
+    }
 
     /// Throws what was found, in the order of the file.
     func finish() throws(ConfigurationError) {

@@ -78,7 +78,19 @@ extension NodeConfiguration {
         digest.close()
         fields.close()
 
+        var pemFiles: [String] = []
+        for (path, names, text) in document.strings where !document.hasFinding(at: path) {
+            // A prompt may well say "${amount}".
+            guard names.first != "flows" || names.dropFirst(2).first == "targets" else { continue }
+            if Placeholder.isIn(text) { document.report(path, SecretText.unexpanded) }
+            if let kind = names.last?.split(separator: "_").last,
+                ["ca", "certificate", "key"].contains(kind)
+            {
+                pemFiles.append(file.resolve(text))
+            }
+        }
         try document.finish()
+        self.pemFiles = pemFiles
         warnings = document.warnings
         guard let http, let peerListen else {
             fatalError("an address is missing but was not reported")

@@ -109,6 +109,8 @@ package struct NodeConfiguration: Sendable {
     package var peerListen: SocketAddress
     /// As at start-up; `NodeTLS` has what is in use.
     package var tls: TLSSettings
+    /// The paths in all settings whose name ends in `ca`, `certificate` or `key`.
+    package var pemFiles: [String]
     /// All nodes of the cluster, this one included, sorted by number.
     package var peers: [Peer]
     /// Sorted by name; `default` is among them.
@@ -146,7 +148,7 @@ package struct NodeConfiguration: Sendable {
 
     /// The top-level settings that differ in a newer version of the file and take effect only at a restart.
     func settingsNeedingRestart(in newer: NodeConfiguration) -> [String] {
-        let reloadable = ["peer_tls"] + (scheme == newer.scheme ? ["tls"] : [])
+        let reloadable = ["peer_tls", "secrets"] + (scheme == newer.scheme ? ["tls"] : [])
         return Set(settings.keys).union(newer.settings.keys).subtracting(reloadable)
             .filter { settings[$0] != newer.settings[$0] }.sorted()
     }

@@ -26,7 +26,10 @@ package enum PEMFiles {
         return try blaming(certificate) { () throws(TLSError) in
             guard now < until else { throw TLSError("expired at \(time(until)); renew it") }
             guard from <= now else {
-                throw TLSError("is not valid before \(time(from)); check this host's clock")
+                throw TLSError(
+                    "is not valid before \(time(from)); check this host's clock",
+                    isTemporary: true
+                )
             }
             return identity
         }
@@ -46,7 +49,9 @@ package enum PEMFiles {
         do {
             return try body()
         } catch {
-            throw ConfigurationError([.init(file: path, problem: error.description)])
+            var blamed = ConfigurationError([.init(file: path, problem: error.description)])
+            blamed.isTemporary = error.isTemporary
+            throw blamed
         }
     }
 }

@@ -1,104 +1,111 @@
+import HTTP
 import Providers
+import Reactor
 import Replica
 
-/// `SIGHUP`: the secrets and the certificates are each replaced whole or not at all.
+/// Replaces secrets and certificates while the node runs.
 extension NodeLoop {
+    /// `SIGHUP`: everything is replaced, or nothing.
     func reload() {
-        let newer = rereadConfiguration()
-        var settings = tls.settings
-        if let newer {
-            settings.peer = newer.tls.peer
-            if newer.scheme == configuration.scheme { settings.http = newer.tls.http }
-        }
-        let results = [
-            newer != nil, reloadCertificates(settings), reloadWebhookTrust(), reloadSecrets(),
-        ]
-        metrics.history.lastReloadSucceeded = !results.contains(false)
-        for warning in (newer ?? configuration).warnings(with: secrets) + tls.warnings {
-            log.warning("node", "check the configuration", ["finding": .text(warning)])
-        }
-    }
-
-    private func rereadConfiguration() -> NodeConfiguration? {
+        let sender = ReloadChannel.toSender()
+        var failure: StaticString =
+            "the configuration file is invalid; the node goes on, but would not restart"
         do throws(ConfigurationError) {
             let newer = try NodeConfiguration.load(configuration.source)
-            let names = configuration.settingsNeedingRestart(in: newer)
-            if !names.isEmpty {
-                log.warning(
-                    "node",
-                    "the configuration has changed, but these settings need a restart",
-                    ["settings": .text(names.joined(separator: ", "))]
-                )
-            }
-            return newer
+            failure = "secrets not reloaded; the old ones stay in use"
+            let fresh = try secrets.reloaded(for: newer, running: configuration)
+            failure = "certificates not reloaded; the old ones stay in use"
+            // Last of the steps that can fail, because it takes effect at once.
+            let kept = try reloadCertificates(for: newer)
+            use(fresh)
+            metrics.history.lastReloadSucceeded = true
+            let warnings = warn(about: newer, kept: kept)
+            sender?.report(succeeded: true, warnings.joined(separator: "\n"))
         } catch {
-            log.error(
-                "node",
-                "the configuration file is invalid; the node goes on, but would not restart",
-                ["error": .text("\(error)")]
-            )
-            return nil
+            log.error("node", failure, ["error": .text("\(error)"), "changed": .text("nothing")])
+            metrics.history.lastReloadSucceeded = false
+            sender?.report(succeeded: false, "\(error)")
         }
     }
 
-    private func reloadCertificates(_ settings: TLSSettings) -> Bool {
-        guard settings != TLSSettings() || tls.settings != settings else { return true }
-        do throws(ConfigurationError) {
-            try tls.load(settings)
-            peers.applyTLSSettings()
-            log.info(
-                "node",
-                "certificates reloaded",
-                ["peer_tls": .text(settings.peer?.mode.rawValue ?? "off")]
-            )
-            return true
-        } catch {
+    /// Takes renewed certificates without a signal; the other files may be half edited, so they wait for one.
+    func reloadChangedCertificates() {
+        guard tls.watch.isDue(at: now) else { return }
+        var errors: [ConfigurationError] = []
+        do { try tls.webhooks.load() } catch { errors.append(error) }
+        do { use(try tls.read(tls.settings)) } catch { errors.append(error) }
+        tls.watch.hasFailed = !errors.isEmpty
+        for error in errors {
             log.error(
                 "node",
                 "certificates not reloaded; the old ones stay in use",
                 ["error": .text("\(error)")]
             )
-            return false
         }
     }
 
-    private func reloadWebhookTrust() -> Bool {
+    /// - Returns: the faults of files that do not refuse the reload, and whose old contents stay in use.
+    private func reloadCertificates(for newer: NodeConfiguration) throws(ConfigurationError)
+        -> [ConfigurationError.Finding]
+    {
+        let watch = FileWatch(configuration.pemFiles + newer.pemFiles)
+        let hasNewWebhooks = configuration.settingsNeedingRestart(in: newer).contains("webhooks")
+        if hasNewWebhooks { _ = try WebhookTrust(newer.webhooks) }
+        var kept: [ConfigurationError.Finding] = []
         do throws(ConfigurationError) {
-            try tls.webhooks.load()
-            return true
-        } catch {
-            log.error(
-                "webhook",
-                "ca files not reloaded; the old ones stay in use",
-                ["error": .text("\(error)")]
-            )
-            return false
-        }
-    }
-
-    private func reloadSecrets() -> Bool {
-        do throws(ConfigurationError) {
-            let fresh = try Secrets.load(for: configuration)
-            guard fresh.digestKey.bytes == secrets.digestKey.bytes else {
-                log.error(
-                    "node",
-                    "secrets not reloaded: digest_key differs, so no open attempt's code would match; restore the old key"
-                )
-                return false
+            let credentials = try tls.read(newer.tls)
+            do throws(ConfigurationError) {
+                try tls.webhooks.load()
+            } catch {
+                // A removed webhook runs until the restart, but its files may be gone.
+                guard hasNewWebhooks else { throw error }
+                kept = error.findings
             }
-            secrets = fresh
-            authorizer = Authorizer(fresh)
-            signer = ProofSigner(issuer: configuration.cluster, seeds: fresh.signingKeys)
-            replica.useEvidenceKeys(fresh.evidence.keys(for: configuration))
-            log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
-            return true
+            tls.watch = watch
+            use(credentials)
         } catch {
-            log.error(
-                "node",
-                "secrets not reloaded; the old ones stay in use",
-                ["error": .text("\(error)")]
-            )
-            return false
+            // A certificate that has expired in use must not delay revoking a token.
+            guard newer.tls == tls.settings, tls.watch.isInUse else { throw error }
+            kept = error.findings
         }
+        return kept
+    }
+
+    private func use(_ credentials: NodeTLS.Credentials) {
+        let before = tls.settings
+        tls.use(credentials)
+        guard before != TLSSettings() || tls.settings != before else { return }
+        peers.applyTLSSettings()
+        log.info(
+            "node",
+            "certificates reloaded",
+            ["peer_tls": .text(tls.settings.peer?.mode.rawValue ?? "off")]
+        )
+    }
+
+    private func use(_ fresh: Secrets) {
+        secrets = fresh
+        authorizer = Authorizer(fresh)
+        signer = ProofSigner(issuer: configuration.cluster, seeds: fresh.signingKeys)
+        replica.useEvidenceKeys(fresh.evidence.keys(for: configuration))
+        log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
+    }
+
+    /// Logs and returns what the operator still has to do.
+    private func warn(about newer: NodeConfiguration, kept: [ConfigurationError.Finding])
+        -> [String]
+    {
+        let warnings =
+            newer.warnings(with: secrets) + tls.warnings
+            + kept.map { "certificates not reloaded: \($0)" }
+        for warning in warnings {
+            log.warning("node", "check the configuration", ["finding": .text(warning)])
+        }
+        let names = configuration.settingsNeedingRestart(in: newer).joined(separator: ", ")
+        guard !names.isEmpty else { return warnings }
+        let message: StaticString =
+            "the configuration has changed, but these settings need a restart"
+        log.warning("node", message, ["settings": .text(names)])
+        return warnings + ["\(message): \(names)"]
     }
 }

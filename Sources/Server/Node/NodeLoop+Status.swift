@@ -263,7 +263,7 @@ extension NodeLoop {
         gauges.clientExpiries = secrets.clients.compactMap { client in
             client.expiresAt.map { (client.name, $0.milliseconds / 1000) }
         }
-        gauges.lastReloadSucceeded = metrics.history.lastReloadSucceeded
+        gauges.lastReloadSucceeded = metrics.history.lastReloadSucceeded && !tls.watch.hasFailed
         gauges.peers = peers.gauges.map { link in
             var link = link
             let state = replica.peerStates.first { $0.node.number == link.node }

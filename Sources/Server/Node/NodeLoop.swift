@@ -337,6 +337,7 @@ final class NodeLoop {
     private func sweep() {
         nextSweepAt = now.advanced(by: .milliseconds(250))
         quorumLog.observe(canCommit: replica.canCommit, at: now, log: log)
+        reloadChangedCertificates()
         // A node that accepts no connections is of no use.
         if !http.tick(serve) || !peers.tick() { end(.failed) }
     }

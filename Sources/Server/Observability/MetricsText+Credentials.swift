@@ -23,7 +23,7 @@ extension Metrics {
         text.gauge(
             "verdict_last_reload_successful",
             gauges.lastReloadSucceeded ? 1 : 0,
-            "0 if the last SIGHUP left old secrets or certificates in use."
+            "0 if the last reload left old secrets or certificates in use."
         )
     }
 }

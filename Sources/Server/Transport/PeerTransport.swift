@@ -193,10 +193,14 @@ final class PeerTransport {
         let reason = "peer_tls has changed"
         for link in links {
             guard let stream = link.stream else { continue }
-            if !tls.stillAllows(stream.tls, isOutbound: true) { fail(link, reason) }
+            if !tls.stillAllows(stream.tls, with: link.peer, isOutbound: true) {
+                fail(link, reason)
+            }
         }
         for case let connection? in inbound
-        where connection.hasBegun && !tls.stillAllows(connection.stream.tls, isOutbound: false) {
+        where connection.hasBegun
+            && !tls.stillAllows(connection.stream.tls, with: connection.peer, isOutbound: false)
+        {
             close(connection, reason)
         }
     }

@@ -1,3 +1,4 @@
+import Raft
 import Server
 import TLS
 
@@ -78,15 +79,26 @@ enum CertificateCommands {
         // In a cluster on this machine, node-N is the data directory.
         let isLocal = ClusterFile.access(local.configuration(of: node))
         let stem = isLocal ? local.keyPairStem(of: node) : "\(directory)/node-\(node)/node"
-        hosts += ((try? PEMFiles.certificates("\(stem).pem"))?[0].hosts ?? []).compactMap(parseHost)
-        let identity = try authority.issue(node: node, hosts: hosts, days: days)
+        let old = (try? PEMFiles.certificates("\(stem).pem")) ?? []
+        hosts += old.flatMap(\.hosts).compactMap(parseHost)
+        // Nodes of an older release would refuse the other spelling.
+        let id = NodeID(UInt32(node))
+        let legacy = TLSSettings.legacyURI(cluster: authority.cluster, node: id)
+        let kept = old.flatMap(\.uris).first { $0 == legacy }
+        if let kept, kept != TLSSettings.uri(cluster: authority.cluster, node: id) {
+            Terminal.error(
+                "warning: Go clients refuse the name \(kept); once all nodes are upgraded, "
+                    + "delete \(stem).pem and issue it again with each --host"
+            )
+        }
+        let identity = try authority.issue(node: node, hosts: hosts, days: days, uri: kept)
         try identity.files(at: stem).replace()
         let until = min(identity.certificate.validUntil, authority.identity.certificate.validUntil)
         Terminal.print(
             """
             Wrote \(stem).pem and .key for node \(node) of \(authority.cluster), valid until \(PEMFiles.time(until)).
             Hosts: \(identity.certificate.hosts.joined(separator: ", "))
-            Copy both files to the node, then send it SIGHUP (systemctl reload verdict).
+            Copy both files to the node, which notices them within seconds; systemctl reload verdict confirms it.
             """
         )
         return .done

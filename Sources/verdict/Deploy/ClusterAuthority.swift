@@ -43,10 +43,11 @@ struct ClusterAuthority {
     func files(in directory: String) -> [NewFile] { identity.files(at: "\(directory)/ca") }
 
     /// A certificate for both ports of a node; `hosts` are the names and addresses that HTTPS clients use.
-    func issue(node: Int, hosts: [String], days: Int) throws(CommandFailure) -> TLSIdentity {
-        var names = [
-            TLSIdentity.Name.uri(TLSSettings.uri(cluster: cluster, node: NodeID(UInt32(node))))
-        ]
+    func issue(node: Int, hosts: [String], days: Int, uri: String? = nil) throws(CommandFailure)
+        -> TLSIdentity
+    {
+        let uri = uri ?? TLSSettings.uri(cluster: cluster, node: NodeID(UInt32(node)))
+        var names = [TLSIdentity.Name.uri(uri)]
         for host in hosts + [ClusterAuthority.sharedName] {
             let name: TLSIdentity.Name =
                 SocketAddress(host: host, port: 1).isNumeric
