@@ -1,6 +1,9 @@
 import FoundationEssentials
 import Glibc
 import HTTP
+import Providers
+import Server
+import TLS
 import Testing
 
 extension LocalCluster {
@@ -285,7 +288,13 @@ extension ClusterTests {
                     "--http-port", "\(scratch.basePort + 1)", "--peer-port",
                     "\(scratch.basePort + 1001)",
                 ])
-                try scratch.edit(file(1, "verdict.json5")) { $0.replacing("app:", with: "mine:") }
+                try scratch.edit(file(1, "verdict.json5")) {
+                    $0.replacing("app:", with: "mine:").replacing(/\n  public: ("[^"]+")/) {
+                        "\n  public: [\($0.1), 'https://lb.example/v']"
+                    }
+                }
+                let nextCA = try TLSIdentity.authority(organization: "next", days: 90).certificate
+                try scratch.edit(file(1, "ca.pem")) { $0 + nextCA.pem }
                 let first = try run("first", ["serve", "--config", file(1, "verdict.json5")])
                 let at = ["--cluster", directory + "/cluster.json"]
                 try eventually("it leads") { try scratch.command(["status"] + at).status == 0 }
@@ -303,6 +312,10 @@ extension ClusterTests {
                 }
 
                 #expect(try scratch.text(file(2, "verdict.json5")).contains("mine:"))
+                let origins = try NodeConfiguration.load(file(2, "verdict.json5")).publicOrigins
+                #expect(origins.count == 2 && origins[0].text.hasPrefix("https://127.0.0.2:"))
+                #expect(origins.last?.text == "https://lb.example/v")
+                #expect(try scratch.text(file(2, "ca.pem")) == scratch.text(file(1, "ca.pem")))
                 #expect(try scratch.text(file(1, "verdict.json5")).contains("{ node: 2,"))
                 let keys = try [1, 2].map {
                     try scratch.text(file($0, "secrets.json5")).matches(of: /"(\d+)": \["(\w+)"\]/)

@@ -106,26 +106,35 @@ struct NodeFiles {
             )
         }
         let settings = try settings(of: model)
+        let others = list.members.map(\.node).filter { $0 != model }
+        let shared = SharedSettings(
+            model: settings,
+            others: others.compactMap { try? self.settings(of: $0) }
+        )
+        let origin = new.public ?? "\(settings.scheme)://\(http)"
+        let hosts = [http.host] + [SharedSettings.host(of: origin)].compactMap(\.self)
         var authority = try ClusterAuthority(loadingFrom: local.directory)
         authority.cluster = settings.cluster
         let own = isLocal ? local.directory : "\(local.directory)/node-\(new.node)"
         let stem = isLocal ? "node-\(new.node)" : "node"
         var files = try authority.issue(
             node: new.node,
-            hosts: isLocal ? [http.host, "localhost"] : [http.host],
+            hosts: hosts + (isLocal ? ["localhost"] : []) + shared.hosts,
             days: isLocal ? ClusterAuthority.days : ClusterAuthority.nodeDays
         ).files(at: "\(own)/\(stem)")
 
-        func listening(_ address: SocketAddress) -> String {
-            address.isNumeric ? "\(address)" : "0.0.0.0:\(address.port)"
-        }
         var texts = [
-            "region": new.region, "http": listening(http), "peer": listening(peer),
-            "public": new.public ?? "\(settings.scheme)://\(http)",
+            "region": new.region,
+            "http": SharedSettings.listening(at: http, like: settings.http),
+            "peer": SharedSettings.listening(at: peer, like: settings.peerListen),
         ]
-        for section in ["tls", "peer_tls"] {
-            texts["\(section).certificate"] = "\(stem).pem"
-            texts["\(section).key"] = "\(stem).key"
+        var replaced = [
+            "peer_tls.": settings.tls.peer?.keyPair,
+            "peer_tls.client_": settings.tls.peer?.clientKeyPair,
+        ]
+        if !shared.sharesHTTPSCertificate(with: hosts) { replaced["tls."] = settings.tls.http }
+        for prefix in replaced.keys {
+            (texts["\(prefix)certificate"], texts["\(prefix)key"]) = ("\(stem).pem", "\(stem).key")
         }
         var secrets = try SettingsText(settings.secretsFile, isSecret: true)
         if isLocal {
@@ -134,12 +143,14 @@ struct NodeFiles {
             (texts["secrets"], texts["peer_tls.ca"]) = ("secrets.json5", "ca.pem")
             // Another node's keys would let this one sign in its name.
             try secrets.set("evidence.node_keys", to: "{\n    }")
-            files.append(NewFile(path: "\(own)/ca.pem", text: authority.identity.certificate.pem))
-            let modelDirectory = "\(local.directory)/node-\(model)/"
-            for path in Set(settings.webhooks.compactMap(\.authority))
-            where path.hasPrefix(modelDirectory) {
-                let copy = "\(own)/\(path.trimmingPrefix(modelDirectory))"
-                files.append(try SettingsText(path).file(at: copy))
+            files.append(try trusted(by: settings, and: authority, at: "\(own)/ca.pem"))
+            var needed = settings.pemFiles
+            for path in replaced.values.compactMap(\.self).flatMap({ [$0.certificate, $0.key] }) {
+                // Once only: a webhook may name the same file.
+                if let at = needed.firstIndex(of: path) { needed.remove(at: at) }
+            }
+            files += try copies(of: needed, from: model, to: own).filter { copy in
+                !files.contains { $0.path == copy.path }
             }
         }
         try secrets.addEvidenceKey(for: new.node)
@@ -147,10 +158,48 @@ struct NodeFiles {
 
         var text = try SettingsText(configuration(of: model))
         for (setting, value) in texts { try text.set(setting, to: value.debugDescription) }
+        let origins = shared.origins(with: origin).map(\.debugDescription)
+        try text.set(
+            "public",
+            to: origins.count == 1 ? origins[0] : "[\(origins.joined(separator: ", "))]"
+        )
         try text.set("node", to: "\(new.node)")
         try text.set("peers", to: NodeFiles.seeds(list.members + [new]))
         var file = text.file(at: configuration(of: new.node))
         file.text.replace("// Node \(model) of", with: "// Node \(new.node) of", maxReplacements: 1)
+        do {
+            _ = try NodeConfiguration(reading: .init(path: file.path, bytes: Array(file.text.utf8)))
+        } catch {
+            throw CommandFailure(.no, "nothing was written; the new node would not start: \(error)")
+        }
         try (files + [file]).replace()
+    }
+
+    /// All CAs that the model trusts; there are two while one replaces the other.
+    private func trusted(by model: NodeConfiguration, and own: ClusterAuthority, at path: String)
+        throws(CommandFailure) -> NewFile
+    {
+        let pem = own.identity.certificate.pem
+        guard let source = model.tls.peer?.authority, ClusterFile.access(source) else {
+            return NewFile(path: path, text: pem)
+        }
+        var file = try SettingsText(source).file(at: path)
+        if !file.text.contains(pem) { file.text += "\n" + pem }
+        return file
+    }
+
+    /// Copies of those certificates and keys that lie in the model's directory.
+    private func copies(of paths: [String], from model: Int, to directory: String)
+        throws(CommandFailure) -> [NewFile]
+    {
+        let source = "\(local.directory)/node-\(model)/"
+        let inside = Set(paths).filter { $0.hasPrefix(source) && ClusterFile.access($0) }
+        return try inside.sorted().map { path throws(CommandFailure) in
+            var file = try SettingsText(path).file(
+                at: "\(directory)/\(path.trimmingPrefix(source))"
+            )
+            file.isSecret = file.text.contains("PRIVATE KEY")
+            return file
+        }
     }
 }
