@@ -132,7 +132,13 @@ struct NodeFiles {
             "peer_tls.": settings.tls.peer?.keyPair,
             "peer_tls.client_": settings.tls.peer?.clientKeyPair,
         ]
-        if !shared.sharesHTTPSCertificate(with: hosts) { replaced["tls."] = settings.tls.http }
+        if shared.sharesHTTPSCertificate(with: hosts) {
+            Terminal.error(
+                "Node \(new.node) keeps node \(model)'s tls.certificate; check that it is valid for \(http.host)."
+            )
+        } else {
+            replaced["tls."] = settings.tls.http
+        }
         for prefix in replaced.keys {
             (texts["\(prefix)certificate"], texts["\(prefix)key"]) = ("\(stem).pem", "\(stem).key")
         }

@@ -25,7 +25,8 @@ struct SharedSettings {
         let lists = ([model] + others).map { Self.hosts(in: $0.tls.http) }
         let balancers = sharedOrigins.compactMap(Self.host)
         let shared = Self.repeated(in: lists) + lists[0].filter(balancers.contains)
-        return shared.compactMap(parseHost)
+        // One certificate may list all nodes.
+        return shared.compactMap(parseHost).filter { !model.peers.map(\.http.host).contains($0) }
     }
 
     /// Whether the model's HTTPS certificate is from another CA and may serve the new node too.
