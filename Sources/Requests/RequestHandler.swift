@@ -10,7 +10,7 @@ package struct RequestHandler {
     package enum Operation {
         case open(OpenAttempt, FlowDefinition)
         /// An open that this node would refuse only because its state, such as its feature level, may be behind.
-        case checkLevel
+        case checkLevel(Client = Client())
         /// Includes polls.
         case callback(Callback, Client)
         case attempt(isLocal: Bool)
@@ -120,7 +120,9 @@ package struct RequestHandler {
                 return read(.level, &replica, now)
             }
             return submit(.open(open), definition: flow, &replica, now)
-        case .checkLevel: return read(.level, &replica, now)
+        case .checkLevel(let client):
+            self.client = client
+            return read(.level, &replica, now)
         case .callback(let callback, let client):
             self.client = client
             isNotification = callback.isNotification

@@ -21,6 +21,14 @@ extension NodeLoop {
             note(received, from: provider, exchange)
             return perform(step, exchange)
         }
+        // A node that catches up would read the request by the rules of an old level.
+        if replica.machine.state(of: attempt) == nil, !replica.isFullyUpgraded,
+            exchange.handler?.hasCheckedLevel == false,
+            replica.condition != .healthy || !replica.isWithoutQuorum(at: now)
+        {
+            note(received, from: provider, exchange)
+            return start(.checkLevel(.init(maxHold: provider.traits.maxHold / 2)), exchange)
+        }
         if let level = replica.machine.flow(of: attempt)?.level, level != received.level {
             received = try receive(request, from: provider, level: level, exchange)
         }

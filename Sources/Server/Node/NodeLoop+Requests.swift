@@ -101,13 +101,13 @@ extension NodeLoop {
             return .open(opening.open, opening.flow)
         } catch {
             guard exchange.handler?.hasCheckedLevel == false else { throw error }
-            if error.kind == .upgradeNotFinished, !replica.isFullyUpgraded { return .checkLevel }
+            if error.kind == .upgradeNotFinished, !replica.isFullyUpgraded { return .checkLevel() }
             // Another node, with another configuration, may have opened the attempt just now.
             guard let field = error.field, replica.canCommit,
                 replica.machine.state(of: attempt) == nil,
                 field == "flow" || field == "proof" || field.hasPrefix("targets.")
             else { throw error }
-            return .checkLevel
+            return .checkLevel()
         }
     }
 

@@ -88,8 +88,6 @@ final class ChaosMembers {
         awaitKeys(of: remaining, at: others[0], then: evidence.trust)
         add(number, in: slot)
         awaitKeys(of: remaining + [number], at: slot, then: evidence.trust)
-        // As in the manual, platforms get the node last: until it has the log, it serves at feature level 1.
-        steps.run("ending the diversion") { [load] in load.avoided = nil }
         for other in others {
             // A founder refuses to start with other peers until it has seen a change.
             awaitKeys(of: remaining + [number], at: other) { _ in }
@@ -126,6 +124,7 @@ final class ChaosMembers {
             nodes.kill(node)
             try cluster.replace(slot: slot, by: number)
             node.isLeaving = false
+            load.avoided = nil
             if node.downs == 0 { try nodes.start(node) }
             peer = try openDecoy(to: slot)
         }
