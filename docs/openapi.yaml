@@ -1911,14 +1911,18 @@ components:
               x: { type: string }
     Webhook:
       type: object
-      required: [name, destination, stream, registered, paused, cursor, lag, oldest_undelivered, retries, dead_letters,
-        dead_letter_sequences, skipped, last_error, last_error_at]
+      required: [name, destination, stream, registered, paused, paused_until, cursor, lag, oldest_undelivered, retries,
+        dead_letters, dead_letter_sequences, skipped, last_error, last_error_at]
       properties:
         name: { type: string }
         destination: { type: string, description: The URL without its path and query. }
         stream: { type: string, enum: [outcomes, alerts] }
         registered: { type: boolean, description: False until a leader has the endpoint in its configuration. }
-        paused: { type: boolean }
+        paused: { type: boolean, description: True until resume. }
+        paused_until:
+          type: [string, "null"]
+          format: date-time
+          description: The end of a pause that an overloaded receiver has asked for with Retry-After.
         cursor: { type: integer, description: Every item below this sequence has been tried or left out. }
         lag: { type: integer, description: Items of its stream from the cursor on. }
         oldest_undelivered: { type: [integer, "null"], description: The lowest sequence that awaits a try. }
@@ -1926,7 +1930,7 @@ components:
         dead_letters: { type: integer }
         dead_letter_sequences: { type: array, items: { type: integer } }
         skipped: { type: integer, description: Items that were forgotten before their delivery. }
-        last_error: { type: [string, "null"] }
+        last_error: { type: [string, "null"], description: It names the sending node and its proxy. }
         last_error_at: { type: [string, "null"], format: date-time }
     HandOver:
       type: object

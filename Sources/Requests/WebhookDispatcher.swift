@@ -7,6 +7,7 @@ package import Verification
 /// Delivery is at least once: the cursor never passes an item whose try has not ended. A new leader starts from the
 /// committed state, so it repeats at most `window` items.
 ///
+/// An item's retries follow its own schedule, and `DeliveryPace` adapts the endpoint's rate to the receiver.
 /// Retries are due in log time, so that one leader's wrong clock cannot put them off under the next.
 package struct WebhookDispatcher {
     package struct Delivery: Sendable {
@@ -17,7 +18,18 @@ package struct WebhookDispatcher {
 
     package enum Outcome: Sendable {
         case delivered
-        case failed(reason: String, retryAfterSeconds: UInt64?)
+        case failed(Cause, reason: String, retryAfterSeconds: UInt64? = nil)
+    }
+
+    /// What a failed try says about the endpoint.
+    package enum Cause: Sendable {
+        /// Nothing: the receiver may accept other items.
+        case refused
+        /// It is overloaded or cannot be reached.
+        case overloaded
+        case timedOut
+        /// It wants no more requests.
+        case gone
     }
 
     /// Seconds before each retry; about three days in all.
@@ -25,14 +37,14 @@ package struct WebhookDispatcher {
         5, 300, 1800, 7200, 18_000, 36_000, 50_400, 72_000, 86_400,
     ]
     package static let maxInFlight = 32
-    /// With so many retries pending, only one new item a minute is sent, to notice a recovery.
-    package static let maxRetries = 1000
-    private static let probeMilliseconds: UInt64 = 60_000
+    /// Bounds the replicated state: with so many retries pending, a new item that fails holds the next for a minute.
+    package static let maxRetries = 10_000
+    private static let probeInterval = Duration.seconds(60)
+    /// Tries of one item that are not counted, because the search for the receiver's rate made them fail.
+    private static let maxFreeTries = 3
     /// Items that may be sent beyond the committed cursor.
     private static let window: UInt64 = 4096
     private static let maxRetryAfterSeconds: UInt64 = 86_400
-    /// If the clock advances more than this between a turn and the end of a try, it has jumped.
-    private static let maxTurnMilliseconds: UInt64 = 10_000
 
     /// That of its state, which says what stream it sends.
     package let name: String
@@ -40,6 +52,7 @@ package struct WebhookDispatcher {
     private let states: Set<AttemptState>
     private let schedule: [UInt32]
     private let context: UInt64
+    private let initialPace: DeliveryPace
     private var lastID: UInt64 = 0
     /// Nil unless this node leads.
     private var session: Session?
@@ -50,24 +63,45 @@ package struct WebhookDispatcher {
         var state: WebhookState
         /// The next item that has not been tried.
         var next: UInt64
-        var inFlight: [(id: UInt64, sequence: UInt64, isRetry: Bool)] = []
+        var pace: DeliveryPace
+        var proposed: (at: Instant, cursor: UInt64)
+        /// The last turn, and the log's time then in milliseconds.
+        var clock: (now: Instant, log: UInt64)
+        /// No item from here on was a retry when the session began.
+        let inheritedEnd: UInt64
+        var inFlight: [(id: UInt64, sequence: UInt64, isRetry: Bool, sentAt: Instant)] = []
         /// No retry that is not in flight is due before this.
         var nextRetryAt = WallTime(milliseconds: 0)
-        /// The receiver has asked for a pause.
-        var quietUntil = WallTime(milliseconds: 0)
-        var proposed: (at: Instant, cursor: UInt64)
+        /// Retries and new items take turns, so that neither starves the other at a low rate.
+        var lastWasRetry = false
+        /// The last turn in which an item had to wait for the pace.
+        var heldAt: Instant?
+        /// By sequence, for pending retries.
+        var freeTries: [UInt64: Int] = [:]
+        /// Set while the last first try has failed.
+        var probeAt: Instant?
+        var isGone = false
         var loadAskedAt: Instant?
-        /// In log time.
-        var lastTryAt: UInt64 = 0
-        /// The log's time and this node's at the last turn, in milliseconds.
-        var clocks: (log: UInt64, own: UInt64) = (0, 0)
+
+        var allowance: Int { pace.allowance(inFlight: inFlight.count, at: clock.now) }
     }
 
     /// Record loads are reported under `context`; their completions need no handling.
-    package init(name: String, states: Set<AttemptState>, schedule: [UInt32], context: UInt64) {
+    package init(
+        name: String,
+        states: Set<AttemptState>,
+        schedule: [UInt32],
+        maxInFlight: Int = WebhookDispatcher.maxInFlight,
+        timeoutSeconds: Int = 15,
+        context: UInt64
+    ) {
         (self.name, self.states, self.schedule, self.context) = (name, states, schedule, context)
         stream = FeedStream(ofWebhookState: name)
+        initialPace = DeliveryPace(maxInFlight: maxInFlight, timeoutSeconds: timeoutSeconds)
     }
+
+    /// When the rate lets a waiting item go; a turn is due then.
+    package private(set) var deadline = Instant.distantFuture
 
     /// Call it before each turn of the replica, and a few times a second at least.
     ///
@@ -75,6 +109,7 @@ package struct WebhookDispatcher {
     package mutating func turn(_ replica: inout ReplicaNode, at now: Instant, wall: WallTime)
         -> [Delivery]
     {
+        deadline = .distantFuture
         guard replica.isCurrentLeader, replica.machine.feed.origin != nil,
             let committed = replica.machine.webhook(name)
         else {
@@ -82,29 +117,23 @@ package struct WebhookDispatcher {
             return []
         }
         guard let logTime = replica.logTime(at: now, wall: wall) else { return [] }
-        let term = replica.raft.currentTerm
-        var current =
-            session.take().flatMap {
-                $0.term == term && $0.state.revision == committed.revision ? $0 : nil
-            }
-            ?? Session(
-                term: term,
-                state: committed,
-                next: committed.cursor,
-                proposed: (now, committed.cursor)
-            )
-        current.clocks = (logTime.milliseconds, wall.milliseconds)
         let time = WallTime(milliseconds: logTime.milliseconds)
+        var current = takeSession(in: replica.raft.currentTerm, over: committed, now, time)
+        current.clock = (now, time.milliseconds)
         var deliveries: [Delivery] = []
-        if !committed.isPaused, time.milliseconds >= current.quietUntil.milliseconds {
+        if !committed.isPaused, !current.isGone {
+            let end = min(committed.cursor + Self.window, replica.machine.feed(stream).count)
+            if current.lastWasRetry {
+                sendNew(&current, &replica, now, upTo: end, into: &deliveries)
+            }
             sendRetries(&current, &replica, now, time, into: &deliveries)
-            sendNew(
-                &current,
-                &replica,
-                now,
-                upTo: committed.cursor + Self.window,
-                into: &deliveries
-            )
+            sendNew(&current, &replica, now, upTo: end, into: &deliveries)
+            let hasWork =
+                current.next < end || current.nextRetryAt.milliseconds <= time.milliseconds
+            if hasWork, current.allowance == 0 {
+                current.heldAt = now
+                if now < current.pace.nextSendAt { deadline = current.pace.nextSendAt }
+            }
         }
         commit(&current, over: committed, &replica, now)
         session = current
@@ -112,40 +141,86 @@ package struct WebhookDispatcher {
     }
 
     /// Records how a try ended; one from before a change of leader or an operator's action is ignored.
-    package mutating func finish(_ id: UInt64, _ outcome: Outcome, wall: WallTime) {
+    package mutating func finish(_ id: UInt64, _ outcome: Outcome, at now: Instant) {
         guard var current = session.take() else { return }
         defer { session = current }
         guard let place = current.inFlight.firstIndex(where: { $0.id == id }) else { return }
-        let sequence = current.inFlight.remove(at: place).sequence
-        let retry = current.state.retries.firstIndex { $0.sequence == sequence }
-        let wasFull = current.state.retries.count >= Self.maxRetries
-        let tries = Int(retry.map { current.state.retries.remove(at: $0).tries } ?? 0)
-        guard case .failed(let reason, let retryAfter) = outcome else {
-            // The receiver is back, and new outcomes would wait behind retries that are hours away.
-            guard wasFull else { return }
-            current.nextRetryAt = WallTime(milliseconds: 0)
-            for at in current.state.retries.indices {
-                current.state.retries[at].dueAt = current.nextRetryAt
-            }
-            return
+        let inFlight = current.inFlight.count
+        let (_, sequence, isRetry, sentAt) = current.inFlight.remove(at: place)
+        let retry = isRetry ? current.state.retries.firstIndex { $0.sequence == sequence } : nil
+        var tries = Int(retry.map { current.state.retries.remove(at: $0).tries } ?? 0)
+        var freeTries = current.freeTries.removeValue(forKey: sequence) ?? 0
+        guard case .failed(let cause, let reason, let retryAfter) = outcome else {
+            current.probeAt = nil
+            return current.pace.answered(sentAt: sentAt, inFlight: inFlight, at: now)
         }
-        let elapsed = wall.milliseconds - min(wall.milliseconds, current.clocks.own)
-        let time = WallTime(
-            milliseconds: current.clocks.log + min(elapsed, Self.maxTurnMilliseconds)
-        )
-        current.state.lastFailure = WebhookState.Failure(reason: reason, at: time)
-        let asked = time.milliseconds + min(retryAfter ?? 0, Self.maxRetryAfterSeconds) * 1000
-        if retryAfter != nil {
-            current.quietUntil.milliseconds = max(current.quietUntil.milliseconds, asked)
+        if !isRetry { current.probeAt = now.advanced(by: Self.probeInterval) }
+        let asked = retryAfter.map { min($0, Self.maxRetryAfterSeconds) }
+        switch cause {
+        case .refused: current.pace.answered(sentAt: sentAt, inFlight: inFlight, at: now)
+        case .overloaded: current.pace.overloaded(pauseSeconds: asked, at: now)
+        case .timedOut: current.pace.timedOut()
+        case .gone: current.isGone = true
         }
-        guard tries < schedule.count else { return current.state.deadLetters.append(sequence) }
+        let time = current.clock.log + now.nanoseconds(since: current.clock.now) / 1_000_000
+        let pause = current.pace.pausedUntil.nanoseconds(since: now)
+        current.state.lastFailure = WebhookState.Failure(
+            reason: reason,
+            at: WallTime(milliseconds: time)
+        ).pausing(seconds: (pause + 999_999_999) / 1_000_000_000)
+
+        let wasTooFast =
+            cause == .overloaded && current.pace.isAccepting
+            && current.heldAt.map { sentAt < $0.advanced(by: .seconds(1)) } == true
+        var delay: UInt64 = 1
+        if cause == .gone || wasTooFast && freeTries < Self.maxFreeTries {
+            freeTries += 1
+        } else if tries < schedule.count {
+            delay = UInt64(schedule[tries])
+            tries += 1
+        } else {
+            return current.state.deadLetters.append(sequence)
+        }
+        if freeTries > 0 { current.freeTries[sequence] = freeTries }
         // Up to a tenth of jitter, so that items that failed together do not return together.
-        let delay = UInt64(schedule[tries]) * (1000 + sequence &* 37 % 100)
-        let due = WallTime(milliseconds: max(asked, time.milliseconds + delay))
+        let due = time + max((asked ?? 0) * 1000, delay * (1000 + sequence &* 37 % 100))
         current.state.retries.append(
-            .init(sequence: sequence, tries: UInt32(tries + 1), dueAt: due)
+            .init(sequence: sequence, tries: UInt32(tries), dueAt: WallTime(milliseconds: due))
         )
-        current.nextRetryAt.milliseconds = min(current.nextRetryAt.milliseconds, due.milliseconds)
+        current.nextRetryAt.milliseconds = min(current.nextRetryAt.milliseconds, due)
+    }
+
+    /// The running session, or a new one after a change of leader or an operator's action.
+    private mutating func takeSession(
+        in term: Term,
+        over committed: WebhookState,
+        _ now: Instant,
+        _ time: WallTime
+    ) -> Session {
+        let last = session.take()
+        if let last, last.term == term, last.state.revision == committed.revision { return last }
+        var fresh = Session(
+            term: term,
+            state: committed,
+            next: committed.cursor,
+            pace: initialPace,
+            proposed: (now, committed.cursor),
+            clock: (now, time.milliseconds),
+            inheritedEnd: committed.retries.last.map { $0.sequence + 1 } ?? 0
+        )
+        guard let until = committed.lastFailure?.pausedUntil, time.milliseconds < until.milliseconds
+        else { return fresh }
+        if last?.term == term {
+            // An operator's action ends the receiver's pause.
+            fresh.state.lastFailure = committed.lastFailure?.pausing(seconds: 0)
+            fresh.proposed.at = Instant(nanoseconds: 0)
+        } else {
+            fresh.pace.pause(
+                seconds: (until.milliseconds - time.milliseconds + 999) / 1000,
+                at: now
+            )
+        }
+        return fresh
     }
 
     private mutating func sendRetries(
@@ -155,21 +230,24 @@ package struct WebhookDispatcher {
         _ time: WallTime,
         into deliveries: inout [Delivery]
     ) {
-        guard session.nextRetryAt.milliseconds <= time.milliseconds else { return }
+        guard session.nextRetryAt.milliseconds <= time.milliseconds, session.allowance > 0 else {
+            return
+        }
         var next = UInt64.max
         for retry in session.state.retries {
             guard retry.dueAt.milliseconds <= time.milliseconds else {
                 next = min(next, retry.dueAt.milliseconds)
                 continue
             }
-            guard session.inFlight.count < Self.maxInFlight else { return }
             if session.inFlight.contains(where: { $0.sequence == retry.sequence }) { continue }
+            guard session.allowance > 0 else { return }
             guard let items = read(retry.sequence..<retry.sequence + 1, &session, &replica, now)
             else { return }
             if let item = items.first {
                 deliveries.append(begin(item, isRetry: true, &session))
             } else {
                 session.state.retries.removeAll { $0.sequence == retry.sequence }
+                session.freeTries[retry.sequence] = nil
                 session.state.skipped += 1
             }
         }
@@ -180,26 +258,27 @@ package struct WebhookDispatcher {
         _ session: inout Session,
         _ replica: inout ReplicaNode,
         _ now: Instant,
-        upTo limit: UInt64,
+        upTo end: UInt64,
         into deliveries: inout [Delivery]
     ) {
         let feed = replica.machine.feed(stream)
-        let end = min(limit, feed.count)
-        var capacity = Self.maxInFlight
-        if session.state.retries.count >= Self.maxRetries {
-            capacity = session.clocks.log >= session.lastTryAt + Self.probeMilliseconds ? 1 : 0
-        }
-        while session.next < end, session.inFlight.count < capacity {
+        while session.next < end {
+            var capacity = session.allowance
+            if session.state.retries.count >= Self.maxRetries, let probeAt = session.probeAt {
+                let isProbing = session.inFlight.contains { !$0.isRetry }
+                capacity = probeAt <= now && !isProbing ? min(capacity, 1) : 0
+            }
+            guard capacity > 0 else { return }
             let page = feed.sequences(ofPage: feed.page(of: session.next))
-            let range = page.clamped(to: session.next..<end).prefix(
-                capacity - session.inFlight.count
-            )
+            let range = page.clamped(to: session.next..<end).prefix(capacity)
             guard let items = read(range, &session, &replica, now) else { return }
             session.state.skipped += UInt64(range.count - items.count)
             session.next = range.upperBound
             for item in items where stream == .alerts || states.contains(item.state) {
                 // An earlier leader may have committed its failure ahead of the cursor.
-                if session.state.retries.contains(where: { $0.sequence == item.sequence }) {
+                if item.sequence < session.inheritedEnd,
+                    session.state.retries.contains(where: { $0.sequence == item.sequence })
+                {
                     continue
                 }
                 deliveries.append(begin(item, isRetry: false, &session))
@@ -211,8 +290,9 @@ package struct WebhookDispatcher {
         -> Delivery
     {
         lastID += 1
-        session.lastTryAt = session.clocks.log
-        session.inFlight.append((lastID, item.sequence, isRetry))
+        session.lastWasRetry = isRetry
+        session.pace.sent(at: session.clock.now)
+        session.inFlight.append((lastID, item.sequence, isRetry, session.clock.now))
         return Delivery(id: lastID, item: item)
     }
 
@@ -260,7 +340,8 @@ package struct WebhookDispatcher {
         progress.deadLetters = Set(session.state.deadLetters).subtracting(committed.deadLetters)
             .sorted()
         if progress != WebhookState.Progress(from: committed) {
-            replica.propose(progress, of: name)
+            replica.propose(.progress(progress), of: name)
         }
+        if session.isGone { replica.propose(.pause, of: name) }
     }
 }

@@ -35,6 +35,7 @@ extension World {
                 name: $0.name,
                 states: $0.states,
                 schedule: $0.schedule,
+                timeoutSeconds: Int(World.timeout / WorldPlan.second),
                 context: Receivers.context
             )
         }
@@ -81,6 +82,7 @@ extension World {
             let hangs = receivers.random.chance(percent: 30)
             let asksForPause = !hangs && receivers.random.chance(percent: 20)
             result.outcome = .failed(
+                hangs ? .timedOut : .overloaded,
                 reason: hangs ? "timed out" : "status 503",
                 retryAfterSeconds: asksForPause ? receivers.random.between(0, 5) : nil
             )
@@ -102,7 +104,7 @@ extension World {
         process.dispatchers[result.endpoint].finish(
             result.id,
             result.outcome,
-            wall: host.wall(at: now)
+            at: instant
         )
     }
 

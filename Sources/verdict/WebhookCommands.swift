@@ -35,6 +35,7 @@ enum WebhookCommands {
         var stream: String?
         var registered: Bool
         var paused: Bool
+        var paused_until: String?
         var cursor: UInt64
         var lag: UInt64
         var retries: Int
@@ -106,7 +107,8 @@ enum WebhookCommands {
     private static func table(_ webhooks: [Status]) -> String {
         guard !webhooks.isEmpty else { return "no webhook is configured" }
         let rows = webhooks.map { webhook -> [String] in
-            let state = !webhook.registered ? "unregistered" : webhook.paused ? "paused" : "active"
+            let running = webhook.paused_until.map { "paused until \($0)" } ?? "active"
+            let state = !webhook.registered ? "unregistered" : webhook.paused ? "paused" : running
             return [
                 webhook.name, webhook.destination, state, "\(webhook.cursor)", "\(webhook.lag)",
                 "\(webhook.retries)", "\(webhook.dead_letter_sequences.count)",

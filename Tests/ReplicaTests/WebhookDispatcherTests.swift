@@ -12,19 +12,29 @@ struct WebhookDispatcherTests {
         private var dispatchers: [WebhookDispatcher]
         /// Nil: the receiver hangs.
         var respond: (_ sequence: UInt64) -> WebhookDispatcher.Outcome? = { _ in .delivered }
+        /// When the receiver's response to a request arrives.
+        var responseTime: (_ now: Instant) -> Instant = { $0 }
+        private(set) var mostInFlight = 0
+        private var pending: [(at: Instant, node: Int, id: UInt64, WebhookDispatcher.Outcome)] = []
 
-        init(schedule: [UInt32] = [2, 10]) throws {
+        init(schedule: [UInt32] = [2, 10], maxInFlight: Int = 32) throws {
             cluster = try Cluster.withFeed(isPaged: false)
             dispatchers = (0..<3).map { _ in
-                WebhookDispatcher(name: "crm", states: [.verified], schedule: schedule, context: 0)
+                WebhookDispatcher(
+                    name: "crm",
+                    states: [.verified],
+                    schedule: schedule,
+                    maxInFlight: maxInFlight,
+                    context: 0
+                )
             }
         }
 
         /// - Returns: the sequences that were sent.
         @discardableResult
-        func run(seconds: Double) -> [UInt64] {
+        func run(seconds: Double, stepMilliseconds step: Int = 100) -> [UInt64] {
             var sent: [UInt64] = []
-            for _ in 0..<Int(seconds * 10) {
+            for _ in 0..<Int(seconds * 1000) / step {
                 for node in 0..<3 {
                     let (now, wall) = (cluster.now, cluster.wall(node))
                     let due = cluster.with(node) {
@@ -33,16 +43,26 @@ struct WebhookDispatcherTests {
                     for delivery in due ?? [] {
                         sent.append(delivery.item.sequence)
                         guard let outcome = respond(delivery.item.sequence) else { continue }
-                        dispatchers[node].finish(delivery.id, outcome, wall: wall)
+                        pending.append((responseTime(now), node, delivery.id, outcome))
                     }
                 }
-                cluster.run(for: .milliseconds(100))
+                mostInFlight = max(mostInFlight, pending.count)
+                for (at, node, id, outcome) in pending where at <= cluster.now {
+                    dispatchers[node].finish(id, outcome, at: cluster.now)
+                }
+                pending.removeAll { $0.at <= cluster.now }
+                cluster.run(for: .milliseconds(step))
             }
             return sent
         }
 
-        func fail(_ sequence: UInt64, retryAfter: UInt64? = nil) {
+        func fail(
+            _ sequence: UInt64,
+            _ cause: WebhookDispatcher.Cause = .overloaded,
+            retryAfter: UInt64? = nil
+        ) {
             let failure = WebhookDispatcher.Outcome.failed(
+                cause,
                 reason: "status 503",
                 retryAfterSeconds: retryAfter
             )
@@ -76,15 +96,128 @@ struct WebhookDispatcherTests {
         #expect(rig.committed?.deadLetters == [] && rig.committed?.retries == [])
     }
 
-    @Test("a receiver that is back gets its backlog within a minute, though no retry is due")
+    @Test("a receiver that is down costs few tries, and gets its backlog when it is back")
     func recovery() throws {
         let rig = try Rig(schedule: [7200])
-        try rig.cluster.decide(0..<1100)
-        rig.respond = { _ in .failed(reason: "connection refused", retryAfterSeconds: nil) }
-        #expect(rig.run(seconds: 30).count < 1100)
+        try rig.cluster.decide(0..<400)
+        rig.respond = { _ in .failed(.overloaded, reason: "connection refused") }
+        let failed = Set(rig.run(seconds: 30))
+        #expect(failed.count < 60)
         rig.respond = { _ in .delivered }
-        #expect(Set(rig.run(seconds: 60)).count == 1100)
-        #expect(rig.committed?.cursor == 1100 && rig.committed?.retries == [])
+        // The others keep to their schedule.
+        #expect(Set(rig.run(seconds: 30)) == Set(0..<400).subtracting(failed))
+        #expect(rig.committed?.cursor == 400 && rig.committed?.retries.count == failed.count)
+    }
+
+    enum RateLimit: CaseIterable { case perSecond, perSecondWithRetryAfter, withoutBursts }
+
+    @Test("a backlog goes out at about the receiver's rate", arguments: RateLimit.allCases)
+    func rateLimit(_ limit: RateLimit) throws {
+        let rig = try Rig(schedule: [5, 300])
+        try rig.cluster.decide(0..<1200)
+        var (accepted, times) = (Set<UInt64>(), [UInt64]())
+        rig.respond = { [cluster = rig.cluster] sequence in
+            let now = cluster.now.nanoseconds / 1_000_000
+            let isOver =
+                limit == .withoutBursts
+                ? times.last.map { now < $0 + 20 } == true
+                : times.suffix(50).count { $0 / 1000 == now / 1000 } == 50
+            let retryAfter: UInt64? = limit == .perSecondWithRetryAfter ? 1 : nil
+            if isOver { return .failed(.overloaded, reason: "429", retryAfterSeconds: retryAfter) }
+            accepted.insert(sequence)
+            times.append(now)
+            return .delivered
+        }
+        // The limit itself needs 24 seconds.
+        #expect(rig.run(seconds: 36, stepMilliseconds: 2).count < 1600)
+        #expect(accepted.count == 1200 && rig.committed?.deadLetters == [])
+    }
+
+    @Test("items that the receiver refuses delay no others, and keep to their schedule")
+    func refusals() throws {
+        let rig = try Rig(schedule: [600])
+        try rig.cluster.decide(0..<1200)
+        rig.respond = { $0 < 1100 ? .failed(.refused, reason: "status 400") : .delivered }
+        #expect(rig.run(seconds: 15) == Array(0..<1200))
+        #expect(rig.committed?.retries.count == 1100 && rig.committed?.deadLetters == [])
+    }
+
+    @Test("occasional failures do not slow the endpoint down")
+    func occasionalFailures() throws {
+        let rig = try Rig(schedule: [600])
+        try rig.cluster.decide(0..<400)
+        rig.respond = { $0 % 20 == 19 ? .failed(.overloaded, reason: "status 502") : .delivered }
+        #expect(Set(rig.run(seconds: 2)).count == 400)
+    }
+
+    @Test("with the most retries pending, new items are probes until one is delivered")
+    func fullRetries() throws {
+        let rig = try Rig(schedule: [7200])
+        var progress = WebhookState.Progress(from: try #require(rig.committed))
+        progress.retries = (0..<WebhookDispatcher.maxRetries).map {
+            .init(sequence: UInt64(1000 + $0), tries: 1, dueAt: WallTime(milliseconds: 1 << 50))
+        }
+        try rig.operate(.progress(progress))
+        try rig.cluster.decide(0..<30)
+        rig.respond = { $0 < 9 ? .failed(.refused, reason: "status 400") : .delivered }
+        #expect(rig.run(seconds: 110, stepMilliseconds: 5000) == Array(0..<9))
+        #expect(rig.run(seconds: 40, stepMilliseconds: 5000) == Array(9..<30))
+    }
+
+    @Test("requests do not queue up at a receiver with one worker", arguments: [1, 32])
+    func oneWorker(maxInFlight: Int) throws {
+        let rig = try Rig(maxInFlight: maxInFlight)
+        try rig.cluster.decide(0..<100)
+        var idleAt = rig.cluster.now
+        rig.responseTime = { now in
+            idleAt = max(idleAt, now).advanced(by: .milliseconds(600))
+            return idleAt
+        }
+        #expect(rig.run(seconds: 75) == Array(0..<100))
+        // 25 would reach the timeout.
+        #expect(rig.mostInFlight <= min(maxInFlight, 20))
+    }
+
+    @Test("Retry-After without overload delays only its item")
+    func retryAfterOfOneItem() throws {
+        let rig = try Rig()
+        try rig.cluster.decide(0..<1)
+        rig.fail(0, .refused, retryAfter: 86_400)
+        #expect(rig.run(seconds: 0.1) == [0])
+        try rig.cluster.decide(1..<2)
+        #expect(rig.run(seconds: 20) == [1])
+        #expect(rig.committed?.lastFailure?.pausedUntil == nil)
+    }
+
+    @Test("a receiver's pause is committed, outlasts the leader, and ends with resume")
+    func committedPause() throws {
+        let rig = try Rig()
+        try rig.cluster.decide(0..<1)
+        rig.fail(0, retryAfter: 600)
+        #expect(rig.run(seconds: 2) == [0])
+        let failure = try #require(rig.committed?.lastFailure)
+        #expect(failure.pausedUntil?.milliseconds == failure.at.milliseconds + 600_000)
+        rig.respond = { _ in .delivered }
+        try rig.cluster.elect(1)
+        try rig.cluster.decide(1..<2)
+        #expect(rig.run(seconds: 5) == [])
+        try rig.operate(.resume)
+        #expect(rig.run(seconds: 1) == [0, 1])
+        #expect(rig.committed?.lastFailure?.reason == "status 503")
+    }
+
+    @Test("a receiver that is gone pauses the endpoint, at no cost to the item")
+    func gone() throws {
+        let rig = try Rig(schedule: [])
+        try rig.cluster.decide(0..<1)
+        rig.fail(0, .gone)
+        #expect(rig.run(seconds: 0.1) == [0])
+        try rig.cluster.decide(1..<2)
+        #expect(rig.run(seconds: 10) == [])
+        #expect(rig.committed?.isPaused == true && rig.committed?.deadLetters == [])
+        rig.respond = { _ in .delivered }
+        try rig.operate(.resume)
+        #expect(rig.run(seconds: 2) == [0, 1])
     }
 
     @Test("Retry-After holds back the retry and new items")
@@ -95,7 +228,7 @@ struct WebhookDispatcherTests {
         #expect(rig.run(seconds: 0.1) == [0])
         try rig.cluster.decide(1..<2)
         #expect(rig.run(seconds: 5.5) == [])
-        #expect(rig.run(seconds: 1) == [0, 1])
+        #expect(rig.run(seconds: 1.5) == [0, 1])
     }
 
     @Test("the cursor waits for a try that hangs, so the next leader sends the item again")

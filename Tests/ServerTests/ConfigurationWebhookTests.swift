@@ -14,9 +14,10 @@ struct ConfigurationWebhookTests {
         return try ConfigurationFixture.read(lines)
     }
 
-    private func secrets(_ list: String) throws(ConfigurationError) -> Secrets {
+    private func secrets(_ list: String, headers: String = "") throws(ConfigurationError) -> Secrets
+    {
         var lines = SecretsFixture.lines
-        lines.insert("webhooks: {crm: {secrets: [\(list)]}},", at: 1)
+        lines.insert("webhooks: {crm: {secrets: [\(list)], headers: {\(headers)}}},", at: 1)
         return try SecretsFixture.read(lines)
     }
 
@@ -31,7 +32,7 @@ struct ConfigurationWebhookTests {
         let read = try configuration(
             """
             b: {url: 'https://Bank.example:8443/in?k=1', states: ['verified'], retry_schedule: [],
-                ca: 'ca.pem', timeout_seconds: 3},
+                ca: 'ca.pem', timeout_seconds: 3, certificate: 'c.pem', key: 'c.key', max_in_flight: 2},
             a: {url: 'http://[::1]?k=1'}
             """
         ).webhooks
@@ -43,6 +44,8 @@ struct ConfigurationWebhookTests {
         #expect(read.map(\.retrySchedule.count) == [9, 0])
         #expect(read.map(\.authority) == [nil, "etc/ca.pem"])
         #expect(read.map(\.timeoutSeconds) == [15, 3])
+        #expect(read.map(\.maxInFlight) == [32, 2])
+        #expect(read.map(\.files) == [[], ["etc/ca.pem", "etc/c.pem", "etc/c.key"]])
     }
 
     @Test(
@@ -67,6 +70,8 @@ struct ConfigurationWebhookTests {
             ("retry_schedule: [1, -1]", "retry_schedule[1]"),
             ("retry_schedule: [1e30]", "retry_schedule[0]"), ("ca: 'ca.pem'", "ca"),
             ("timeout_seconds: 0", "timeout_seconds"), ("secret: 1", "secret"),
+            ("max_in_flight: 0", "max_in_flight"), ("key: 'c.key'", "certificate"),
+            ("certificate: 'c.pem', key: 'c.key'", "certificate"),
         ]
     )
     func badSetting(setting: String, field: String) {
@@ -84,7 +89,7 @@ struct ConfigurationWebhookTests {
 
     @Test("both secrets sign as the standardwebhooks package does")
     func signing() throws {
-        let signer = try #require(try secrets("'\(first)', '\(second)'").webhooks["crm"])
+        let signer = try #require(try secrets("'\(first)', '\(second)'").webhooks["crm"]?.signer)
         #expect(
             signer.signature(id: "msg_1", seconds: 1_700_000_000, body: Array(#"{"a":1}"#.utf8))
                 == "v1,AMaOha7DUT/0J0JMycRuYOBSvbx3WtwLd2khXXbaVj4= "
@@ -104,6 +109,22 @@ struct ConfigurationWebhookTests {
             #expect(found.hasPrefix("secrets.json5:2: webhooks.crm.secrets"), "\(list)")
             #expect(!found.contains("AAECAwQF"))
         }
+    }
+
+    @Test(
+        "a bad header is refused without being quoted",
+        arguments: [
+            #"A: 'hidden\r\nB: 1'"#, "'A B': 'hidden'", "Host: 'hidden'", "'Webhook-Id': 'hidden'",
+            "'Content-Length': 'hidden'", "A: 'hidden', a: 'hidden'", "A: ''", "A: 1",
+            "A: 'hidden $TOKEN'",
+        ]
+    )
+    func badHeader(header: String) {
+        let found = ConfigurationFixture.findings { () throws(ConfigurationError) in
+            _ = try secrets("'\(first)'", headers: header)
+        }
+        #expect(found.hasPrefix("secrets.json5:2: webhooks.crm.headers"))
+        #expect(!found.contains("hidden"))
     }
 
     @Test("an endpoint needs a secret")
@@ -131,7 +152,10 @@ struct ConfigurationWebhookTests {
         #expect(
             changed(try prints("url: 'https://bank.example/?k=2'", first)) == ["webhooks.crm.url"]
         )
-        for setting in ["states: ['expired']", "retry_schedule: [1]", "timeout_seconds: 1"] {
+        for setting in [
+            "states: ['expired']", "retry_schedule: [1]", "timeout_seconds: 1", "max_in_flight: 1",
+            "certificate: 'c.pem', key: 'c.key'",
+        ] {
             #expect(changed(try prints("\(url), \(setting)", first)) == ["webhooks.crm"])
         }
     }

@@ -104,6 +104,7 @@
  * @property {"outcomes" | "alerts"} stream
  * @property {boolean} registered
  * @property {boolean} paused
+ * @property {?string} paused_until
  * @property {number} lag
  * @property {number} retries
  * @property {number} dead_letters

@@ -16,9 +16,10 @@ const streams = { outcomes, alerts };
  * @param {Webhook} webhook
  * @returns {[string, string]} its state, and the badge's class
  */
-function health({ registered, paused, dead_letters: dead, retries }) {
+function health({ registered, paused, paused_until: until, dead_letters: dead, retries }) {
   if (!registered) return ["not registered", "abandoned"];
   if (paused) return ["paused", "abandoned"];
+  if (until) return [`paused until ${dayAndClock(until)}`, "abandoned"];
   return dead ? ["dead letters", "rejected"] : retries ? ["retrying", "abandoned"] : ["delivering", "verified"];
 }
 

@@ -131,7 +131,7 @@ private struct KnownClocks: Sequence, IteratorProtocol {
 
 extension ReplicaNode {
     /// This node's clock as far as most members' clocks bear it out; `nil` while too few are known.
-    func agreedTime(at now: Instant, wall: WallTime) -> Timestamp? {
+    package func agreedTime(at now: Instant, wall: WallTime) -> Timestamp? {
         AgreedTime.reading(
             own: wall.milliseconds,
             voters: raft.membership.voters.count,

@@ -38,9 +38,9 @@ extension ReplicaNode {
         raft.role == .leader && isServing && raft.term(at: appliedIndex) == raft.currentTerm
     }
 
-    /// Adds a webhook's progress to the leader's next proposal; it is not retried.
-    package mutating func propose(_ progress: WebhookState.Progress, of name: String) {
+    /// Adds a webhook's progress or pause to the leader's next proposal; it is not retried.
+    package mutating func propose(_ action: WebhookState.Action, of name: String) {
         guard raft.proposalRefusal == nil else { return }
-        proposer.propose(.webhook(WebhookCommand(.progress(progress), name: name)))
+        proposer.propose(.webhook(WebhookCommand(action, name: name)))
     }
 }

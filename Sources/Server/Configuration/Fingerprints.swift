@@ -44,6 +44,7 @@ extension NodeConfiguration {
                     "\(webhook.states.map(\.rawValue).sorted())", "\(webhook.retrySchedule)",
                     "\(webhook.timeoutSeconds)", "\(webhook.authority != nil)",
                 ] + (webhook.stream == .outcomes ? [] : [webhook.stream.rawValue])
+                + webhook.newerSettings
         }
         return values.mapValues { shortened(SHA256.hash(of: Array(joined($0).utf8))) }
     }

@@ -35,9 +35,9 @@ extension Secrets {
     }
 
     static func readWebhooks(_ section: FieldReader, _ seen: inout SecretUses)
-        -> [String: WebhookSigner]
+        -> [String: WebhookCredentials]
     {
-        var signers: [String: WebhookSigner] = [:]
+        var credentials: [String: WebhookCredentials] = [:]
         for name in section.names {
             let fields = section.object(name)
             let items = fields.strings("secrets", isRequired: true) {
@@ -49,10 +49,34 @@ extension Secrets {
             if let count = fields.count(of: "secrets"), !(1...2).contains(count) {
                 fields.report("secrets", "must be a list of 1…2, has \(count)")
             }
+            let headers = readHeaders(fields.object("headers"))
             fields.close()
             for item in items { seen.note(item.text, at: item.path) }
-            signers[name] = WebhookSigner(keys: items.compactMap { WebhookSigner.key(of: $0.text) })
+            credentials[name] = WebhookCredentials(
+                signer: WebhookSigner(keys: items.compactMap { WebhookSigner.key(of: $0.text) }),
+                headers: headers
+            )
         }
-        return signers
+        return credentials
+    }
+
+    private static func readHeaders(_ fields: FieldReader) -> [(name: String, value: String)] {
+        var seen: Set<String> = []
+        return fields.names.map { name in
+            let value = fields.string(name) { value in
+                let lower = name.lowercased()
+                if lower == "content-type" || lower.hasPrefix("webhook-") {
+                    return "is a header that the node controls"
+                }
+                guard seen.insert(lower).inserted else { return "is given twice" }
+                guard (1...8192).contains(value.utf8.count) else {
+                    return "must have 1…8192 characters"
+                }
+                let words = [value] + value.split(separator: " ").map(String.init)
+                return words.contains(where: SecretText.isPlaceholder)
+                    ? SecretText.unexpanded : OutboundRequest.problem(ofHeader: name, value: value)
+            }
+            return (name, value)
+        }
     }
 }

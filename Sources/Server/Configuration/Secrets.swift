@@ -13,7 +13,7 @@ package struct Secrets: Sendable, CustomStringConvertible, CustomReflectable {
     /// The platforms whose secrets are configured, by name.
     package var providers: [String: any Provider] = [:]
     /// By endpoint name.
-    package var webhooks: [String: WebhookSigner] = [:]
+    package var webhooks: [String: WebhookCredentials] = [:]
     /// For comparing nodes, by setting; they reveal nothing of the secrets.
     package var fingerprints: [String: String] = [:]
 

@@ -21,10 +21,24 @@ package struct WebhookSettings: Sendable {
     package let retrySchedule: [UInt32]
     /// The PEM file of the authorities to trust; nil for the system's.
     package let authority: String?
+    /// The client certificate, for a receiver that asks for one.
+    package let keyPair: TLSSettings.KeyPair?
     package let timeoutSeconds: Int
+    package let maxInFlight: Int
+
+    /// The PEM files that it names.
+    package var files: [String] {
+        [authority, keyPair?.certificate, keyPair?.key].compactMap { $0 }
+    }
 
     /// The name under which the replicated state has its progress.
     var stateName: String { stream.webhookState(of: name) }
+
+    /// For the fingerprint: the settings that release 0.2.0 lacks, if they are set.
+    var newerSettings: [String] {
+        (keyPair == nil ? [] : ["certificate"])
+            + (maxInFlight == WebhookDispatcher.maxInFlight ? [] : ["max_in_flight \(maxInFlight)"])
+    }
 
     /// Sorted by name.
     static func read(_ section: FieldReader) -> [WebhookSettings] {
@@ -70,14 +84,29 @@ package struct WebhookSettings: Sendable {
         let schedule = Self.schedule(in: fields)
         let authority = fields.string("ca", default: "", problem: pathProblem)
         let timeout = fields.integer("timeout_seconds", 1...300, default: 15)
+        let certificate = fields.string("certificate", default: "", problem: pathProblem)
+        let key = fields.string("key", default: "", problem: pathProblem)
+        for (given, needed) in [("certificate", "key"), ("key", "certificate")]
+        where fields.has(given) && !fields.has(needed) {
+            fields.report(needed, "is missing, but \(given) is set")
+        }
+        let most = WebhookDispatcher.maxInFlight
+        maxInFlight = fields.integer("max_in_flight", 1...most, default: most)
         guard let url else { return nil }
-        if !authority.isEmpty, !url.origin.isSecure { fields.report("ca", "needs an https URL") }
+        for setting in ["ca", "certificate"] where fields.has(setting) && !url.origin.isSecure {
+            fields.report(setting, "needs an https URL")
+        }
+        let file = fields.document.file
+        keyPair =
+            certificate.isEmpty
+            ? nil
+            : TLSSettings.KeyPair(certificate: file.resolve(certificate), key: file.resolve(key))
         self.name = name
         origin = url.origin
         target = url.target
         states = Set(Self.outcomes.filter { given.isEmpty || given.contains($0.name) })
         retrySchedule = schedule
-        self.authority = authority.isEmpty ? nil : fields.document.file.resolve(authority)
+        self.authority = authority.isEmpty ? nil : file.resolve(authority)
         timeoutSeconds = timeout
     }
 
@@ -95,7 +124,7 @@ package struct WebhookSettings: Sendable {
         } else if let found = SecretText.characterProblem(text) {
             problem = found
         } else if let (origin, rest) = WebOrigin.split(text), !rest.contains("#") {
-            if origin.isSecure || isLoopback(origin.host) {
+            if origin.isSecure || origin.isLoopback {
                 return (origin, rest.hasPrefix("/") ? String(rest) : "/\(rest)")
             }
             problem = "must use https; http is allowed only for a loopback address"
@@ -105,11 +134,6 @@ package struct WebhookSettings: Sendable {
         }
         fields.report("url", problem)
         return nil
-    }
-
-    private static func isLoopback(_ host: String) -> Bool {
-        host == "localhost" || host == "::1"
-            || host.hasPrefix("127.") && SocketAddress(host: host, port: 0).isNumeric
     }
 
     private static func schedule(in fields: FieldReader) -> [UInt32] {

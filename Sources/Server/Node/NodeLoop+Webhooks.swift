@@ -1,4 +1,5 @@
 import HTTP
+import Raft
 import Replica
 import Requests
 import Verification
@@ -6,13 +7,17 @@ import Verification
 /// The routes under `/v1/webhooks`.
 extension NodeLoop {
     var webhookStatuses: [WebhookStatus] {
-        webhooks.endpoints.map {
-            WebhookStatus(
+        let time = replica.agreedTime(at: now, wall: wall)?.milliseconds ?? wall.milliseconds
+        return webhooks.endpoints.map {
+            let state = replica.machine.webhook($0.settings.stateName)
+            let until = state?.lastFailure?.pausedUntil
+            return WebhookStatus(
                 settings: $0.settings,
-                state: replica.machine.webhook($0.settings.stateName),
+                state: state,
                 feedCount: replica.machine.feed($0.settings.stream).count,
                 delivered: $0.delivered,
-                failed: $0.failed
+                failed: $0.failed,
+                pausedUntil: until.flatMap { time < $0.milliseconds ? $0 : nil }
             )
         }
     }
@@ -82,7 +87,7 @@ extension NodeLoop {
         }
         try commit(.webhook(WebhookCommand(action, name: settings.stateName)), exchange) {
             [unowned self] exchange in
-            guard let status = webhookStatuses.first(where: { $0.settings.name == name }),
+            guard var status = webhookStatuses.first(where: { $0.settings.name == name }),
                 status.state != nil
             else {
                 let detail = "the webhook is not registered; add it to the leader's configuration"
@@ -93,6 +98,8 @@ extension NodeLoop {
                 "operator action applied",
                 ["webhook": .text(name), "route": .text(exchange.route?.kind.name ?? "-")]
             )
+            // The action has ended the receiver's pause; the leader commits that next.
+            status.pausedUntil = nil
             var body = JSONText()
             status.write(into: &body)
             answer(exchange, json(body.bytes))

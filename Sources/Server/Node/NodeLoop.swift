@@ -111,7 +111,7 @@ final class NodeLoop {
             at: now
         )
         webhooks = try WebhookSender(
-            configuration.webhooks,
+            configuration,
             trust: tls.webhooks,
             poller: poller,
             mailbox: mailbox,
@@ -178,7 +178,7 @@ final class NodeLoop {
     private func timeout() -> UInt64 {
         if needsTurn { return 0 }
         let deadline = min(replica.nextDeadline(at: now, wall: wall), nextSweepAt, peers.deadline)
-        return deadline.nanoseconds(since: now)
+        return min(deadline, webhooks.deadline).nanoseconds(since: now)
     }
 
     private func turn() {
@@ -206,7 +206,7 @@ final class NodeLoop {
         http.flush()
         peers.flush()
         serveReaders(isSweepDue: nextSweepAt <= now)
-        if webhooks.send(secrets, itemCount: replica.machine.itemCount, at: now, wall: wall) {
+        if webhooks.send(secrets, itemCount: replica.machine.itemCount, at: now) {
             needsTurn = true
         }
         if nextSweepAt <= now { sweep() }

@@ -2,6 +2,7 @@ internal import Raft
 internal import Reactor
 internal import Replica
 internal import Requests
+internal import TLS
 internal import Verification
 
 /// Carries one endpoint's deliveries from its dispatcher to its client, and their results back.
@@ -15,7 +16,9 @@ final class WebhookEndpoint {
     let settings: WebhookSettings
     private(set) var delivered: UInt64 = 0
     private(set) var failed: UInt64 = 0
-    private let client: WebhookClient
+    private let client: OutboundClient
+    private let cluster: String
+    private let node: NodeID
     private let log: Log
     /// Nanoseconds of a loop iteration for socket events, and as many for new requests.
     private let budget: UInt64
@@ -24,26 +27,37 @@ final class WebhookEndpoint {
     /// Nil unless this node leads.
     private var epoch: Epoch?
     private var queue: [WebhookDispatcher.Delivery] = []
+    private var sent: [UInt64: WebhookDispatcher.Delivery] = [:]
+    private var feedOrigin = ""
+    /// The majority's time in this iteration, because receivers refuse a timestamp that is minutes off.
+    private var time: WallTime?
     private var failureLines = LineLimit(perSecond: 1)
 
     init(
         _ settings: WebhookSettings,
+        of configuration: NodeConfiguration,
         context: UInt64,
-        client: WebhookClient,
+        client: OutboundClient,
+        maxInFlight: Int,
         budget: UInt64,
         log: Log
     ) {
         self.settings = settings
         self.client = client
+        (cluster, node) = (configuration.cluster, configuration.node)
         self.budget = budget
         self.log = log
         dispatcher = WebhookDispatcher(
             name: settings.stateName,
             states: settings.states,
             schedule: settings.retrySchedule,
+            maxInFlight: maxInFlight,
+            timeoutSeconds: settings.timeoutSeconds,
             context: context
         )
     }
+
+    var deadline: Instant { dispatcher.deadline }
 
     /// An event beyond the budget is reported again by the next wait.
     func handle(_ event: Poller.Event, at now: Instant) {
@@ -53,7 +67,7 @@ final class WebhookEndpoint {
         spent += Clock.monotonic() - start
     }
 
-    func resolved(_ answer: WebhookAddresses.Answer, at now: Instant) {
+    func resolved(_ answer: OutboundClient.Addresses, at now: Instant) {
         client.resolved(answer, at: now)
     }
 
@@ -65,36 +79,54 @@ final class WebhookEndpoint {
         }
         if current != epoch {
             epoch = current
-            queue = []
+            (queue, sent) = ([], [:])
             client.cancelAll()
+        }
+        time = nil
+        if epoch != nil, let agreed = replica.agreedTime(at: now, wall: wall) {
+            time = WallTime(milliseconds: agreed.milliseconds)
         }
         client.expire(at: now)
         for (id, result) in client.takeResults() {
-            let outcome = WebhookMessage.outcome(of: result, at: wall)
+            guard let delivery = sent.removeValue(forKey: id) else { continue }
+            // A connection that the receiver closed while it was idle must not cost a try.
+            if case .failed(let failure) = result, failure.isStaleConnection {
+                queue.insert(delivery, at: 0)
+                continue
+            }
+            let outcome = WebhookMessage.outcome(of: result, sentBy: node, at: time ?? wall)
             record(outcome, at: now)
-            dispatcher.finish(id, outcome, wall: wall)
+            dispatcher.finish(id, outcome, at: now)
         }
         queue += dispatcher.turn(&replica, at: now, wall: wall)
+        if !queue.isEmpty { feedOrigin = replica.machine.feed.originText(cluster: cluster) }
     }
 
     /// - Returns: whether work is left that no event will announce.
-    func send(_ secrets: Secrets, at now: Instant, wall: WallTime) -> Bool {
-        guard !queue.isEmpty, let signer = secrets.webhooks[settings.name] else { return false }
+    func send(_ secrets: Secrets, trust: WebhookTrust, at now: Instant) -> Bool {
+        guard !queue.isEmpty, let time, let credentials = secrets.webhooks[settings.name] else {
+            return false
+        }
+        client.tls = trust.context(for: settings)
         let end = Clock.monotonic() + budget
         while !queue.isEmpty, client.canSend {
             let delivery = queue.removeFirst()
-            client.send(
-                WebhookMessage.request(for: delivery.item, to: settings, signer: signer, at: wall),
-                id: delivery.id,
-                at: now
+            let request = WebhookMessage.request(
+                for: delivery.item,
+                to: settings,
+                credentials: credentials,
+                feedOrigin: feedOrigin,
+                at: time
             )
+            sent[delivery.id] = delivery
+            client.send(request, id: delivery.id, at: now)
             if Clock.monotonic() >= end { return true }
         }
         return client.hasResults
     }
 
     private func record(_ outcome: WebhookDispatcher.Outcome, at now: Instant) {
-        guard case .failed(let reason, _) = outcome else { return delivered += 1 }
+        guard case .failed(_, let reason, _) = outcome else { return delivered += 1 }
         failed += 1
         guard failureLines.allows(at: now) else { return }
         let leftOut = failureLines.takeLeftOut()

@@ -9,44 +9,57 @@ enum WebhookMessage {
     static func request(
         for item: FeedItem,
         to endpoint: WebhookSettings,
-        signer: WebhookSigner,
+        credentials: WebhookCredentials,
+        feedOrigin: String,
         at wall: WallTime
-    ) -> [UInt8] {
+    ) -> OutboundRequest {
         var json = JSONText()
         json.beginObject()
         json.member("type", item.alert.map { "alert.\($0.name)" } ?? "attempt.\(item.state.name)")
         json.member("timestamp", milliseconds: item.decidedAt.milliseconds)
+        json.member("origin", feedOrigin)
         json.key("data")
         item.write(into: &json)
         json.endObject()
         let id = "msg_" + Hex.string(Array(item.leafHash.prefix(16)))
         let seconds = wall.milliseconds / 1000
-        let host = endpoint.origin.description.drop { $0 != "/" }.dropFirst(2)
-        let head = """
-            POST \(endpoint.target) HTTP/1.1\r
-            Host: \(host)\r
-            User-Agent: verdict/\(VerdictVersion.text)\r
-            Content-Type: application/json\r
-            Content-Length: \(json.bytes.count)\r
-            webhook-id: \(id)\r
-            webhook-timestamp: \(seconds)\r
-            webhook-signature: \(signer.signature(id: id, seconds: seconds, body: json.bytes))\r
-            \r\n
-            """
-        return Array(head.utf8) + json.bytes
+        let signature = credentials.signer.signature(id: id, seconds: seconds, body: json.bytes)
+        let headers: [(name: String, value: String)] = [
+            ("Content-Type", "application/json"), ("webhook-id", id),
+            ("webhook-timestamp", "\(seconds)"), ("webhook-signature", signature),
+        ]
+        return OutboundRequest(
+            "POST",
+            endpoint.target,
+            headers: headers + credentials.headers,
+            body: json.bytes
+        )
     }
 
-    static func outcome(of result: WebhookClient.Result, at wall: WallTime)
+    /// The reason names the node, because only its region may lack a route to the receiver.
+    static func outcome(of result: OutboundResult, sentBy node: NodeID, at wall: WallTime)
         -> WebhookDispatcher.Outcome
     {
+        let sender = "(sent by node \(node.number))"
         switch result {
-        case .failed(let reason): return .failed(reason: reason, retryAfterSeconds: nil)
-        case .response(200..<300, _): return .delivered
-        case .response(let status, let retryAfter):
-            let note = (300..<400).contains(status) ? "; redirects are not followed" : ""
+        case .failed(let failure):
+            let isSlow = failure.isTimeout && failure.mayHaveBeenSent
+            return .failed(isSlow ? .timedOut : .overloaded, reason: "\(failure.reason) \(sender)")
+        case .response(let response, _):
+            let (cause, note): (WebhookDispatcher.Cause, String)
+            switch response.status {
+            case 200..<300: return .delivered
+            case 300..<400: (cause, note) = (.refused, "; redirects are not followed")
+            case 410: (cause, note) = (.gone, "; the endpoint is paused until resume")
+            case 429, 502, 503, 504: (cause, note) = (.overloaded, "")
+            default: (cause, note) = (.refused, "")
+            }
             return .failed(
-                reason: "status \(status)\(note)",
-                retryAfterSeconds: retryAfter.flatMap { seconds(retryAfter: $0, at: wall) }
+                cause,
+                reason: "status \(response.status)\(note) \(sender)",
+                retryAfterSeconds: response.headers.first("retry-after").flatMap {
+                    seconds(retryAfter: $0, at: wall)
+                }
             )
         }
     }

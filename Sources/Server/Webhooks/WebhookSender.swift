@@ -10,6 +10,7 @@ final class WebhookSender {
     private static let budget: UInt64 = 2_000_000
 
     let endpoints: [WebhookEndpoint]
+    private let trust: WebhookTrust
     /// The number of items that the dispatchers have seen.
     private var dispatchedCount: UInt64 = 0
 
@@ -19,43 +20,55 @@ final class WebhookSender {
     }
 
     init(
-        _ settings: [WebhookSettings],
+        _ configuration: NodeConfiguration,
         trust: WebhookTrust,
         poller: Poller,
         mailbox: Mailbox<LoopMessage>,
         log: Log
     ) throws(SystemError) {
+        self.trust = trust
+        let settings = configuration.webhooks
         let connections = Self.connectionLimit(
             endpoints: settings.count,
             descriptors: try DescriptorLimit.raise()
         )
         endpoints = settings.enumerated().map { slot, endpoint in
-            let addresses = WebhookAddresses(endpoint.origin) {
-                mailbox.post(.webhookResolved(slot: slot, $0))
-            }
+            var limits = OutboundClient.Limits()
+            limits.connections = min(endpoint.maxInFlight, connections / settings.count)
+            limits.time = .seconds(endpoint.timeoutSeconds)
+            // The body is read only to keep the connection.
+            limits.timeAfterStatus = .seconds(1)
+            let client = OutboundClient(
+                endpoint.origin,
+                route: ProxyEnvironment.process.route(to: endpoint.origin),
+                limits: limits,
+                poller: poller,
+                makeToken: { PollToken.make(.webhook, slot: slot, generation: $0) },
+                lookUp: { host throws(SystemError) in
+                    try Resolver.lookUp(host) { mailbox.post(.webhookResolved(slot: slot, $0)) }
+                }
+            )
             return WebhookEndpoint(
                 endpoint,
+                of: configuration,
                 // Exchanges have contexts of the kind `http`.
                 context: PollToken.make(.webhook, slot: slot),
-                client: WebhookClient(
-                    endpoint,
-                    slot: slot,
-                    maxConnections: connections / settings.count,
-                    poller: poller,
-                    trust: trust,
-                    addresses: addresses
-                ),
+                client: client,
+                maxInFlight: limits.connections,
                 budget: WebhookSender.budget / UInt64(settings.count),
                 log: log
             )
         }
     }
 
+    /// When an endpoint's rate allows its next request.
+    var deadline: Instant { endpoints.reduce(.distantFuture) { min($0, $1.deadline) } }
+
     func handle(_ event: Poller.Event, at now: Instant) {
         endpoints[PollToken.slot(event.token)].handle(event, at: now)
     }
 
-    func resolved(slot: Int, _ answer: WebhookAddresses.Answer, at now: Instant) {
+    func resolved(slot: Int, _ answer: OutboundClient.Addresses, at now: Instant) {
         endpoints[slot].resolved(answer, at: now)
     }
 
@@ -68,9 +81,9 @@ final class WebhookSender {
     /// Call it after clients and peers have been written to, so that they never wait for a webhook.
     ///
     /// - Returns: whether another iteration is due at once.
-    func send(_ secrets: Secrets, itemCount: UInt64, at now: Instant, wall: WallTime) -> Bool {
+    func send(_ secrets: Secrets, itemCount: UInt64, at now: Instant) -> Bool {
         var hasWork = !endpoints.isEmpty && itemCount != dispatchedCount
-        for endpoint in endpoints where endpoint.send(secrets, at: now, wall: wall) {
+        for endpoint in endpoints where endpoint.send(secrets, trust: trust, at: now) {
             hasWork = true
         }
         return hasWork

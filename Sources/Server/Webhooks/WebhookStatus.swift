@@ -10,6 +10,8 @@ struct WebhookStatus: Sendable {
     let feedCount: UInt64
     let delivered: UInt64
     let failed: UInt64
+    /// The end of a pause that the receiver has asked for, while it lasts.
+    var pausedUntil: WallTime?
 
     /// Items at or beyond the cursor.
     var lag: UInt64 { feedCount - min(state?.cursor ?? feedCount, feedCount) }
@@ -22,6 +24,12 @@ struct WebhookStatus: Sendable {
         json.member("stream", settings.stream.rawValue)
         json.member("registered", state != nil)
         json.member("paused", state?.isPaused ?? false)
+        if let until = pausedUntil {
+            json.member("paused_until", milliseconds: until.milliseconds)
+        } else {
+            json.key("paused_until")
+            json.null()
+        }
         json.member("cursor", cursor)
         json.member("lag", lag)
         json.key("oldest_undelivered")

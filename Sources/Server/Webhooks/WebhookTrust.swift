@@ -1,6 +1,6 @@
 internal import TLS
 
-/// The authorities that each HTTPS endpoint is verified against.
+/// The authorities that each HTTPS endpoint is verified against, and the client certificate that it is shown.
 final class WebhookTrust {
     private let endpoints: [WebhookSettings]
     private var contexts: [String: TLSContext] = [:]
@@ -12,12 +12,21 @@ final class WebhookTrust {
         try load()
     }
 
-    /// Reads every `ca` file; if one is bad, nothing changes.
+    /// Reads every file; if one is bad, nothing changes.
     func load() throws(ConfigurationError) {
         var fresh: [String: TLSContext] = [:]
         for endpoint in endpoints {
-            if let path = endpoint.authority {
-                fresh[endpoint.name] = try Self.context(try PEMFiles.certificates(path), from: path)
+            let authorities = try endpoint.authority.map { path throws(ConfigurationError) in
+                try PEMFiles.certificates(path)
+            }
+            if let files = endpoint.keyPair {
+                let identity = try PEMFiles.identity(files)
+                fresh[endpoint.name] = try PEMFiles.blaming(files.certificate) {
+                    () throws(TLSError) in
+                    try TLSContext.client(trusting: authorities, presenting: identity)
+                }
+            } else if let path = endpoint.authority {
+                fresh[endpoint.name] = try Self.context(authorities, from: path)
             } else {
                 if system == nil { system = try Self.context(nil, from: "the system's CA bundle") }
                 fresh[endpoint.name] = system
@@ -35,7 +44,5 @@ final class WebhookTrust {
     }
 
     /// Nil for an `http` URL.
-    func session(for endpoint: WebhookSettings) -> TLSSession? {
-        contexts[endpoint.name].map { TLSSession($0, as: .client(host: endpoint.origin.host)) }
-    }
+    func context(for endpoint: WebhookSettings) -> TLSContext? { contexts[endpoint.name] }
 }

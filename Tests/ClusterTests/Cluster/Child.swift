@@ -69,7 +69,9 @@ final class Child {
         unsafe posix_spawnattr_setsigmask(&attributes, &none)
         unsafe posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK))
 
-        var environment = ProcessInfo.processInfo.environment
+        var environment = ProcessInfo.processInfo.environment.filter {
+            !$0.key.lowercased().hasSuffix("_proxy")
+        }
         // A killed or trapping node says so by its status; a backtrace would only cost seconds.
         environment["SWIFT_BACKTRACE"] = "enable=no"
         environment.merge(variables) { $1 }

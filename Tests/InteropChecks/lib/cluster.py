@@ -58,6 +58,8 @@ class Cluster:
         self.port = free_base_port()
         self.ca = directory / "ca.pem"
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        # The machine's own proxy must not get the requests of a check.
+        self.environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
         self.binary = os.environ["VERDICT_BINARY"]
         init = ["local", "init", "--tls", "--dir", str(directory), "--base-port", str(self.port)]
         subprocess.run([self.binary, *init], check=True)
@@ -72,14 +74,14 @@ class Cluster:
             path = self.directory / f"node-{node}.json5"
             path.write_text(substitute(path.read_text(), replacements))
 
-    def set_webhook_secrets(self, secrets: dict[str, list[str]]) -> None:
-        section = json.dumps({name: {"secrets": values} for name, values in secrets.items()})
+    def set_webhook_secrets(self, secrets: dict[str, list[str]], **shared: object) -> None:
+        section = json.dumps({name: {"secrets": values} | shared for name, values in secrets.items()})
         text = substitute(self.secrets, {"digest_key:": f"webhooks: {section}, digest_key:"})
         (self.directory / "secrets.json5").write_text(text)
 
     def run(self, name: str, *command: str | Path) -> None:
         with (self.directory / f"{name}.log").open("ab") as log:
-            self.processes[name] = subprocess.Popen(command, stdout=log, stderr=log)
+            self.processes[name] = subprocess.Popen(command, stdout=log, stderr=log, env=self.environment)
 
     def start(self, *nodes: int) -> None:
         for node in nodes:

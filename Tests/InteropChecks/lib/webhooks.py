@@ -23,10 +23,11 @@ FAILURES = {
     "redirect": "status 307",
     "hang": "timed out",
     "reset": "reset",
-    "body": "KiB",
-    "head": "too large",
     "interim": "KiB",
 }
+
+# Endpoints that answer 200 and then never end.
+ENDLESS = ("body", "head")
 
 
 class Check:
@@ -48,7 +49,7 @@ class Check:
             return {"url": url, "ca": "ca.pem", "retry_schedule": [], "timeout_seconds": 60} | settings
 
         endpoints = {name: endpoint(name) for name in ("good", "stale")}
-        endpoints |= {name: endpoint(name, states=["cancelled"]) for name in FAILURES}
+        endpoints |= {name: endpoint(name, states=["cancelled"]) for name in (*FAILURES, *ENDLESS)}
         endpoints |= {name: endpoint(name, states=["cancelled"], retry_schedule=[0]) for name in ("seconds", "date")}
         endpoints["alerts"] = endpoint("alerts", stream="alerts")
         del endpoints["untrusted"]["ca"]
@@ -79,6 +80,12 @@ class Check:
             return view["leader"] and view
 
         return wait_until("a leader is known", known)
+
+    def origin(self) -> str:
+        def known() -> object:
+            return json.loads(self.cluster.request(1, "GET", "/v1/feed?limit=1", role="read")[1]).get("origin")
+
+        return wait_until("the feed has an origin", known)
 
     def send(self, node: int, method: str, path: str, body: object) -> None:
         def accepted() -> bool:
@@ -122,6 +129,10 @@ class Check:
         for name, error in FAILURES.items():
             wait_until(f"{name} has a dead letter", lambda n=name: self.statuses()[n]["dead_letter_sequences"] == [0])
             assert error in self.statuses()[name]["last_error"], self.statuses()[name]
+            assert "(sent by node " in self.statuses()[name]["last_error"]
+        for name in ENDLESS:
+            wait_until(f"{name} is tried", lambda n=name: self.statuses()[n]["cursor"] == 1)
+            assert self.statuses()[name]["last_error"] is None, self.statuses()[name]
         assert not self.arrivals("followed") and not self.arrivals("untrusted") and not self.misnamed.arrivals
         assert "redirect: dead letters: 0" in self.verdict("webhook", "list")
         for name in ("seconds", "date"):
@@ -137,12 +148,14 @@ class Check:
         self.await_all("good")
         self.await_all("stale")
         assert any(arrival.position > 0 for arrival in self.arrivals("good")), "no connection was reused"
+        origin = self.origin()
         for arrival in self.arrivals("good"):
             assert arrival.target == "/good?token=hidden"
             for secret in self.secrets["good"]:
                 event = Webhook(secret).verify(arrival.body, arrival.headers)
             item = event["data"]
-            assert event == {"type": f"attempt.{item['state']}", "timestamp": item["decided_at"], "data": item}
+            kind = f"attempt.{item['state']}"
+            assert event == {"type": kind, "timestamp": item["decided_at"], "origin": origin, "data": item}
             assert self.decided[item["sequence"]] == item["attempt"]
             leaf_hash = hashlib.sha256(b"\0" + base64.b64decode(item["leaf"])).hexdigest()
             assert arrival.headers["webhook-id"] == f"msg_{leaf_hash[:32]}"
@@ -160,7 +173,7 @@ class Check:
             event = Webhook(secret).verify(arrival.body, arrival.headers)
         at = event["timestamp"]
         item = {"sequence": 0, "type": "fraud_reported", "attempt": attempt, "flow": "payment", "at": at}
-        assert event == {"type": "alert.fraud_reported", "timestamp": at, "data": item}, event
+        assert event == {"type": "alert.fraud_reported", "timestamp": at, "origin": self.origin(), "data": item}, event
         for each in self.arrivals("good", attempt):
             outcome = Webhook(self.secrets["good"][0]).verify(each.body, each.headers)
             assert (outcome["type"], outcome["data"]["reason"]) == ("attempt.rejected", "fraud"), outcome
@@ -241,6 +254,8 @@ class Check:
         self.act("resume", "stale")
         self.await_all("stale")
         assert not self.arrivals("good", self.decided[-1])
+        before, after = (json.loads(self.arrivals("stale")[at].body)["origin"] for at in (0, -1))
+        assert before != after == self.origin()
 
     def name(self) -> str:
         return (self.cluster.directory / "node-1.json5").read_text().split('cluster: "')[1].partition('"')[0]

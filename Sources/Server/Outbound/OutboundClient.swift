@@ -1,0 +1,363 @@
+internal import HTTP
+package import Raft
+package import Reactor
+package import TLS
+
+/// A non-blocking HTTP/1.1 client for one origin, with keep-alive and one request per connection at a time.
+///
+/// It never repeats a request and follows no redirect. Its owner passes on poll events and DNS answers, and calls
+/// `expire` a few times a second.
+package final class OutboundClient {
+    package typealias Addresses = Result<[ResolvedAddress], SystemError>
+    /// Starts a lookup, which must lead to a later call of `resolved`.
+    package typealias LookUp = (HostPort) throws(SystemError) -> Void
+
+    package struct Limits {
+        package var connections = 1
+        /// For one request, including DNS and connecting.
+        package var time = Duration.seconds(15)
+        /// For the rest of a response, once its status is known.
+        package var timeAfterStatus = Duration.seconds(15)
+        /// A longer response body is cut off.
+        package var bodyBytes = 64 * 1024
+
+        package init() {}
+    }
+
+    /// Shorter than the time after which firewalls silently forget a connection.
+    private static let maxIdle = Duration.seconds(20)
+
+    private struct Job {
+        let id: UInt64
+        let request: OutboundRequest
+        let deadline: Instant
+    }
+
+    private final class Connection {
+        enum Phase { case resolving, connecting, tunneling, handshaking, waiting, idle }
+
+        var phase = Phase.resolving
+        /// Nil while idle.
+        var job: Job?
+        /// When the phase times out.
+        var deadline: Instant
+        var stream: ByteStream?
+        var token: UInt64 = 0
+        /// The first is the one in use.
+        var addresses: ArraySlice<ResolvedAddress> = []
+        let tls: TLSContext?
+        var reusableUntil = Instant.distantFuture
+        /// It is reused, and nothing has arrived since.
+        var mayBeStale = false
+        var parser = LenientResponseParser(maxBodyBytes: 0)
+
+        init(_ job: Job, tls: TLSContext?) {
+            self.job = job
+            self.tls = tls
+            deadline = job.deadline
+        }
+    }
+
+    /// The authorities and the client certificate for an `https` origin; a new value applies to the next request.
+    package var tls: TLSContext?
+    private let origin: WebOrigin
+    private let route: ProxyEnvironment.Route
+    private let proxy: Proxy?
+    private let limits: Limits
+    private let poller: Poller
+    private let makeToken: (_ generation: UInt64) -> UInt64
+    /// The proxy's, if there is one.
+    private var addresses: HostAddresses
+    private var connections: [Connection] = []
+    private var generation: UInt64 = 0
+    private var results: [(id: UInt64, result: OutboundResult)] = []
+    private var buffer = [UInt8](repeating: 0, count: 3 * TLSSession.maxRecordBytes)
+
+    package init(
+        _ origin: WebOrigin,
+        route: ProxyEnvironment.Route,
+        limits: Limits,
+        poller: Poller,
+        makeToken: @escaping (_ generation: UInt64) -> UInt64,
+        lookUp: @escaping LookUp
+    ) {
+        self.origin = origin
+        self.route = route
+        self.limits = limits
+        self.poller = poller
+        self.makeToken = makeToken
+        if case .proxy(let proxy) = route { self.proxy = proxy } else { proxy = nil }
+        addresses = HostAddresses(HostPort(proxy?.address ?? origin.address), lookUp: lookUp)
+    }
+
+    package var canSend: Bool { connections.count { $0.phase != .idle } < limits.connections }
+    package var hasResults: Bool { !results.isEmpty }
+
+    /// Each request has exactly one result, unless it is cancelled.
+    package func takeResults() -> [(id: UInt64, result: OutboundResult)] {
+        defer { results = [] }
+        return results
+    }
+
+    /// Needs `canSend`.
+    package func send(_ request: OutboundRequest, id: UInt64, at now: Instant) {
+        func refuse(_ reason: String) { results.append((id, .failed(.init(reason: reason)))) }
+        if case .invalid(let variable) = route {
+            return refuse("the proxy in \(variable) must be http://[USER:PASSWORD@]HOST:PORT")
+        }
+        guard request.isWellFormed else { return refuse("the request has an invalid head") }
+        guard tls != nil || !origin.isSecure else { return refuse("TLS is not set up") }
+        let known: [ResolvedAddress]?
+        do { known = try addresses.current(at: now) } catch { return refuse("\(error)") }
+        let job = Job(id: id, request: request, deadline: now.advanced(by: limits.time))
+        let idle = connections.filter { $0.phase == .idle }
+        let reusable = idle.last {
+            $0.addresses.first == known?.first && $0.tls === tls && now < $0.reusableUntil
+        }
+        if let reusable {
+            reusable.job = job
+            reusable.mayBeStale = true
+            return write(on: reusable, at: now)
+        }
+        if connections.count >= limits.connections, let oldest = idle.first { close(oldest) }
+        let connection = Connection(job, tls: tls)
+        connections.append(connection)
+        guard let known else { return }
+        connection.addresses = known[...]
+        connect(connection, at: now)
+    }
+
+    package func cancelAll() {
+        for connection in connections { close(connection) }
+        results = []
+    }
+
+    package func expire(at now: Instant) {
+        for connection in connections where connection.deadline <= now {
+            let awaited =
+                switch connection.phase {
+                case .resolving: "DNS"
+                case .connecting: "the connection"
+                case .tunneling: "the tunnel"
+                case .handshaking: "the TLS handshake"
+                case .waiting, .idle: "the response"
+                }
+            broke(connection, "timed out waiting for \(awaited)", isTimeout: true, at: now)
+        }
+    }
+
+    package func resolved(_ answer: Addresses, at now: Instant) {
+        addresses.resolved(answer, at: now)
+        for connection in connections where connection.phase == .resolving {
+            do throws(SystemError) {
+                let found = try answer.get()
+                connection.addresses = (try addresses.current(at: now) ?? found)[...]
+                connect(connection, at: now)
+            } catch {
+                fail(connection, error.operation)
+            }
+        }
+    }
+
+    package func handle(_ event: Poller.Event, at now: Instant) {
+        guard let connection = connections.first(where: { $0.token == event.token }),
+            let stream = connection.stream
+        else { return }
+        if connection.phase == .connecting {
+            connected(connection, stream, at: now)
+        } else if event.isReadable || event.isBroken {
+            read(connection, stream, at: now)
+        }
+        guard connection.stream === stream else { return }
+        if connection.phase == .handshaking, !stream.isHandshaking {
+            write(on: connection, at: now)
+        } else {
+            flush(connection, stream, at: now)
+        }
+    }
+
+    // MARK: Connecting
+
+    private func connect(_ connection: Connection, at now: Instant) {
+        guard let address = connection.addresses.first, let job = connection.job else {
+            return fail(connection, "the host has no address")
+        }
+        // An address that drops packets must leave time for the others.
+        let share =
+            job.deadline.nanoseconds(since: now) / UInt64(min(connection.addresses.count, 3))
+        connection.deadline = now.advanced(nanoseconds: share)
+        connection.phase = .connecting
+        generation += 1
+        connection.token = makeToken(generation)
+        do throws(SystemError) {
+            connection.stream = try ByteStream(
+                try Socket.connect(to: address),
+                poller: poller,
+                token: connection.token,
+                interest: [.read, .write]
+            )
+        } catch {
+            broke(connection, "\(error)", at: now)
+        }
+    }
+
+    private func connected(_ connection: Connection, _ stream: ByteStream, at now: Instant) {
+        let code = stream.connectionError
+        guard code == 0 else {
+            return broke(connection, "\(SystemError("connect", code: code))", at: now)
+        }
+        guard let proxy, origin.isSecure else { return startHandshake(connection, stream) }
+        connection.phase = .tunneling
+        connection.parser = LenientResponseParser(maxBodyBytes: 0, headOnly: true)
+        // Only a new tunnel makes the proxy look the name up again.
+        connection.reusableUntil = now.advanced(by: HostAddresses.lifetime)
+        stream.output.bytes.append(contentsOf: proxy.connectRequest(to: origin))
+    }
+
+    private func startHandshake(_ connection: Connection, _ stream: ByteStream) {
+        connection.phase = .handshaking
+        guard origin.isSecure, let tls = connection.tls else { return }
+        stream.startTLS(TLSSession(tls, as: .client(host: origin.host)))
+    }
+
+    // MARK: Requests and responses
+
+    private func write(on connection: Connection, at now: Instant) {
+        guard let job = connection.job, let stream = connection.stream else { return }
+        connection.parser = LenientResponseParser(
+            maxBodyBytes: limits.bodyBytes,
+            headOnly: job.request.method == "HEAD"
+        )
+        connection.phase = .waiting
+        connection.deadline = job.deadline
+        let bytes = job.request.bytes(to: origin, forwardedBy: origin.isSecure ? nil : proxy)
+        stream.output.bytes.append(contentsOf: bytes)
+        flush(connection, stream, at: now)
+    }
+
+    private func flush(_ connection: Connection, _ stream: ByteStream, at now: Instant) {
+        guard case .failed(let code)? = stream.flush().stop else { return }
+        // A server that has closed may have said why: an early response, or a TLS alert.
+        read(connection, stream, at: now)
+        guard connection.stream === stream else { return }
+        broke(connection, stream.describeFailure(of: "send", code: code), at: now)
+    }
+
+    private func read(_ connection: Connection, _ stream: ByteStream, at now: Instant) {
+        switch stream.read(into: &buffer) {
+        case .wouldBlock: return
+        case .failed(let code):
+            return broke(connection, stream.describeFailure(of: "receive", code: code), at: now)
+        case .closed: break
+        case .bytes(let count):
+            receive(count, on: connection, stream, at: now)
+            // A `close_notify` that came with the data causes no event of its own.
+            guard connection.stream === stream, stream.tls?.hasEnded == true else { return }
+        }
+        connection.parser.finish()
+        broke(connection, "the server closed the connection without a response", at: now)
+    }
+
+    private func receive(
+        _ count: Int,
+        on connection: Connection,
+        _ stream: ByteStream,
+        at now: Instant
+    ) {
+        guard connection.phase == .waiting || connection.phase == .tunneling else {
+            return broke(connection, "the server sent data before the request", at: now)
+        }
+        let wasSilent = connection.mayBeStale
+        connection.mayBeStale = false
+        let hasEnded: Bool
+        do { hasEnded = try connection.parser.feed(buffer[..<count]) } catch {
+            return broke(connection, "invalid response: \(error.reason)", at: now)
+        }
+        guard let status = connection.parser.response?.status else { return }
+        if let proxy, connection.phase == .tunneling {
+            guard status < 300 else {
+                return broke(connection, proxy.refusal(status: status), at: now)
+            }
+            if hasEnded { startHandshake(connection, stream) }
+        } else if let proxy, !origin.isSecure, status == 407 {
+            fail(connection, proxy.refusal(status: status))
+        } else if status == 408, wasSilent {
+            // Some servers announce the end of an idle connection in this way.
+            connection.mayBeStale = true
+            fail(connection, "status 408")
+        } else if hasEnded {
+            respond(on: connection, at: now)
+        } else {
+            connection.deadline = min(connection.deadline, now.advanced(by: limits.timeAfterStatus))
+        }
+    }
+
+    // MARK: Endings
+
+    private func respond(on connection: Connection, at now: Instant) {
+        guard let response = connection.parser.response, let job = connection.job.take() else {
+            return
+        }
+        results.append((job.id, .response(response, isComplete: connection.parser.isComplete)))
+        // Another address may do better, but a rate limit is the whole service's.
+        if response.status >= 300, response.status != 429 {
+            if proxy == nil { demote(connection) }
+            if proxy != nil, response.status >= 500 { return close(connection) }
+        }
+        guard connection.parser.keepsAlive, connection.stream?.output.isEmpty == true else {
+            return close(connection)
+        }
+        connection.phase = .idle
+        connection.deadline = now.advanced(by: Self.maxIdle)
+        connection.parser = LenientResponseParser(maxBodyBytes: 0)
+    }
+
+    private func broke(
+        _ connection: Connection,
+        _ reason: String,
+        isTimeout: Bool = false,
+        at now: Instant
+    ) {
+        switch connection.phase {
+        case .connecting, .tunneling, .handshaking:
+            // Nothing of the request has left yet, so the next address may have it.
+            demote(connection)
+            connection.addresses = connection.addresses.dropFirst()
+            guard !connection.addresses.isEmpty, let job = connection.job, now < job.deadline
+            else { break }
+            connection.stream.take()?.close()
+            return connect(connection, at: now)
+        case .waiting where connection.parser.response != nil:
+            return respond(on: connection, at: now)
+        case .waiting:
+            if isTimeout { connection.mayBeStale = false }
+            if !connection.mayBeStale { demote(connection) }
+        case .resolving, .idle: break
+        }
+        fail(connection, reason, isTimeout: isTimeout)
+    }
+
+    private func fail(_ connection: Connection, _ reason: String, isTimeout: Bool = false) {
+        close(connection)
+        guard let job = connection.job.take() else { return }
+        let failure = OutboundFailure(
+            reason: proxy.map { "\($0): \(reason)" } ?? reason,
+            mayHaveBeenSent: connection.phase == .waiting,
+            isTimeout: isTimeout,
+            isStaleConnection: connection.mayBeStale
+        )
+        results.append((job.id, .failed(failure)))
+        guard connection.mayBeStale else { return }
+        // The server has probably closed the others too.
+        for other in connections where other.phase == .idle { close(other) }
+    }
+
+    private func demote(_ connection: Connection) {
+        if let address = connection.addresses.first { addresses.demote(address) }
+    }
+
+    private func close(_ connection: Connection) {
+        connection.stream.take()?.close()
+        connections.removeAll { $0 === connection }
+    }
+}

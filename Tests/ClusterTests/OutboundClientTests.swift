@@ -1,0 +1,173 @@
+import HTTP
+import Raft
+import Reactor
+import Server
+import TLS
+import Testing
+
+@Suite("the outbound client, against scripted servers and with a scripted clock")
+struct OutboundClientTests {
+    private final class ScriptedServer {
+        let listener: Listener
+        /// Nil: it hangs. Empty: it closes the connection.
+        var reply: String?
+        private(set) var requests: [String] = []
+        private var streams: [(stream: ByteStream, input: String)] = []
+
+        init(status: Int?) throws {
+            listener = try Listener(on: HostPort(host: "127.0.0.1", port: 0))
+            reply = status.map { "HTTP/1.1 \($0) X\r\nContent-Length: 0\r\n\r\n" }
+        }
+
+        var address: ResolvedAddress? { .numeric(HostPort(host: "127.0.0.1", port: listener.port)) }
+
+        func serve(_ poller: Poller) throws {
+            while case .connection(let accepted) = listener.accept() {
+                streams.append((try ByteStream(accepted, poller: poller, token: 0), ""))
+            }
+            var buffer = [UInt8](repeating: 0, count: 4096)
+            for at in streams.indices {
+                let stream = streams[at].stream
+                guard case .bytes(let count) = stream.read(into: &buffer) else { continue }
+                streams[at].input += String(decoding: buffer[..<count], as: UTF8.self)
+                guard streams[at].input.hasSuffix("\r\n\r\n") else { continue }
+                requests.append(streams[at].input)
+                streams[at].input = ""
+                stream.output.bytes += (reply ?? "").utf8
+                _ = stream.flush()
+                if reply == "" { stream.finishWriting() }
+            }
+        }
+    }
+
+    /// No name is really looked up: each has the addresses of `servers`.
+    private final class Rig {
+        private final class Lookups { var count = 0 }
+
+        var servers: [ScriptedServer]
+        var now = Instant(nanoseconds: 1)
+        private let poller: Poller
+        private let client: OutboundClient
+        private let lookups = Lookups()
+
+        init(_ servers: [ScriptedServer], url: String = "http://bank.test", proxy: String? = nil)
+            throws
+        {
+            self.servers = servers
+            poller = try Poller()
+            let origin = try #require(WebOrigin(url))
+            client = OutboundClient(
+                origin,
+                route: ProxyEnvironment { $0.hasPrefix("http") ? proxy : nil }.route(to: origin),
+                limits: OutboundClient.Limits(),
+                poller: poller,
+                makeToken: { $0 },
+                lookUp: { [lookups] _ in lookups.count += 1 }
+            )
+            if origin.isSecure { client.tls = try TLSContext.client(trusting: []) }
+        }
+
+        /// The clock stands still, until a server hangs.
+        func send(_ headers: [(name: String, value: String)] = []) throws -> OutboundResult? {
+            client.send(OutboundRequest("POST", "/a", headers: headers), id: 1, at: now)
+            var events: [Poller.Event] = []
+            for _ in 0..<30_000 where !client.hasResults {
+                if lookups.count > 0 {
+                    lookups.count = 0
+                    client.resolved(.success(servers.compactMap(\.address)), at: now)
+                }
+                try poller.wait(nanoseconds: 1_000_000, into: &events)
+                for event in events where event.token != 0 { client.handle(event, at: now) }
+                for server in servers + retired {
+                    let before = server.requests.count
+                    try server.serve(poller)
+                    guard server.reply == nil, server.requests.count > before else { continue }
+                    client.expire(at: now.advanced(by: .seconds(15)))
+                }
+            }
+            return client.takeResults().first?.result
+        }
+
+        /// They still answer, but the name no longer has their addresses.
+        var retired: [ScriptedServer] = []
+
+        func status() throws -> Int? {
+            if case .response(let response, _)? = try send() { response.status } else { nil }
+        }
+
+        func failure(_ headers: [(name: String, value: String)] = []) throws -> OutboundFailure {
+            let found: OutboundFailure? =
+                if case .failed(let failure)? = try send(headers) { failure } else { nil }
+            return try #require(found)
+        }
+    }
+
+    @Test("after a failure the next request goes to another address", arguments: [502, 404, nil])
+    func rotation(status: Int?) throws {
+        let rig = try Rig([ScriptedServer(status: status), ScriptedServer(status: 200)])
+        #expect(try (0..<4).map { _ in try rig.status() } == [status, 200, 200, 200])
+    }
+
+    @Test("an address that the name has lost is left within a minute", arguments: [503, 200])
+    func movedName(status: Int) throws {
+        let rig = try Rig([ScriptedServer(status: status)])
+        #expect(try rig.status() == status)
+        (rig.retired, rig.servers) = (rig.servers, [try ScriptedServer(status: 204)])
+        for _ in 0..<10 {
+            rig.now = rig.now.advanced(by: .seconds(5))
+            _ = try rig.status()
+        }
+        #expect(try rig.status() == 204)
+    }
+
+    @Test("a request is not repeated, even if its connection was stale")
+    func noRepeat() throws {
+        let server = try ScriptedServer(status: 200)
+        let rig = try Rig([server, ScriptedServer(status: 200)])
+        #expect(try rig.status() == 200)
+        server.reply = ""
+        let (reused, fresh) = (try rig.failure(), try rig.failure())
+        #expect(reused.mayHaveBeenSent && reused.isStaleConnection)
+        #expect(fresh.mayHaveBeenSent && !fresh.isStaleConnection)
+        #expect(rig.servers.map(\.requests.count) == [3, 0])
+    }
+
+    @Test("a header cannot add a line")
+    func badHeader() throws {
+        let rig = try Rig([ScriptedServer(status: 200)])
+        #expect(try !rig.failure([("A", "1\r\nB: 2")]).mayHaveBeenSent)
+    }
+
+    @Test(
+        "a proxy that opens no tunnel is named, without its credentials",
+        arguments: [
+            (403, "refused the tunnel with status 403"),
+            (407, "status 407; the credentials were refused"),
+            (nil, "timed out waiting for the tunnel"),
+        ] as [(Int?, String)]
+    )
+    func noTunnel(status: Int?, reason: String) throws {
+        let proxy = try ScriptedServer(status: status)
+        let rig = try Rig([proxy], url: "https://bank.test", proxy: "http://u:p%40@proxy.test:3128")
+        let failure = try rig.failure()
+        #expect(failure.reason == "proxy proxy.test:3128: \(reason)" && !failure.mayHaveBeenSent)
+        let head = "CONNECT bank.test:443 HTTP/1.1\r\nHost: bank.test:443\r\n"
+        #expect(proxy.requests == [head + "Proxy-Authorization: Basic dTpwQA==\r\n\r\n"])
+    }
+
+    @Test("a proxy gets plain HTTP with the whole URL")
+    func forwarding() throws {
+        let proxy = try ScriptedServer(status: 200)
+        #expect(try Rig([proxy], proxy: "u:p@proxy.test:3128").status() == 200)
+        let head =
+            "POST http://bank.test/a HTTP/1.1\r\nHost: bank.test\r\nProxy-Authorization: Basic dTpw\r\n"
+        #expect(proxy.requests.first?.hasPrefix(head) == true)
+    }
+
+    @Test("an unusable proxy variable fails the request instead of going around the proxy")
+    func invalidProxy() throws {
+        let rig = try Rig([ScriptedServer(status: 200)], proxy: "socks5://u:hidden@proxy.test")
+        let reason = try rig.failure().reason
+        #expect(reason.contains("http_proxy") && !reason.contains("hidden"))
+    }
+}
