@@ -73,7 +73,8 @@ struct DeliveryPace {
         let accepted = recent.reduce(0) { $0 + $1.accepted }
         let overloaded = recent.reduce(0) { $0 + $1.overloaded }
         // Occasional failures do not depend on the rate, and slowing down would only build a backlog.
-        let isClear = pauseSeconds != nil || overloaded >= 3 && 4 * overloaded >= accepted
+        let isFrequent = overloaded >= 3 && 4 * overloaded >= accepted
+        let isClear = isFrequent || pauseSeconds != nil || accepted == 0 && rate.isFinite
         if let pauseSeconds { pause(seconds: pauseSeconds, at: now) }
         // A rate is judged by a second of its own results, unless the receiver objects earlier.
         let patience = Duration.seconds(pauseSeconds == nil ? 1 : 0)

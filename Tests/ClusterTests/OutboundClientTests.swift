@@ -9,7 +9,7 @@ import Testing
 struct OutboundClientTests {
     private final class ScriptedServer {
         let listener: Listener
-        /// Nil: it hangs. Empty: it closes the connection.
+        /// With nil it hangs, and with an empty text it closes the connection.
         var reply: String?
         private(set) var requests: [String] = []
         private var streams: [(stream: ByteStream, input: String)] = []

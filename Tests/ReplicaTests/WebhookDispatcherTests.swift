@@ -227,8 +227,9 @@ struct WebhookDispatcherTests {
         rig.fail(0, retryAfter: 6)
         #expect(rig.run(seconds: 0.1) == [0])
         try rig.cluster.decide(1..<2)
+        rig.respond = { _ in .delivered }
         #expect(rig.run(seconds: 5.5) == [])
-        #expect(rig.run(seconds: 1.5) == [0, 1])
+        #expect(rig.run(seconds: 1) == [0, 1])
     }
 
     @Test("the cursor waits for a try that hangs, so the next leader sends the item again")
