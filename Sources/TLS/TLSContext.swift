@@ -74,7 +74,7 @@ internal import CLibSSL
         return context
     }
 
-    private func present(_ identity: TLSIdentity) throws(TLSError) {
+    func present(_ identity: TLSIdentity) throws(TLSError) {
         try require(
             unsafe SSL_CTX_use_certificate(pointer, identity.certificate.pointer) == 1
                 && SSL_CTX_use_PrivateKey(pointer, identity.key.pointer) == 1,
