@@ -304,7 +304,7 @@ extension IdentityFile {
                 file.identity.copiedFrom = known.identity.directory
                 file.identity.restoredThrough = known.identity.restoredThrough
                 file.identity.wasFormed = known.identity.isFormed || known.identity.wasFormed
-                file.identity.wasRestored = known.identity.wasRestored
+                file.identity.wasRestored = known.identity.restoredThrough != nil
                 file.identity.isSecondCluster = known.identity.isSecondCluster
             }
         } else {

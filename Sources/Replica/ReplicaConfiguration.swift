@@ -32,7 +32,7 @@ package struct ReplicaConfiguration: Sendable {
     package var diskStall: Duration = .seconds(2)
     /// The data directory; `nil` where there are no directories to mix up (in tests).
     package var identity: IdentityConfiguration?
-    /// A lone node with an empty directory waits this long before it founds a cluster, in case its old peers call.
+    /// An only voter with learners, or with a new or copied directory, waits this long for peers that know better.
     package var foundingDelay = Duration.zero
     /// The leader has the replicas compare their states this often; `nil`: never.
     package var digestInterval: Duration? = .seconds(10)

@@ -267,6 +267,22 @@ struct MembershipTests {
         }
     }
 
+    @Test("an only voter that is rolled back in place is excluded", arguments: [false, true])
+    func rolledBack(isFromBeforeLearner: Bool) throws {
+        let cluster = try Cluster.founded(by: 1) { $0.foundingDelay = .seconds(1) }
+        var copy = cluster.members[0].disk
+        try cluster.make(.add(2))
+        cluster.run(for: .seconds(1))
+        if !isFromBeforeLearner { copy = cluster.members[0].disk }
+        try cluster.open("a", at: 0)
+        cluster.run(for: .milliseconds(100))
+        cluster.members[0].disk = copy
+        for _ in 1...2 {
+            try cluster.restart(0)
+            cluster.expectExcluded(0, isFromBeforeLearner ? "second cluster" : "only voter")
+        }
+    }
+
     @Test("a refused change leaves the membership as it is")
     func refusals() throws {
         let cluster = try Cluster.founded(by: 3)

@@ -73,8 +73,9 @@ extension MemberRegistry {
             registry.exclude(.secondCluster(identity.node))
         } else if isSoleVoter, !identity.isFormed {
             registry.exclude(.onlyVoterLostData(identity.node))
-        } else if seeds.count == 1, isSoleVoter, !hasLog, configuration.foundingDelay > .zero {
-            registry.delaysFounding = true
+        } else if isSoleVoter, configuration.foundingDelay > .zero {
+            registry.delaysFounding =
+                !hasLog || opened.origin != .known || identity.members.count > 1
         }
         return (registry, notices)
     }

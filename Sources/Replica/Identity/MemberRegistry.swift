@@ -16,7 +16,7 @@ final class MemberRegistry {
     /// False for a node that joins a cluster, or knows of a membership change.
     private var mayForm: Bool
     private(set) var isRemoved = false
-    /// True for the first moments of a lone node with an empty directory.
+    /// True while an only voter gives its peers time to object to its directory.
     var delaysFounding = false
     /// For when this directory turns out to have lost its promises: its new name.
     private let fresh: DirectoryID
@@ -210,14 +210,20 @@ final class MemberRegistry {
                 || greeting.members.contains { member($0.node)?.directory == $0.directory })
     }
 
-    /// Gives up a cluster that this directory has founded, if a stranger's committed membership has this node with
-    /// another directory: then this one was emptied, and its configuration still lists only the founders.
+    /// Gives up this directory's cluster if a greeting shows that the real one has gone on without it.
     ///
-    /// Without a log it is like any emptied directory. A log would reuse the real cluster's terms and indexes.
-    func checkFounding(against greeting: PeerIdentity, from peer: NodeID, hasLog: Bool) {
-        guard identity.isFormed, identity.membership == nil, !identity.wasRestored,
-            member(peer) == nil,
-            greeting.isFormed, greeting.membership?[node] != nil, !trusts(greeting)
+    /// The greeting has this node in a newer membership than `own`. From a stranger, that means that this directory was
+    /// emptied or copied. From a member, it means that an only voter was rolled back, since no other node could lead.
+    /// Without a log this is like any emptied directory. A log would reuse the real cluster's terms and indexes.
+    func checkFounding(
+        against greeting: PeerIdentity,
+        from peer: NodeID,
+        own: Membership,
+        hasLog: Bool
+    ) {
+        guard identity.isFormed, greeting.isFormed, let theirs = greeting.membership,
+            theirs[node] != nil, theirs.index > own.index,
+            trusts(greeting) ? own.voters == [node] : member(peer) == nil && !identity.wasRestored
         else { return }
         leaveCluster(as: identity.directory)
         mayForm = false

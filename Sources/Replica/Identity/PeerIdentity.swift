@@ -167,8 +167,8 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
             """
         case .secondCluster(let node):
             """
-            node \(node.number) founded a second cluster on an emptied data directory, and what it decided there does \
-            not count; stop it, set that directory aside, list all members in peers, and start it on an empty one; \
+            node \(node.number) founded a second cluster on an emptied or outdated data directory, and what it decided \
+            there does not count; stop it, set that directory aside, list all members in peers, and start it on an empty one; \
             then readmit it
             """
         case .excluded(let reason): reason

@@ -98,7 +98,7 @@ extension ReplicaNode {
             term: raft.currentTerm,
             lastEntry: EntryID(term: raft.term(at: last) ?? .zero, index: last),
             isFormed: registry.durable.isFormed && registry.identity.isFormed,
-            isRepairing: raft.participation != .full,
+            isRepairing: raft.participation != .full && !registry.delaysFounding,
             members: registry.tags,
             digestKeyMark: digestKeyMark
         )
@@ -125,7 +125,12 @@ extension ReplicaNode {
         guard registry != nil else { return nil }
         guard !raft.committedMembership.removed.contains(peer) else { return .removed(peer) }
         if let greeting, greeting.digestKeyMark == digestKeyMark {
-            registry?.checkFounding(against: greeting, from: peer, hasLog: raft.currentTerm > .zero)
+            registry?.checkFounding(
+                against: greeting,
+                from: peer,
+                own: raft.membership,
+                hasLog: raft.currentTerm > .zero
+            )
             membersChanged(at: now)
         }
         guard registry?.isSecondCluster != true else { return .secondCluster(node) }
@@ -136,7 +141,9 @@ extension ReplicaNode {
         }
         guard peers[peer] != nil else { return .notAMember(peer) }
         var refusal: IdentityRefusal?
-        if let greeting {
+        if let greeting, isOutdatedOnlyVoter(greeting, peer, run: run) {
+            refusal = .onlyVoterLostData(peer)
+        } else if let greeting {
             // Before anything is learned of it: nodes of different keys never form a cluster.
             refusal =
                 greeting.digestKeyMark == digestKeyMark
@@ -160,6 +167,16 @@ extension ReplicaNode {
         }
         membersChanged(at: now)
         return refusal
+    }
+
+    /// Whether a new process of the only voter lacks committed entries, all of which were on its disk.
+    private func isOutdatedOnlyVoter(_ greeting: PeerIdentity, _ peer: NodeID, run: UInt64) -> Bool
+    {
+        guard raft.committedMembership.voters == [peer], raft.membership.voters == [peer],
+            let known = registry?.member(peer)
+        else { return false }
+        return known.directory == greeting.directory && known.run != run
+            && greeting.lastEntry.index < raft.commitIndex
     }
 
     /// A peer did not let this node in.
@@ -189,9 +206,11 @@ extension ReplicaNode {
     }
 
     mutating func endFoundingDelay(at now: Instant) {
-        guard registry?.delaysFounding == true,
-            startedAt.advanced(by: configuration.foundingDelay) <= now
-        else { return }
+        guard registry?.delaysFounding == true else { return }
+        let isAccepted = !peers.all.isEmpty && peers.all.allSatisfy(\.isConnected)
+        guard isAccepted || startedAt.advanced(by: configuration.foundingDelay) <= now else {
+            return
+        }
         registry?.delaysFounding = false
         membersChanged(at: now)
     }
