@@ -283,6 +283,20 @@ struct MembershipTests {
         }
     }
 
+    @Test("a leaving node that is cut off queues nothing, and is not given up at once")
+    func cutOffWhileLeaving() throws {
+        let cluster = try Cluster.founded(by: 3)
+        try cluster.open("a", at: 2)
+        try cluster.requestStop(of: 2)
+        cluster.cutOff(2)
+        cluster.run(for: .seconds(4))
+        #expect(try cluster.step(.remove(3)) == .needsStop)
+        let ended = Example.callback("a", .ended, sequence: 9)
+        #expect(cluster.takeIn(ended, at: 2).submission == .refused(.notServing))
+        cluster.run(for: .seconds(7))
+        try cluster.make(.remove(3))
+    }
+
     @Test("a refused change leaves the membership as it is")
     func refusals() throws {
         let cluster = try Cluster.founded(by: 3)

@@ -112,6 +112,8 @@ extension ReplicaNode {
         guard isServing, !isRetired, !departure.isIdle, condition != .excluded else {
             return .refused(.notServing)
         }
+        // The leader may remove a leaving node that it cannot reach.
+        if departure.isRequested, !canCommit { return .refused(.notServing) }
         let waiter = Intake.Waiter(
             context: context,
             since: now,

@@ -71,7 +71,8 @@ extension ReplicaNode {
             }
         case .remove(node): return .needsTransfer
         case .remove(let member):
-            guard let peer = peers[member], peer.isReachable(at: now) else { break }
+            guard let peer = peers[member], peer.isReachable(at: now) || peer.mayStillDrain(at: now)
+            else { break }
             // Late callbacks pass through the intake all the time; only old ones are stuck.
             if peer.departure == nil, peer.details?.intake.oldestMilliseconds ?? 0 >= 2000 {
                 return .blocked(.hasQueuedCallbacks)

@@ -66,13 +66,13 @@ struct PeerSet {
     }
 
     /// Returns false for a non-member.
-    mutating func disconnect(_ node: NodeID) -> Bool {
+    mutating func disconnect(_ node: NodeID, hasExited: Bool = false) -> Bool {
         guard let i = index(of: node) else { return false }
         all[i].isConnected = false
         all[i].roundTrip = nil
         all[i].release = nil
         all[i].marks = []
-        all[i].departure = nil
+        if hasExited || all[i].departure == .ready { all[i].departure = nil }
         // `clock` stays: both clocks keep running, so it still tells which are right.
         all[i].clockOffset = nil
         return true

@@ -65,6 +65,11 @@ package struct PeerState: Hashable, Sendable {
         return lastHeardAt.advanced(by: PeerState.reachableWithin) > now
     }
 
+    /// A leaving node may have queued callbacks, so a short loss of its link must not count as its death.
+    func mayStillDrain(at now: Instant) -> Bool {
+        departure == .draining && lastHeardAt.map { $0.advanced(by: .seconds(10)) > now } == true
+    }
+
     func freshReport(at now: Instant) -> RoundTripReport? {
         reportedAt.advanced(by: Placement.recently) > now ? report : nil
     }

@@ -50,7 +50,7 @@ extension ReplicaNode {
     /// `broken` means that the connection was closed or reset by the peer's system: its process
     /// ended.
     package mutating func peerDisconnected(_ peer: NodeID, broken: Bool, at now: Instant) {
-        guard peers.disconnect(peer) else { return }
+        guard peers.disconnect(peer, hasExited: broken) else { return }
         installer.disconnected(peer)
         // It may come back with less than it has now.
         registry?.keepNotes()
