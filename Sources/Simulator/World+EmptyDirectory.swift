@@ -4,9 +4,9 @@ internal import Replica
 
 /// A lost disk in a cluster that is too small to readmit its node: the operator has to put the directory back.
 extension World {
-    /// Starts a member on an empty directory a few times. Once a peer has greeted it, it must never lead again.
+    /// Starts a member on an empty directory a few times.
     ///
-    /// These processes get no requests, so they run outside the event queue.
+    /// Once a peer has greeted it, it must never lead again. It gets no requests, so it runs outside the event queue.
     func startOnEmptyDirectory(_ host: Host, for duration: UInt64) {
         let witness = members.first { other in
             guard other !== host, !other.isPaused, !other.isOut,

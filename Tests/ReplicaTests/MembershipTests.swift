@@ -277,6 +277,14 @@ struct MembershipTests {
         try cluster.open("a", at: 0)
         cluster.run(for: .milliseconds(100))
         cluster.members[0].disk = copy
+        if isFromBeforeLearner {
+            // It knows no peer to dial, and leads until the learner calls.
+            cluster.cannotConnect = [(0, 1)]
+            try cluster.restart(0)
+            cluster.cannotConnect = []
+            cluster.connect(1, 0)
+            cluster.run(for: .seconds(1))
+        }
         for _ in 1...2 {
             try cluster.restart(0)
             cluster.expectExcluded(0, isFromBeforeLearner ? "second cluster" : "only voter")
