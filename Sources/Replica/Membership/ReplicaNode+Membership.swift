@@ -98,7 +98,7 @@ extension ReplicaNode {
     /// Tells a leaving node that its owner takes no more requests.
     package mutating func finishServing() { departure.finishServing() }
 
-    /// Whether a leaving node may exit. A leader of release 0.2 removes it only after that.
+    /// Whether a leaving node may exit; a leader of release 0.2 removes it only after that.
     package var mayExit: Bool {
         guard !isRemoved else { return true }
         let level = raft.leader.flatMap { peers[$0]?.announcedLevel }
