@@ -92,6 +92,7 @@ final class Host {
 
     /// Its directory was replaced or its disk damaged, ever.
     var hasLost = false
+    var wasKilledInGap = false
     /// Its directory was emptied or is an older copy, and it does not count again yet.
     var isOut = false
     var standing = Standing.member

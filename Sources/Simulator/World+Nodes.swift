@@ -236,7 +236,7 @@ extension World {
         checker.observe(node, &process.replica, at: now)
         checker.observeRest(node, &process.replica, at: now)
         let isIdle = !carryOut(host, process) && !hasMore
-        guard host.process === process else { return }
+        guard host.process === process, !killInGap(host, process) else { return }
         checkStalledLeader(host, process)
         checkBlindLeader(host, process)
         changeMembers(ifAhead: process)

@@ -80,10 +80,6 @@ extension World {
             trace.note(now, "n\(host.number + 1) found damage: \(damage.error)")
         case .logIncomplete(let missing):
             trace.note(now, "n\(host.number + 1) lacks \(missing) entries of the log")
-            // It must still know of the gap after a crash, though its old segments have expired.
-            if plan.story == .longAbsence, !isHealing, host.directories.chance(percent: 70) {
-                host.disk.powerFailsAfter = Int(host.directories.between(4, 30))
-            }
         case .logComplete: trace.note(now, "n\(host.number + 1) has all of the log")
         case .clockDoubted(let correction):
             statistics.doubtedClocks += 1

@@ -3,6 +3,20 @@ internal import Raft
 internal import Replica
 
 extension World {
+    /// Kills a node once, just after it has dropped its expired log and before it has fetched the rest.
+    ///
+    /// - Returns: whether it did.
+    func killInGap(_ host: Host, _ process: Process) -> Bool {
+        guard plan.story == .longAbsence, !isHealing, !host.wasKilledInGap, host[.log].batch == nil,
+            let gap = process.replica.journal.holes.first, gap.lowerBound > LogIndex(1),
+            gap.upperBound < process.replica.journal.firstIndex
+        else { return false }
+        host.wasKilledInGap = true
+        kill(host.number)
+        restartLater(host, after: WorldPlan.millisecond)
+        return true
+    }
+
     /// In the end each node has the log of the retention time, which is the audit trail: also one that came in by a
     /// checkpoint, or lost some of it, and fetched it from the others.
     func checkLogs() {

@@ -48,7 +48,7 @@ extension WorldPlan {
         case .fullStart: break
         case .longAbsence:
             let from = random.between(chaosEnds / 40, chaosEnds / 8)
-            let until = chaosEnds - random.below(chaosEnds / 10)
+            let until = chaosEnds - random.between(chaosEnds / 20, chaosEnds / 8)
             return add(.isolate, from, until - from, random.below(nodes))
         case .lastLog:
             // Nothing else has anybody start anew.
