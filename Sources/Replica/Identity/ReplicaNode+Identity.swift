@@ -212,6 +212,8 @@ extension ReplicaNode {
             return
         }
         registry?.delaysFounding = false
+        // The wait was no outage, and must not make the first requests give up.
+        cannotCommitSince = now
         membersChanged(at: now)
     }
 
