@@ -3,7 +3,6 @@
 import contextlib
 import http.client
 import json
-import os
 import random
 import re
 import signal
@@ -42,7 +41,7 @@ def check(cluster: Cluster) -> None:
     program, database = cluster.directory / "program.py", cluster.directory / "consumer.db"
     program.write_text(re.findall(r"(?s)```python\n(.*?)```", Path("docs/outcomes.md").read_text())[0])
     journal = cluster.directory / "consumer.db-journal"
-    os.environ.update(VERDICT_TOKEN=cluster.file["tokens"]["read"], SSL_CERT_FILE=str(cluster.ca), no_proxy="*")
+    cluster.environment.update(VERDICT_TOKEN=cluster.file["tokens"]["read"], SSL_CERT_FILE=str(cluster.ca))
     command = [sys.executable, program, database, *(f"https://127.0.0.1:{cluster.port + n}" for n in NODES)]
     decided: list[tuple[str, str]] = []
 
@@ -92,7 +91,7 @@ def check(cluster: Cluster) -> None:
     print(f"{len(decided)} outcomes processed once; {interrupted} of {ROUNDS} kills hit a transaction")
 
     execute("UPDATE position SET origin = 'another', sequence = 0")
-    stopped = subprocess.run(command, capture_output=True, text=True, timeout=60)
+    stopped = subprocess.run(command, capture_output=True, text=True, timeout=60, env=cluster.environment)
     assert stopped.returncode == 1 and "origin changed" in stopped.stderr, stopped
     assert execute("SELECT * FROM outcomes ORDER BY rowid") == decided
 
