@@ -187,7 +187,7 @@ package struct IdentityFile: Sendable {
             index: LogIndex(bytes.uint64(at: Self.restoredAt + 8))
         )
         identity.restoredThrough = restored == .zero ? nil : restored
-        identity.wasRestored = flags & 8 != 0 || restored != .zero
+        identity.wasRestored = flags & 8 != 0
         identity.isSecondCluster = flags & 16 != 0
         identity.members = []
         for member in 0..<count {
@@ -304,13 +304,13 @@ extension IdentityFile {
                 file.identity.copiedFrom = known.identity.directory
                 file.identity.restoredThrough = known.identity.restoredThrough
                 file.identity.wasFormed = known.identity.isFormed || known.identity.wasFormed
-                file.identity.wasRestored = known.identity.restoredThrough != nil
                 file.identity.isSecondCluster = known.identity.isSecondCluster
             }
         } else {
             origin = hasLog ? .lost : .fresh
             file = IdentityFile(new)
         }
+        if file.identity.restoredThrough != nil { file.identity.wasRestored = true }
         file.identity.level = max(level, found.file?.identity.level ?? 1)
         if let membership { file.identity.adopt(membership) } else { file.identity.expect(members) }
         // Alone, there is nobody who could know better; but a learner may have what this directory lacks.

@@ -70,6 +70,8 @@ final class MemberRegistry {
         return replaced
     }
 
+    func endFoundingDelay() { delaysFounding = false }
+
     func exclusionIsTold() { isExclusionNews = false }
 
     // MARK: Greetings

@@ -211,7 +211,7 @@ extension ReplicaNode {
         guard isAccepted || startedAt.advanced(by: configuration.foundingDelay) <= now else {
             return
         }
-        registry?.delaysFounding = false
+        registry?.endFoundingDelay()
         // The wait was no outage, and must not make the first requests give up.
         cannotCommitSince = now
         membersChanged(at: now)
@@ -228,7 +228,8 @@ extension ReplicaNode {
         settleParticipation(at: now)
         if registry?.isExclusionNews == true, let exclusion = registry?.exclusion {
             registry?.exclusionIsTold()
-            output.notices.append(.identity(.excluded(exclusion)))
+            // A removal is no fault, and has a message of its own.
+            if !isRemoved { output.notices.append(.identity(.excluded(exclusion))) }
         }
         settle(at: now)
     }
