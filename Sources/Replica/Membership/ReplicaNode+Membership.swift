@@ -110,7 +110,7 @@ extension ReplicaNode {
         guard departure.isRequested, let leader = raft.leader else { return }
         if leader == node {
             if departure.isIdle { _ = transferLeadership(to: nil, at: now) }
-        } else if peers[leader]?.announcedLevel ?? .one >= .three {
+        } else if max(machine.level, peers[leader]?.announcedLevel ?? .one) >= .three {
             output.send(.leaving(isReady: departure.isIdle && hasDrainedIntake), to: leader)
         }
     }

@@ -34,7 +34,7 @@ package enum PeerMessage: Hashable, Sendable {
     case membership(Membership)
     /// The leader is about to remove the receiver, which should finish its requests and its intake.
     case stopForRemoval(term: Term)
-    /// The sender was told to stop, and can be removed if it `isReady`; sent only to a node that has announced level 3.
+    /// The sender was told to stop, and can be removed if it `isReady`; sent only to a node that supports level 3.
     case leaving(isReady: Bool)
     /// What one node fetches from another.
     case pull(PullMessage)
