@@ -1,5 +1,5 @@
 /// A feed item as a client received it.
-package struct ObservedItem: Hashable, Sendable, Decodable {
+package struct ObservedItem: Hashable, Sendable {
     package var sequence: Int
     package var attempt: String
     package var flow: String
@@ -8,9 +8,17 @@ package struct ObservedItem: Hashable, Sendable, Decodable {
     package var decidedAt: String
     package var leaf: String
 
-    private enum CodingKeys: String, CodingKey {
-        case sequence, attempt, flow, state, index, leaf
-        case decidedAt = "decided_at"
+    package init(
+        sequence: Int,
+        attempt: String,
+        flow: String,
+        state: String,
+        index: UInt64,
+        decidedAt: String,
+        leaf: String
+    ) {
+        (self.sequence, self.attempt, self.flow, self.state) = (sequence, attempt, flow, state)
+        (self.index, self.decidedAt, self.leaf) = (index, decidedAt, leaf)
     }
 
     var summary: String { "item \(sequence) (\(attempt), \(state) at entry \(index))" }

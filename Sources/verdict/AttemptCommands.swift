@@ -46,7 +46,7 @@ enum AttemptCommands {
         ] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
         let client = try ClusterClient(arguments)
-        var body = OpenBody(
+        var body = OpenRequest(
             flow: arguments.value("--flow"),
             subject: arguments.value("--subject"),
             expires_in: try arguments.integer("--expires-in", 1...31_536_000),
@@ -69,13 +69,8 @@ enum AttemptCommands {
             throw arguments.failure("--max-tries needs --digits or --generate")
         }
         body.targets = try arguments.pairs("--target", form: "STATE=URL")
-        let reply = try client.send(
-            "PUT",
-            try path(arguments),
-            token: client.file.tokens.ingest,
-            body: try JSON.encode(body)
-        )
-        return try finish(reply, arguments) { (attempt: Attempt) in
+        let reply = try client.send(.open(id(arguments), body))
+        return try finish(reply, arguments) { attempt in
             (reply.status == 201 ? "opened\n" : "already open\n") + attempt.table
         }
     }
@@ -87,13 +82,10 @@ enum AttemptCommands {
         details: "Exits 1 if the attempt does not exist.",
         options: [local, .json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
-        let client = try ClusterClient(arguments)
-        let reply = try client.send(
-            "GET",
-            try path(arguments, consistency(arguments)),
-            token: client.file.tokens.read
+        let reply = try ClusterClient(arguments).send(
+            .attempt(id(arguments), isLocal: arguments.has("--local"))
         )
-        return try finish(reply, arguments) { (attempt: Attempt) in attempt.table }
+        return try finish(reply, arguments, show: \.table)
     }
 
     private static let timeline = Command(
@@ -106,64 +98,28 @@ enum AttemptCommands {
             """,
         options: [local, .json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
-        let client = try ClusterClient(arguments)
-        let reply = try client.send(
-            "GET",
-            try path(arguments, "/timeline" + consistency(arguments)),
-            token: client.file.tokens.read
+        let reply = try ClusterClient(arguments).send(
+            .timeline(id(arguments), isLocal: arguments.has("--local"))
         )
-        return try finish(reply, arguments) { (timeline: Timeline) in timeline.table }
+        return try finish(reply, arguments, show: \.table)
     }
 
-    private static func consistency(_ arguments: Arguments) -> String {
-        arguments.has("--local") ? "?consistency=local" : ""
-    }
-
-    /// The attempt's path; its ID is checked here, since it becomes a part of a URL.
-    private static func path(
-        _ arguments: Arguments,
-        _ suffix: String = ""
-    ) throws(CommandFailure) -> String {
+    /// Checked here, since it becomes a part of a URL.
+    private static func id(_ arguments: Arguments) throws(CommandFailure) -> String {
         let id = arguments.operands[0]
         guard Token.isValid(id.utf8) else {
             throw arguments.failure("ID must be 1–128 characters of A-Z a-z 0-9 . _ : -")
         }
-        return "/v1/attempts/\(id)\(suffix)"
+        return id
     }
 
     /// Prints a reply as it came, or as `show` words it; an error of the cluster is a no.
     static func finish<Body: Decodable>(
-        _ reply: Response,
+        _ reply: Reply<Body>,
         _ arguments: Arguments,
         show: (Body) -> String
     ) throws(CommandFailure) -> ExitStatus {
-        let isGood = (200..<300).contains(reply.status)
-        if arguments.has("--json") {
-            Terminal.print(String(decoding: reply.body, as: UTF8.self))
-            return isGood ? .done : .no
-        }
-        guard isGood else { throw CommandFailure(.no, ClusterClient.problem(of: reply)) }
-        guard let body: Body = JSON.decode(reply.body) else {
-            throw CommandFailure(.unreachable, "cannot parse the cluster's response")
-        }
-        Terminal.print(show(body))
-        return .done
+        Terminal.print(arguments.has("--json") ? reply.text : show(try reply.decoded()))
+        return reply.isSuccess ? .done : .no
     }
-}
-
-/// The body that opens an attempt.
-struct OpenBody: Encodable, Sendable {
-    struct Challenge: Encodable, Sendable {
-        var digits: String?
-        var generate: Bool?
-        var max_tries: Int?
-    }
-    var flow: String?
-    var subject: String?
-    var expires_in: Int?
-    var challenge: Challenge?
-    var targets: [String: String]?
-    var call: String?
-    var language: String?
-    var variables: [String: String]?
 }

@@ -1,43 +1,6 @@
 import HTTP
 
-/// An attempt as the API shows it, for people.
-struct Attempt: Decodable, Sendable {
-    struct Outcome: Decodable, Sendable {
-        var state: String
-        var index: UInt64
-        var decided_at: String
-        var channel: String?
-        var call: String?
-        var region: String?
-        var verified_call: String?
-        var reason: String?
-    }
-    struct Counts: Decodable, Sendable {
-        var callbacks: UInt64
-        var repeated: UInt64
-        var mismatched: UInt64
-        var late: UInt64
-        var contradicted: UInt64
-        var stale: UInt64
-    }
-    struct Challenge: Decodable, Sendable {
-        var digits: String
-    }
-    var attempt: String
-    var flow: String?
-    var subject: String?
-    var state: String
-    var opened_at: String?
-    var expires_at: String?
-    var tries_left: Int?
-    var challenge: Challenge?
-    var url_token: String?
-    var language: String?
-    var variables: [String: String]?
-    var outcome: Outcome?
-    var fraud_reported_at: String?
-    var counts: Counts?
-
+extension Attempt {
     var table: String {
         var rows: [(String, String?)] = [
             ("attempt", attempt), ("state", state), ("flow", flow), ("subject", subject),
@@ -71,30 +34,7 @@ struct Attempt: Decodable, Sendable {
     }
 }
 
-/// A timeline as the API shows it, for people.
-package struct Timeline: Decodable, Sendable {
-    struct Entry: Decodable, Sendable {
-        var index: UInt64
-        var at: String
-        var received_at: String?
-        var region: String?
-        var node: Int?
-        var client: String?
-        var provider: String?
-        var call: String?
-        var event: String?
-        var disposition: String?
-        var state_before: String?
-        var state_after: String?
-        var repeats: UInt64?
-        var code: String?
-        var answered_by: String?
-        var turned_away: Bool?
-        var received_in_time: Bool?
-    }
-    var attempt: String
-    var entries: [Entry]
-
+extension Timeline {
     package var table: String {
         let hasClients = entries.contains { $0.client != nil }
         let rows = entries.map { entry -> [String] in

@@ -1,105 +1,76 @@
 import HTTP
-import Server
 
-/// Asks the nodes of a cluster.
-struct ClusterClient {
+/// Asks one node of a cluster until it fails, and then the next.
+final class ClusterClient {
     let file: ClusterFile
     /// The nodes in the order in which they are asked.
     let nodes: [ClusterFile.Node]
     let timeout: Duration
-
-    /// Options that every command with a client takes.
-    static let options: [Command.Option] = [
-        .cluster,
-        .init(name: "--node", value: "N", help: "ask this node only"),
-        .timeout,
-    ]
-
-    init(_ arguments: Arguments) throws(CommandFailure) {
-        file = try ClusterFile.load(arguments)
-        if let number = try arguments.integer("--node", 1...65_535) {
-            nodes = [try file.node(number)]
-        } else {
-            nodes = file.nodes
-        }
-        // Longer than a node holds a request through an election.
-        timeout = .seconds(try arguments.integer("--timeout", 1...600) ?? 12)
-    }
-
-    /// The same, but for one node only, which may hold a request for `waiting`.
-    func only(_ node: ClusterFile.Node, waiting: Duration = .zero) -> ClusterClient {
-        ClusterClient(file: file, nodes: [node], timeout: timeout + waiting)
-    }
+    private var position = 0
 
     init(file: ClusterFile, nodes: [ClusterFile.Node], timeout: Duration) {
-        self.file = file
-        self.nodes = nodes
-        self.timeout = timeout
+        (self.file, self.nodes, self.timeout) = (file, nodes, timeout)
     }
 
-    /// Sends a request to one node after another until one answers it.
+    func moveToNextNode() { position += 1 }
+
+    /// Returns the first response that is no server error.
     ///
     /// Only for requests that may be carried out twice: a node that gave no answer may have done it.
-    func send(
-        _ method: String,
-        _ target: String,
-        token: String,
-        body: [UInt8]? = nil,
-        takesRefusals: Bool = false
-    ) throws(CommandFailure) -> Response {
-        var headers = [("Authorization", "Bearer \(token)"), ("Accept", "application/json")]
-        if body != nil { headers.append(("Content-Type", "application/json")) }
+    func send<Body>(_ endpoint: Endpoint<Body>) throws(CommandFailure) -> Reply<Body> {
         var failures: [String] = []
-        for node in nodes {
-            guard let origin = node.origin else { continue }
-            do throws(HTTPClient.Failure) {
-                let reply = try HTTPClient.send(
-                    method,
-                    origin,
-                    target,
-                    headers: headers,
-                    body: body,
-                    trust: file.trust,
-                    within: timeout
-                )
-                if takesRefusals || reply.status < 500 { return reply }
-                failures.append("node \(node.node): \(ClusterClient.problem(of: reply))")
+        for _ in nodes {
+            let node = nodes[position % nodes.count]
+            do throws(CommandFailure) {
+                let reply = try send(endpoint, to: node)
+                if reply.status < 500 { return reply }
+                failures.append("node \(node.node): \(reply.response.problemText)")
             } catch {
-                failures.append("node \(node.node) at \(node.http): \(error)")
+                guard error.status == .unreachable else { throw error }
+                failures.append(error.message)
             }
+            moveToNextNode()
         }
         throw CommandFailure(.unreachable, failures.joined(separator: "\n         "))
     }
 
-    /// Posts an operator action to one node, and returns the response even if it is an error.
-    func post(_ target: String, to node: ClusterFile.Node, body: [UInt8]? = nil)
-        throws(CommandFailure) -> Response
+    /// Asks one node, and returns its response even if that is a server error.
+    func send<Body>(_ endpoint: Endpoint<Body>, to node: ClusterFile.Node) throws(CommandFailure)
+        -> Reply<Body>
     {
-        try only(node).send(
-            "POST",
-            target,
-            token: file.tokens.operate,
-            body: body,
-            takesRefusals: true
-        )
-    }
-
-    /// What a reply that is an error says.
-    static func problem(of reply: Response) -> String {
-        guard let problem: Problem = JSON.decode(reply.body) else { return "\(reply.status)" }
-        var text = "\(reply.status) \(problem.title ?? "")"
-        if let detail = problem.detail { text += ": \(detail)" }
-        if let field = problem.field { text += " (\(field))" }
-        if let differs = problem.differs, !differs.isEmpty {
-            text += " (differs: \(differs.joined(separator: ", ")))"
+        let request = try endpoint.request(file.tokens)
+        do {
+            return Reply(
+                try file.exchange(
+                    request,
+                    with: node,
+                    within: timeout + .seconds(endpoint.waitSeconds)
+                )
+            )
+        } catch {
+            throw CommandFailure(.unreachable, "node \(node.node) at \(node.http): \(error)")
         }
-        return text
+    }
+}
+
+extension ClusterFile {
+    /// Asks one node; unlike those of a `ClusterClient`, the failure does not name it.
+    func send<Body>(_ endpoint: Endpoint<Body>, to node: Node, within timeout: Duration)
+        throws(HTTPClient.Failure) -> Reply<Body>
+    {
+        let request: Request
+        do { request = try endpoint.request(tokens) } catch {
+            throw HTTPClient.Failure(description: error.message)
+        }
+        return Reply(try exchange(request, with: node, within: timeout))
     }
 
-    private struct Problem: Decodable {
-        var title: String?
-        var detail: String?
-        var field: String?
-        var differs: [String]?
+    func exchange(_ request: Request, with node: Node, within timeout: Duration) throws(HTTPClient
+        .Failure) -> Response
+    {
+        guard let origin = node.origin else {
+            throw HTTPClient.Failure(description: "http is not an origin")
+        }
+        return try HTTPClient.send(request, to: origin, trust: trust, within: timeout)
     }
 }

@@ -36,6 +36,7 @@ package struct ClusterFile: Codable, Sendable {
             self.data = data
         }
     }
+    enum Role: String, Sendable { case ingest, read, operate }
     /// Each is optional, so that a person holds only the tokens that they need.
     struct Tokens: Codable, Sendable {
         private var byRole: [String: String]
@@ -44,12 +45,12 @@ package struct ClusterFile: Codable, Sendable {
         init(from decoder: any Decoder) throws { byRole = try [String: String](from: decoder) }
         func encode(to encoder: any Encoder) throws { try byRole.encode(to: encoder) }
 
-        var ingest: String { get throws(CommandFailure) { try token("ingest") } }
-        var read: String { get throws(CommandFailure) { try token("read") } }
-        var operate: String { get throws(CommandFailure) { try token("operate") } }
+        var ingest: String { get throws(CommandFailure) { try token(.ingest) } }
+        var read: String { get throws(CommandFailure) { try token(.read) } }
+        var operate: String { get throws(CommandFailure) { try token(.operate) } }
 
-        private func token(_ role: String) throws(CommandFailure) -> String {
-            guard let token = byRole[role] else {
+        func token(_ role: Role) throws(CommandFailure) -> String {
+            guard let token = byRole[role.rawValue] else {
                 throw CommandFailure(
                     .usage,
                     "this command needs tokens.\(role) in the cluster file"
@@ -77,17 +78,6 @@ package struct ClusterFile: Codable, Sendable {
     private enum CodingKeys: CodingKey { case nodes, joining, tokens, providers, ca }
 
     static let defaultPath = ".verdict/cluster.json"
-
-    static func load(_ arguments: Arguments) throws(CommandFailure) -> ClusterFile {
-        let path = arguments.value("--cluster") ?? defaultPath
-        guard access(path) else {
-            throw CommandFailure(
-                .unreachable,
-                "\(path) does not exist; start a cluster with verdict local up, or name one with --cluster"
-            )
-        }
-        return try load(path)
-    }
 
     static func access(_ path: String) -> Bool { FileManager.default.fileExists(atPath: path) }
 
@@ -168,25 +158,6 @@ package struct ClusterFile: Codable, Sendable {
     func twilioSecret() throws(CommandFailure) -> String {
         if let secret = providers?.twilio?.secret { return secret }
         throw CommandFailure(.usage, "the cluster file has no Twilio secret to sign with")
-    }
-
-    /// Sends a GET request to one node, with the read token.
-    func get(_ target: String, from origin: WebOrigin, within timeout: Duration) throws(HTTPClient
-        .Failure) -> Response
-    {
-        let token: String
-        do { token = try tokens.read } catch {
-            throw HTTPClient.Failure(description: error.message)
-        }
-        let headers = [("Authorization", "Bearer \(token)")]
-        return try HTTPClient.send(
-            "GET",
-            origin,
-            target,
-            headers: headers,
-            trust: trust,
-            within: timeout
-        )
     }
 
     /// The file's text, as `load` reads it; a stopped node has `"pid": null`.

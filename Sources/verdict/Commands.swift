@@ -17,7 +17,7 @@ package enum Commands {
             CompareCommand.command, CallCommand.command, DemoCommand.command, InitCommand.command,
         ]
         + CertificateCommands.all + WebhookCommands.all
-        + AttemptCommands.all + SearchCommands.all + MemberCommands.all + UpgradeCommands.all
+        + AttemptCommands.all + SearchCommands.all + NodeCommands.all + UpgradeCommands.all
         + MembershipCommands.all + EvidenceCommands.all + LocalCommands.all
 
     package static func run(_ words: [String]) -> ExitStatus {

@@ -15,24 +15,18 @@ enum HTTPClient {
 
     /// Sends one request; `trust` verifies an `https` origin, and nil trusts the system's authorities.
     static func send(
-        _ method: String,
-        _ origin: WebOrigin,
-        _ target: String,
-        headers: [(String, String)] = [],
-        body: [UInt8]? = nil,
+        _ request: Request,
+        to origin: WebOrigin,
         trust: TLSContext?,
         within timeout: Duration
     ) throws(Failure) -> Response {
-        var request = "\(method) \(target) HTTP/1.1\r\nHost: \(authority(of: origin))\r\n"
-        for (name, value) in headers { request += "\(name): \(value)\r\n" }
-        if let body { request += "Content-Length: \(body.count)\r\n" }
-        request += "Connection: close\r\n\r\n"
-
+        var request = request
+        request.keepsAlive = false
         do {
             let tls = origin.isSecure ? try trust ?? .client(trusting: nil) : nil
             let connection = try BlockingConnection(to: origin.address, tls: tls, timeout: timeout)
-            connection.send(Array(request.utf8) + (body ?? []))
-            return try response(on: connection, isHead: method == "HEAD")
+            connection.send(request.bytes(host: authority(of: origin)))
+            return try response(on: connection, isHead: request.method == .head)
         } catch {
             throw Failure(description: "\(error)")
         }
@@ -70,4 +64,12 @@ enum HTTPClient {
 
 extension WebOrigin {
     var address: HostPort { HostPort(host: host, port: port ?? (isSecure ? 443 : 80)) }
+}
+
+extension Request {
+    func bytes(host: String) -> [UInt8] {
+        var bytes: [UInt8] = []
+        RequestSerializer.append(self, host: host, into: &bytes)
+        return bytes
+    }
 }

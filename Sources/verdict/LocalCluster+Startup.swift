@@ -58,11 +58,11 @@ extension LocalCluster {
         }
     }
 
-    /// Polls `path` on each of `members` until all have responded with 200 or the wait is cancelled.
+    /// Polls `probe` on each of `members` until all have responded with 200 or the wait is cancelled.
     func wait(
         for members: [ClusterFile.Node],
         of file: ClusterFile,
-        path: String,
+        probe: Endpoint<Void>,
         seconds: Int,
         isCancelled: () -> Bool = { false }
     )
@@ -81,22 +81,15 @@ extension LocalCluster {
                 )
             }
             for node in waiting {
-                guard let origin = node.origin else { continue }
                 do throws(HTTPClient.Failure) {
-                    let reply = try HTTPClient.send(
-                        "GET",
-                        origin,
-                        path,
-                        trust: file.trust,
-                        within: .seconds(1)
-                    )
+                    let reply = try file.send(probe, to: node, within: .seconds(1))
                     if reply.status == 200 { continue }
-                    reasons.append("node \(node.node): \(ClusterClient.problem(of: reply))")
+                    reasons.append("node \(node.node): \(reply.response.problemText)")
                 } catch {
                     reasons.append("node \(node.node): \(error)")
                 }
                 left.append(node)
-                guard let exclusion = exclusion(of: node, origin, file) else {
+                guard let exclusion = exclusion(of: node, file) else {
                     excludedSince[node.node] = nil
                     continue
                 }
@@ -120,13 +113,8 @@ extension LocalCluster {
     }
 
     /// Why the cluster does not take a node, as the node says itself; `nil` if it does not say so.
-    private func exclusion(
-        of node: ClusterFile.Node,
-        _ origin: WebOrigin,
-        _ file: ClusterFile
-    ) -> String? {
-        let reply = try? file.get("/v1/cluster", from: origin, within: .seconds(1))
-        guard let reply, reply.status == 200, let view: ClusterView = JSON.decode(reply.body),
+    private func exclusion(of node: ClusterFile.Node, _ file: ClusterFile) -> String? {
+        guard let view = try? file.send(.cluster(), to: node, within: .seconds(1)).value,
             let own = view.nodes.first(where: { $0.node == node.node }),
             own.condition == "excluded"
         else { return nil }
@@ -151,7 +139,7 @@ extension LocalCluster {
             """
             \(table)
             A first request:
-              curl -i\(trust) -X PUT \(file.nodes[0].http)/v1/attempts/va_1 \\
+              curl -i\(trust) -X PUT \(file.nodes[0].http)\(APIPath.attempt("va_1")) \\
                 -H "Authorization: Bearer $(\(verdict) local token ingest --dir \(directory))" \\
                 -H 'Content-Type: application/json' \\
                 -d '\(body)'

@@ -1,5 +1,6 @@
 import Digest
 import Glibc
+import Reactor
 import Server
 import TLS
 
@@ -211,5 +212,4 @@ struct LocalCluster {
     }
 }
 
-/// Bytes that nobody can guess, in hex.
-func randomHex(bytes count: Int) -> String { Hex.string(SecureRandom.bytes(count)) }
+func loopback(_ port: Int) -> HostPort { HostPort(host: "127.0.0.1", port: UInt16(port)) }

@@ -126,7 +126,7 @@ enum LocalCommands {
         try cluster.wait(
             for: members,
             of: file,
-            path: arguments.has("--alive") ? "/livez" : "/readyz",
+            probe: arguments.has("--alive") ? .liveness() : .readiness(),
             seconds: try arguments.integer("--timeout", 1...3600) ?? 30
         )
         return .done

@@ -11,7 +11,7 @@ final class LocalSupervisor {
     private let binary: String
     private let signals: SignalSource
     /// By node number, until their exit has been reported.
-    private var children: [Int: HarnessProcess] = [:]
+    private var children: [Int: SupervisedProcess] = [:]
     private var hasSignal = false
 
     /// How the user ran this program, for the commands that it suggests.
@@ -76,7 +76,7 @@ final class LocalSupervisor {
 
     private func start(_ node: ClusterFile.Node) throws(CommandFailure) {
         try makeDirectory(cluster.data(of: node.node))
-        let child = try HarnessProcess(
+        let child = try SupervisedProcess(
             [binary, "serve", "--config", cluster.configuration(of: node.node)],
             environment: ["SWIFT_BACKTRACE=enable=no"],
             output: log(of: node.node)
@@ -100,7 +100,7 @@ final class LocalSupervisor {
                 return try cluster.wait(
                     for: file.nodes,
                     of: file,
-                    path: "/readyz",
+                    probe: .readiness(),
                     seconds: 30,
                     isCancelled: isInterrupted
                 )

@@ -60,3 +60,6 @@ struct PlatformCredentials: Codable, Sendable {
         return (credentials, settings)
     }
 }
+
+/// Bytes that nobody can guess, in hex.
+func randomHex(bytes count: Int) -> String { Hex.string(SecureRandom.bytes(count)) }

@@ -1,4 +1,3 @@
-import Digest
 import HTTP
 import Server
 import Verification
@@ -6,43 +5,6 @@ import Verification
 /// Find attempts, and show and unlock subjects.
 enum SearchCommands {
     static let all = [find, show, unlock]
-
-    private struct Page: Decodable {
-        var attempts: [Attempt]
-        var next: String?
-
-        var table: String {
-            guard !attempts.isEmpty else { return "no attempts found" }
-            let rows: [[String]] = attempts.map {
-                [$0.attempt, $0.state, $0.flow ?? "-", $0.opened_at ?? "-", $0.subject ?? "-"]
-            }
-            return Terminal.table(["attempt", "state", "flow", "opened", "subject"], rows)
-                + (next.map { "for older attempts, add --cursor \($0)" } ?? "")
-        }
-    }
-
-    private struct SubjectState: Decodable {
-        struct Lock: Decodable {
-            var reason: String
-            var flow: String?
-            var until: String?
-        }
-        var subject: String
-        var failures: UInt32
-        var locked: Bool
-        var locked_until: String?
-        var locks: [Lock]?
-
-        var table: String {
-            let lock = locked ? "yes, until \(locked_until ?? "it is unlocked")" : "no"
-            // The lock that all flows share needs no explanation.
-            let causes = (locks ?? []).filter { $0.flow != nil || $0.reason != "failures" }.map {
-                "\n  for \($0.reason)\($0.flow.map { " in \($0)" } ?? ""), until \($0.until ?? "it is unlocked")"
-            }
-            return
-                "subject   \(subject)\nfailures  \(failures)\nlocked    \(lock)\(causes.joined())"
-        }
-    }
 
     private static let find = Command(
         name: "attempt find",
@@ -60,16 +22,24 @@ enum SearchCommands {
             .json,
         ] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
-        var query = [try filter(arguments)]
-        if let limit = try arguments.integer("--limit", 1...1000) { query.append("limit=\(limit)") }
-        if let cursor = arguments.value("--cursor") { query.append("cursor=\(escaped(cursor))") }
-        let client = try ClusterClient(arguments)
-        let reply = try client.send(
-            "GET",
-            "/v1/attempts?" + query.joined(separator: "&"),
-            token: client.file.tokens.read
+        guard ["--subject", "--call", "--open"].count(where: { arguments.has($0) }) == 1 else {
+            throw arguments.failure("give exactly one of --subject, --call and --open")
+        }
+        if let text = arguments.value("--subject") { _ = try subject(text, arguments) }
+        if let call = arguments.value("--call"), !CallID.isValid(call.utf8) {
+            throw arguments.failure("--call must be \(CallID.form)")
+        }
+        let search = Endpoint.search(
+            subject: arguments.value("--subject"),
+            call: arguments.value("--call"),
+            limit: try arguments.integer("--limit", 1...1000),
+            cursor: arguments.value("--cursor")
         )
-        return try AttemptCommands.finish(reply, arguments) { (page: Page) in page.table }
+        return try AttemptCommands.finish(
+            ClusterClient(arguments).send(search),
+            arguments,
+            show: \.table
+        )
     }
 
     private static let show = Command(
@@ -78,10 +48,9 @@ enum SearchCommands {
         summary: "show a subject's wrong codes in a row, and its locks",
         options: [.json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
-        let path = "/v1/subjects/" + (try subject(arguments.operands[0], arguments))
-        let client = try ClusterClient(arguments)
-        let reply = try client.send("GET", path, token: client.file.tokens.read)
-        return try AttemptCommands.finish(reply, arguments) { (state: SubjectState) in state.table }
+        let name = try subject(arguments.operands[0], arguments)
+        let reply = try ClusterClient(arguments).send(.subject(name))
+        return try AttemptCommands.finish(reply, arguments, show: \.table)
     }
 
     private static let unlock = Command(
@@ -90,24 +59,9 @@ enum SearchCommands {
         summary: "end a subject's locks and reset its counts of wrong codes",
         options: [.json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
-        let path = "/v1/subjects/" + (try subject(arguments.operands[0], arguments)) + "/unlock"
-        let client = try ClusterClient(arguments)
-        let reply = try client.send("POST", path, token: client.file.tokens.operate)
-        return try AttemptCommands.finish(reply, arguments) { (state: SubjectState) in state.table }
-    }
-
-    private static func filter(_ arguments: Arguments) throws(CommandFailure) -> String {
-        guard ["--subject", "--call", "--open"].count(where: { arguments.has($0) }) == 1 else {
-            throw arguments.failure("give exactly one of --subject, --call and --open")
-        }
-        if let text = arguments.value("--subject") {
-            return "subject=" + (try subject(text, arguments))
-        }
-        guard let call = arguments.value("--call") else { return "state=open" }
-        guard CallID.isValid(call.utf8) else {
-            throw arguments.failure("--call must be \(CallID.form)")
-        }
-        return "call=" + escaped(call)
+        let name = try subject(arguments.operands[0], arguments)
+        let reply = try ClusterClient(arguments).send(.unlock(name))
+        return try AttemptCommands.finish(reply, arguments, show: \.table)
     }
 
     private static func subject(_ text: String, _ arguments: Arguments) throws(CommandFailure)
@@ -116,11 +70,29 @@ enum SearchCommands {
         guard (1...BodyLimits.subjectLength).contains(text.utf8.count) else {
             throw arguments.failure("a subject must have 1–\(BodyLimits.subjectLength) bytes")
         }
-        return escaped(text)
+        return text
     }
+}
 
-    /// Percent-encodes every byte, which is right both in a path and in a query.
-    private static func escaped(_ text: String) -> String {
-        text.utf8.map { "%" + Hex.string([$0]) }.joined()
+extension AttemptPage {
+    fileprivate var table: String {
+        guard !attempts.isEmpty else { return "no attempts found" }
+        let rows: [[String]] = attempts.map {
+            [$0.attempt, $0.state, $0.flow ?? "-", $0.opened_at ?? "-", $0.subject ?? "-"]
+        }
+        return Terminal.table(["attempt", "state", "flow", "opened", "subject"], rows)
+            + (next.map { "for older attempts, add --cursor \($0)" } ?? "")
+    }
+}
+
+extension SubjectState {
+    fileprivate var table: String {
+        let lock = locked ? "yes, until \(locked_until ?? "it is unlocked")" : "no"
+        // The lock that all flows share needs no explanation.
+        let causes = (locks ?? []).filter { $0.flow != nil || $0.reason != "failures" }.map {
+            "\n  for \($0.reason)\($0.flow.map { " in \($0)" } ?? ""), until \($0.until ?? "it is unlocked")"
+        }
+        return
+            "subject   \(subject)\nfailures  \(failures)\nlocked    \(lock)\(causes.joined())"
     }
 }

@@ -24,59 +24,12 @@ enum StatusCommand {
         let timeout = Duration.seconds(try arguments.integer("--timeout", 1...600) ?? 1)
         var summary = ClusterSummary(asking: file, within: timeout)
         // A release without this route has no changes either.
-        if let origin = file.nodes.first(where: { $0.node == summary.leader })?.origin,
-            let reply = try? file.get(MemberList.path, from: origin, within: timeout)
-        {
-            summary.changing = (JSON.decode(reply.body) as MemberList?)?.changing
+        if let leader = file.nodes.first(where: { $0.node == summary.leader }) {
+            summary.changing = try? file.send(.members, to: leader, within: timeout).value?.changing
         }
         Terminal.print(arguments.has("--json") ? try JSON.text(summary) : summary.table)
         return summary.status
     }
-}
-
-/// What a node says of the cluster: the body of `GET /v1/cluster`.
-package struct ClusterView: Decodable, Sendable {
-    package struct Node: Decodable, Sendable {
-        package var node: Int
-        package var role: String?
-        var commit_index: UInt64?
-        var applied_index: UInt64?
-        var reachable: Bool?
-        var round_trip_ms: Double?
-        var disk: String?
-        var condition: String?
-        var directory: String?
-        var starts: UInt64?
-        var refused: String?
-        var intake: Intake?
-        var clock_correction_ms: Int64?
-        var log_missing_entries: UInt64?
-        var version: String?
-        var supported_level: Int?
-    }
-    /// Callbacks that a node has acknowledged and the log does not have yet.
-    package struct Intake: Codable, Sendable {
-        var records: Int
-        var bytes: Int
-        var oldest_seconds: UInt64
-    }
-    /// For how long decided attempts are kept, in seconds.
-    package struct Retention: Codable, Sendable {
-        var details_seconds: UInt64
-        var forget_after_seconds: UInt64?
-    }
-    package var leader: Int?
-    package var term: UInt64
-    package var nodes: [Node]
-    /// Older nodes do not say.
-    var retention: Retention?
-    var level: Int?
-    /// Fingerprints of its settings, by name.
-    var configuration: [String: String]?
-    /// The node that would lead best, and the mean of a decision with this leader and that one.
-    var best_leader: Int?
-    var decision_ms: Double?
-    var best_decision_ms: Double?
 }
 
 /// The nodes' views put together.
@@ -206,11 +159,10 @@ package struct ClusterSummary: Encodable, Sendable {
         var failures: [Int: String] = [:]
         var refusingToken: Set<Int> = []
         for node in file.nodes {
-            guard let origin = node.origin else { continue }
             do throws(HTTPClient.Failure) {
-                let reply = try file.get("/v1/cluster", from: origin, within: timeout)
-                guard reply.status == 200, let view: ClusterView = JSON.decode(reply.body) else {
-                    failures[node.node] = ClusterClient.problem(of: reply)
+                let reply = try file.send(.cluster(), to: node, within: timeout)
+                guard let view = reply.value else {
+                    failures[node.node] = reply.response.problemText
                     if [401, 403].contains(reply.status) { refusingToken.insert(node.node) }
                     continue
                 }

@@ -35,13 +35,9 @@ enum UpgradeCommands {
         guard let asked = before.nodes.first(where: { $0.supported_level == newest }) else {
             throw CommandFailure(.no, "nothing was activated: \(before.laggards(below: 2))")
         }
-        let reply = try client.post(
-            "/v1/cluster/upgrade",
-            to: client.file.node(asked.node),
-            body: []
-        )
-        guard reply.status == 200, let done: Finished = JSON.decode(reply.body) else {
-            throw CommandFailure(.no, "node \(asked.node): \(ClusterClient.problem(of: reply))")
+        let reply = try client.send(.finishUpgrade(), to: client.file.node(asked.node))
+        guard let done = reply.value else {
+            throw CommandFailure(.no, "node \(asked.node): \(reply.response.problemText)")
         }
         let deadline = ContinuousClock.now + client.timeout
         while let late = try ask(client).nodes.first(where: { $0.level ?? done.level < done.level })
@@ -56,13 +52,11 @@ enum UpgradeCommands {
         }
         Terminal.print(
             arguments.has("--json")
-                ? String(decoding: reply.body, as: UTF8.self)
+                ? reply.text
                 : "the cluster is at level \(done.level)"
         )
         return .done
     }
-
-    private struct Finished: Decodable { var level: Int }
 
     private static func ask(_ client: ClusterClient) throws(CommandFailure) -> ClusterSummary {
         _ = try client.file.tokens.read

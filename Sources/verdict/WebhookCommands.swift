@@ -28,37 +28,14 @@ enum WebhookCommands {
         ),
     ]
 
-    private struct Status: Decodable {
-        var name: String
-        var destination: String
-        /// Release 0.2.0 does not send it.
-        var stream: String?
-        var registered: Bool
-        var paused: Bool
-        var paused_until: String?
-        var cursor: UInt64
-        var lag: UInt64
-        var retries: Int
-        var dead_letter_sequences: [UInt64]
-        var skipped: UInt64
-        var last_error: String?
-        var last_error_at: String?
-    }
-
-    private struct List: Decodable { var webhooks: [Status] }
-
     private static let list = Command(
         name: "webhook list",
         summary: "show each webhook's progress, dead letters and last error",
         options: ClusterClient.options + [.json]
     ) { arguments throws(CommandFailure) in
-        let client = try ClusterClient(arguments)
-        let reply = try client.send("GET", "/v1/webhooks", token: try client.file.tokens.read)
-        let list: List = try decode(reply)
-        Terminal.print(
-            arguments.has("--json")
-                ? String(decoding: reply.body, as: UTF8.self) : table(list.webhooks)
-        )
+        let reply = try ClusterClient(arguments).send(.webhooks())
+        let list = try reply.decoded()
+        Terminal.print(arguments.has("--json") ? reply.text : table(list.webhooks))
         return .done
     }
 
@@ -80,31 +57,14 @@ enum WebhookCommands {
                 throw arguments.failure("NAME must consist of A-Z a-z 0-9 . _ : -")
             }
             let from = try arguments.integer("--from", 0...Int.max)
-            let client = try ClusterClient(arguments)
-            let reply = try client.send(
-                "POST",
-                "/v1/webhooks/\(name)/\(word)",
-                token: try client.file.tokens.operate,
-                body: from.map { Array(#"{"from":\#($0)}"#.utf8) } ?? []
-            )
-            let status: Status = try decode(reply)
-            Terminal.print(
-                arguments.has("--json")
-                    ? String(decoding: reply.body, as: UTF8.self) : table([status])
-            )
+            let reply = try ClusterClient(arguments).send(.webhook(name, action: word, from: from))
+            let webhook = try reply.decoded()
+            Terminal.print(arguments.has("--json") ? reply.text : table([webhook]))
             return .done
         }
     }
 
-    private static func decode<Value: Decodable>(_ reply: Response) throws(CommandFailure) -> Value
-    {
-        guard reply.status == 200, let value: Value = JSON.decode(reply.body) else {
-            throw CommandFailure(.no, ClusterClient.problem(of: reply))
-        }
-        return value
-    }
-
-    private static func table(_ webhooks: [Status]) -> String {
+    private static func table(_ webhooks: [WebhookList.Webhook]) -> String {
         guard !webhooks.isEmpty else { return "no webhook is configured" }
         let rows = webhooks.map { webhook -> [String] in
             let running = webhook.paused_until.map { "paused until \($0)" } ?? "active"

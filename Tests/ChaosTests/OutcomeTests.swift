@@ -1,5 +1,4 @@
 import Chaos
-import FoundationEssentials
 import Testing
 
 @Suite("the checks of the feed and the webhooks")
@@ -15,22 +14,26 @@ struct OutcomeTests {
         var views: [[FinalView]] = []
         var outcomes = OutcomeHistory(nodes: 3)
 
-        init() throws {
+        init() {
             story.history.scripts += (1...2).map { AttemptScript(seed: 1, number: $0, regions: 3) }
             story.read(.ended(.verified), at: 10)
             for state in ["verified", "expired", "open"] {
                 story.end(state, triesLeft: 1, [])
                 views.append(story.views)
             }
-            publish([try item(0, of: 0, "verified"), try item(1, of: 1, "expired")])
+            publish([item(0, of: 0, "verified"), item(1, of: 1, "expired")])
         }
 
-        func item(_ sequence: Int, of attempt: Int, _ state: String) throws -> ObservedItem {
-            let text = """
-                {"sequence": \(sequence), "attempt": "\(story.history.scripts[attempt].name)", \
-                "flow": "chaos", "state": "\(state)", "index": 9, "decided_at": "now", "leaf": "AA=="}
-                """
-            return try JSONDecoder().decode(ObservedItem.self, from: Data(text.utf8))
+        func item(_ sequence: Int, of attempt: Int, _ state: String) -> ObservedItem {
+            ObservedItem(
+                sequence: sequence,
+                attempt: story.history.scripts[attempt].name,
+                flow: "chaos",
+                state: state,
+                index: 9,
+                decidedAt: "now",
+                leaf: "AA=="
+            )
         }
 
         /// Gives every observer the same feed.
@@ -64,23 +67,23 @@ struct OutcomeTests {
         )
     }
 
-    private func failed(after change: (inout Run) throws -> Void) throws -> [String] {
-        var run = try Run()
-        try change(&run)
+    private func failed(after change: (inout Run) -> Void) -> [String] {
+        var run = Run()
+        change(&run)
         return run.failed
     }
 
     @Test("failed tries, repeats and any order of deliveries are allowed")
-    func good() throws {
-        var run = try Run()
+    func good() {
+        var run = Run()
         run.outcomes.deliveries += run.outcomes.deliveries.reversed()
         run.outcomes.deliveries[0].isAccepted = false
         #expect(run.failed == [])
     }
 
     @Test("an evidence file that is refused")
-    func refusedEvidence() throws {
-        var run = try Run()
+    func refusedEvidence() {
+        var run = Run()
         let item = run.outcomes.consumed[0]
         run.outcomes.evidence = [ObservedEvidence(item: item, problem: nil)]
         #expect(run.failed == [])
@@ -89,8 +92,8 @@ struct OutcomeTests {
     }
 
     @Test("a consumer that sees a gap, a duplicate or another feed than a node")
-    func consumer() throws {
-        let changes: [(inout Run) throws -> Void] = [
+    func consumer() {
+        let changes: [(inout Run) -> Void] = [
             { $0.edit { $0[1].sequence = 2 } },
             { $0.outcomes.consumed.append($0.outcomes.consumed[1]) },
             { $0.outcomes.consumed.removeLast() },
@@ -99,22 +102,22 @@ struct OutcomeTests {
             { $0.outcomes.wrongResponses = ["410"] },
         ]
         for (number, change) in changes.enumerated() {
-            #expect(try failed(after: change) == [Self.gapless], "change \(number)")
+            #expect(failed(after: change) == [Self.gapless], "change \(number)")
         }
     }
 
     @Test("a feed that all observers share, but that differs from the decisions")
-    func feed() throws {
-        let changes: [(inout Run) throws -> Void] = [
+    func feed() {
+        let changes: [(inout Run) -> Void] = [
             { $0.edit { $0.removeLast() } },
             { run in
                 run.views[0] = []
-                run.publish([try run.item(0, of: 1, "expired")])
+                run.publish([run.item(0, of: 1, "expired")])
             },
-            { $0.publish($0.outcomes.consumed + [try $0.item(2, of: 1, "expired")]) },
-            { $0.publish($0.outcomes.consumed + [try $0.item(2, of: 2, "expired")]) },
+            { $0.publish($0.outcomes.consumed + [$0.item(2, of: 1, "expired")]) },
+            { $0.publish($0.outcomes.consumed + [$0.item(2, of: 2, "expired")]) },
             { run in
-                var stranger = try run.item(2, of: 2, "expired")
+                var stranger = run.item(2, of: 2, "expired")
                 stranger.attempt = "unknown"
                 run.publish(run.outcomes.consumed + [stranger])
             },
@@ -128,12 +131,12 @@ struct OutcomeTests {
             },
         ]
         for (number, change) in changes.enumerated() {
-            #expect(try failed(after: change) == [Self.decisions], "change \(number)")
+            #expect(failed(after: change) == [Self.decisions], "change \(number)")
         }
     }
 
     @Test("deliveries that are missing, foreign, unsigned or inconsistent")
-    func deliveries() throws {
+    func deliveries() {
         let changes: [(inout [ObservedDelivery]) -> Void] = [
             { $0.removeSubrange(1...2) },
             { $0[0].isAccepted = false },
@@ -145,7 +148,7 @@ struct OutcomeTests {
             { $0[0].id = $0[1].id },
         ]
         for (number, change) in changes.enumerated() {
-            var run = try Run()
+            var run = Run()
             run.outcomes.deliveries.append(run.outcomes.deliveries[1])
             change(&run.outcomes.deliveries)
             #expect(run.failed == [Self.webhooks], "change \(number)")
@@ -153,10 +156,10 @@ struct OutcomeTests {
     }
 
     @Test("an outcome that a deadline decides after the end is left out everywhere")
-    func lateDeadline() throws {
-        var run = try Run()
+    func lateDeadline() {
+        var run = Run()
         let length = run.outcomes.length
-        let late = try run.item(2, of: 2, "expired")
+        let late = run.item(2, of: 2, "expired")
         run.outcomes.deliveries.append(Self.delivery(of: late))
         #expect(length == 2 && run.outcomes.length == 3)
         run.outcomes.feeds[0].append(late)

@@ -62,3 +62,11 @@ package struct Authorizer: Sendable {
         return client
     }
 }
+
+extension APIClient {
+    /// - Returns: the refusal to send, unless the client has one of the scopes.
+    package func refusal(needing needed: [Scope]) -> Problem? {
+        guard let first = needed.first, !needed.contains(where: scopes.contains) else { return nil }
+        return .forbidden(needs: isRole && Scope.ingest.contains(first) ? "ingest" : first.rawValue)
+    }
+}

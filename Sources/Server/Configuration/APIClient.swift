@@ -31,12 +31,6 @@ package struct APIClient: Sendable {
     /// How long before its expiry a client is warned of, in milliseconds: 14 days.
     private static let expiryWarning: UInt64 = 14 * 86_400_000
 
-    /// - Returns: the refusal to send, unless the client has one of the scopes.
-    package func refusal(needing needed: [Scope]) -> Problem? {
-        guard let first = needed.first, !needed.contains(where: scopes.contains) else { return nil }
-        return .forbidden(needs: isRole && Scope.ingest.contains(first) ? "ingest" : first.rawValue)
-    }
-
     /// Findings that do not keep a node from starting, as `FIELD: PROBLEM`.
     package func warnings(flows configured: [String], at now: WallTime) -> [String] {
         var warnings = (flows ?? []).subtracting(configured).sorted().map {

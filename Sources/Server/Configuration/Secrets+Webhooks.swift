@@ -74,7 +74,7 @@ extension Secrets {
                 }
                 let words = [value] + value.split(separator: " ").map(String.init)
                 return words.contains(where: SecretText.isPlaceholder)
-                    ? SecretText.unexpanded : OutboundRequest.problem(ofHeader: name, value: value)
+                    ? SecretText.unexpanded : HeaderField.problem(name: name, value: value)
             }
             return (name, value)
         }

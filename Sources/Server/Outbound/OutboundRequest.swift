@@ -2,12 +2,6 @@ package import HTTP
 
 /// A request to another service; the client adds `Host`, `User-Agent` and `Content-Length`.
 package struct OutboundRequest: Sendable {
-    /// Fields that the client owns, or that would change the framing or the connection.
-    private static let reservedNames: Set = [
-        "host", "content-length", "transfer-encoding", "connection", "upgrade", "expect", "te",
-        "trailer", "keep-alive", "proxy-authorization", "proxy-connection",
-    ]
-
     package var method: String
     /// Path and query.
     package var target: String
@@ -23,19 +17,11 @@ package struct OutboundRequest: Sendable {
         (self.method, self.target, self.headers, self.body) = (method, target, headers, body)
     }
 
-    /// Why a field cannot be sent, without quoting it; nil if it can.
-    static func problem(ofHeader name: String, value: String) -> String? {
-        guard isToken(name) else { return "is not a valid header name" }
-        if reservedNames.contains(name.lowercased()) { return "is a header that the node controls" }
-        return value.hasByte { !(0x20...0x7e).contains($0) }
-            ? "must have only visible ASCII characters and spaces" : nil
-    }
-
     /// False if a part could break out of its line.
     var isWellFormed: Bool {
-        Self.isToken(method) && target.hasPrefix("/")
+        HeaderField.isToken(method) && target.hasPrefix("/")
             && !target.hasByte { !(0x21...0x7e).contains($0) }
-            && headers.allSatisfy { Self.problem(ofHeader: $0.name, value: $0.value) == nil }
+            && headers.allSatisfy { HeaderField.problem(name: $0.name, value: $0.value) == nil }
     }
 
     /// With a `proxy` it has the absolute form, in which a proxy forwards plain HTTP.
@@ -49,11 +35,6 @@ package struct OutboundRequest: Sendable {
         if let body { head += "Content-Length: \(body.count)\r\n" }
         for (name, value) in headers { head += "\(name): \(value)\r\n" }
         return Array("\(head)\r\n".utf8) + (body ?? [])
-    }
-
-    private static func isToken(_ text: String) -> Bool {
-        !text.isEmpty
-            && !text.hasByte { !$0.isDigit && !$0.isLetter && !"!#$%&'*+-.^_`|~".utf8.contains($0) }
     }
 }
 

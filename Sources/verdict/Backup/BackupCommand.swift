@@ -83,7 +83,8 @@ enum BackupCommand {
 private struct BackupTransfer {
     private let client: ClusterClient
     private let name: String
-    private let node: Int
+    private let source: ClusterFile.Node
+    private var node: Int { source.node }
     /// How long a node may take for its checkpoint.
     private static let patience = Duration.seconds(600)
     /// How long it is asked again that does not answer: it keeps its copy for half a minute.
@@ -94,20 +95,19 @@ private struct BackupTransfer {
         var failures: [String] = []
         var status = ExitStatus.unreachable
         let nodes = Self.worthiestFirst(all)
-        let targets = ["/v1/backups", "/v1/backups?log=partial"].prefix(allowsGap ? 2 : 1)
-        for target in targets {
+        for hasGap in [false, true] where allowsGap || !hasGap {
             failures = []
             for node in nodes {
                 do throws(CommandFailure) {
-                    let reply = try all.post(target, to: node)
-                    if reply.status == 201, let begun: BackupReply = JSON.decode(reply.body) {
-                        client = all.only(node)
-                        self.node = node.node
+                    let reply = try all.send(.beginBackup(allowsGap: hasGap), to: node)
+                    if let begun = reply.value {
+                        client = all
+                        source = node
                         name = begun.backup
                         return
                     }
                     status = .no
-                    failures.append("node \(node.node): \(ClusterClient.problem(of: reply))")
+                    failures.append("node \(node.node): \(reply.response.problemText)")
                 } catch {
                     failures.append(error.message)
                 }
@@ -137,32 +137,25 @@ private struct BackupTransfer {
         return (members.isEmpty ? all.nodes : members).sorted { worth($0) > worth($1) }
     }
 
-    private var path: String { "/v1/backups/\(name)" }
-
     /// Says that nothing more is asked for; a node that does not hear it finds out by itself.
     func end() {
-        _ = try? client.send("DELETE", path, token: client.file.tokens.operate)
+        _ = try? client.send(.endBackup(name), to: source)
     }
 
-    private func get(_ target: String) throws(CommandFailure) -> [UInt8] {
-        let reply = try ask(target)
+    private func get<Body>(_ endpoint: Endpoint<Body>) throws(CommandFailure) -> Reply<Body> {
+        let reply = try ask(endpoint)
         guard reply.status == 200 else {
-            throw CommandFailure(.no, "node \(node): \(ClusterClient.problem(of: reply))")
+            throw CommandFailure(.no, "node \(node): \(reply.response.problemText)")
         }
-        return reply.body
+        return reply
     }
 
     /// Asks again after a failure: a pause of the node or the network is no reason to begin anew.
-    private func ask(_ target: String) throws(CommandFailure) -> Response {
+    private func ask<Body>(_ endpoint: Endpoint<Body>) throws(CommandFailure) -> Reply<Body> {
         let deadline = ContinuousClock.now + Self.silence
         while true {
             do throws(CommandFailure) {
-                return try client.send(
-                    "GET",
-                    target,
-                    token: client.file.tokens.operate,
-                    takesRefusals: true
-                )
+                return try client.send(endpoint, to: source)
             } catch {
                 guard ContinuousClock.now < deadline else { throw error }
                 usleep(200_000)
@@ -181,8 +174,9 @@ private struct BackupTransfer {
                 let bytes: [UInt8]
                 switch wanted {
                 case .file(let file, let offset):
-                    bytes = try get("\(path)/files/\(file)?offset=\(offset)")
-                case .entries(let from): bytes = try get("\(path)/log?from=\(from)")
+                    bytes = try get(.backupFile(name, file: file, offset: offset)).bytes()
+                case .entries(let from):
+                    bytes = try get(.backupLog(name, from: from.number)).bytes()
                 }
                 try writer.take(bytes, on: &disk)
             }
@@ -200,7 +194,7 @@ private struct BackupTransfer {
     private func plan() throws(CommandFailure) -> (BackupWriter.Plan, isCompared: Bool?) {
         let deadline = ContinuousClock.now + Self.patience
         while true {
-            guard let reply: BackupReply = JSON.decode(try get(path)) else {
+            guard let reply = try get(.backup(name)).value else {
                 throw CommandFailure(.no, "node \(node) returned no valid file list for the backup")
             }
             if reply.state == "ready" {
@@ -223,33 +217,11 @@ private struct BackupTransfer {
     }
 }
 
-/// What a node says of a backup.
-private struct BackupReply: Decodable {
-    struct Entry: Decodable {
-        var term: UInt64
-        var index: UInt64
-    }
-    struct File: Decodable {
-        var file: String
-        var bytes: Int
-        var checksum: UInt32
-    }
-    var backup: String
-    var node: UInt32
-    var cluster: String
-    var directory: String?
-    var digest_key_mark: String?
-    var state: String
-    var entry: Entry?
-    var log_from: UInt64?
-    /// Older nodes do not say.
-    var compared: Bool?
-    var files: [File]?
-
+extension BackupState {
     private var unnamed: String { "\(DirectoryID.none)" }
 
     /// `nil` if something is missing or impossible.
-    var plan: BackupWriter.Plan? {
+    fileprivate var plan: BackupWriter.Plan? {
         guard let entry, let log_from, let files, let place = DirectoryID(directory ?? unnamed)
         else { return nil }
         return BackupWriter.Plan(

@@ -73,7 +73,7 @@ enum CallCommand {
             if arguments.has("--flow"), before.flow != given.plan.flow {
                 throw arguments.failure("--flow: the attempt's flow is \(before.flow ?? "another")")
             }
-            wasDecided = before.isTerminal
+            wasDecided = before.terminal == true
             if platform.needsURLToken { urlToken = try self.urlToken(of: existing, arguments) }
         } else {
             var plan = given.plan
@@ -103,14 +103,14 @@ enum CallCommand {
         try player.play(caller ?? TerminalCaller())
 
         let after = try backend.state(of: attempt)
-        let isOwn = after.verifiedCall.map { $0 == given.call } ?? !wasDecided
+        let isOwn = after.outcome?.verified_call.map { $0 == given.call } ?? !wasDecided
         let summary = CallTranscript.Summary(
             attempt: attempt,
             flow: after.flow,
             provider: platform.name,
             call: given.call,
             state: after.state,
-            reason: after.reason,
+            reason: after.outcome?.reason,
             passed: after.state == AttemptState.verified.name && isOwn
         )
         try transcript.finish(summary)

@@ -158,7 +158,7 @@ struct CallPlayer {
 
     /// A URL of this attempt, with a proxy's path prefix moved into the origin; `nil` for any other.
     private func ownURL(_ url: CallURL) -> CallURL? {
-        let paths = ["/v1/callbacks", "/v1"].map { "\($0)/\(platform.name)/\(attempt)" }
+        let paths = [false, true].map { APIPath.callback(platform.name, attempt, isAlias: $0) }
         guard let path = paths.first(where: { url.path.hasSuffix($0) }) else { return nil }
         let prefix = url.path.dropLast(path.count)
         return CallURL(
@@ -194,7 +194,7 @@ struct CallPlayer {
             throw CommandFailure(
                 .no,
                 "node \(delivery.node.node) refused \(platform.name)'s request (\(event.summary)): "
-                    + ClusterClient.problem(of: delivery.response)
+                    + delivery.response.problemText
             )
         }
         return delivery

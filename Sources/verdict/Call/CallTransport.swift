@@ -56,19 +56,19 @@ final class CallTransport {
     /// Sends a request with the options' faults; a refusal is returned without a note or a retry.
     ///
     /// - Returns: `nil` if `build` has no request.
-    func send(_ text: String, from who: String, method: String = "POST", _ build: Builder)
+    func send(_ text: String, from who: String, _ build: Builder)
         throws(CommandFailure) -> Delivery?
     {
-        guard let first = try deliver(method, from: who, at: current, build) else { return nil }
+        guard let first = try deliver(from: who, at: current, build) else { return nil }
         current = first.node
         guard first.isSuccess else { return first }
         if options.alternates { current = other(than: first.node) }
         note(line(.request, who, text, first.node, first.disposition ?? first.pending))
         guard options.retries,
-            let second = try deliver(method, from: who, at: other(than: first.node), build)
+            let second = try deliver(from: who, at: other(than: first.node), build)
         else { return first }
         // Polls and holds are not recorded, and a fallback URL's document leads to its own node.
-        let isRecorded = first.disposition != nil || method == "PUT"
+        let isRecorded = first.disposition != nil || first.request.http.method == .put
         let isCompared = isRecorded && !second.isHold && !first.hasMoved && !second.hasMoved
         guard second.isSuccess, !isCompared || second.response.body == first.response.body else {
             throw CommandFailure(
@@ -84,12 +84,10 @@ final class CallTransport {
     }
 
     /// Reads from the JSON API, without faults.
-    func get(_ target: String) throws(CommandFailure) -> Response? {
-        let token = try file.tokens.read
-        return try deliver("GET", from: CallNote.backend, at: current) { node, _ in
-            PlatformRequest(CallURL(origin: node.public, target: target), form: [])
-                .adding("Authorization", "Bearer \(token)")
-        }?.response
+    func get<Body>(_ endpoint: Endpoint<Body>) throws(CommandFailure) -> Reply<Body> {
+        let request = PlatformRequest(try endpoint.request(file.tokens))
+        let delivery = try deliver(from: CallNote.backend, at: current) { _, _ in request }
+        return Reply(delivery?.response ?? Response(status: 500))
     }
 
     private func other(than node: ClusterFile.Node) -> ClusterFile.Node {
@@ -99,7 +97,6 @@ final class CallTransport {
 
     /// Asks one node after another until one serves the request.
     private func deliver(
-        _ method: String,
         from who: String,
         at start: ClusterFile.Node,
         _ build: Builder
@@ -116,7 +113,11 @@ final class CallTransport {
                 guard let request = build(node, failed) else { return nil }
                 let reason: String
                 do throws(HTTPClient.Failure) {
-                    let response = try exchange(method, request, with: node)
+                    let response = try file.exchange(
+                        request.http,
+                        with: node,
+                        within: options.timeout
+                    )
                     if response.status < 500 {
                         failing.remove(node.node)
                         return Delivery(
@@ -127,7 +128,7 @@ final class CallTransport {
                         )
                     }
                     hasResponse = true
-                    reason = ClusterClient.problem(of: response)
+                    reason = response.problemText
                 } catch {
                     reason = error.description
                 }
@@ -139,23 +140,6 @@ final class CallTransport {
             guard hasResponse else { break }
         }
         throw CommandFailure(.unreachable, failures.joined(separator: "\n         "))
-    }
-
-    private func exchange(_ method: String, _ request: PlatformRequest, with node: ClusterFile.Node)
-        throws(HTTPClient.Failure) -> Response
-    {
-        guard let origin = node.origin else {
-            throw HTTPClient.Failure(description: "http is not an origin")
-        }
-        return try HTTPClient.send(
-            method,
-            origin,
-            request.url.target,
-            headers: request.headers,
-            body: method == "GET" ? nil : request.body,
-            trust: file.trust,
-            within: options.timeout
-        )
     }
 
     private func line(

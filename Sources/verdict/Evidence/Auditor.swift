@@ -49,11 +49,11 @@ final class Auditor {
     private static let pageSize = 1000
     private static let itemsPerSave: UInt64 = 10_000
 
-    private let client: EvidenceClient
+    private let client: ClusterClient
     private let state: AuditState
     private let givenKeys: [UInt8]?
     private let quorum: Int?
-    private let progress = ChaosProgress()
+    private let progress = ProgressLine()
     private var report = AuditReport()
     /// Whether the items read since the saved checkpoint have no gap.
     private var continuesSaved = false
@@ -69,7 +69,7 @@ final class Auditor {
         givenKeys = try arguments.value("--keys").map { path throws(CommandFailure) in
             try contents(of: path, limit: TrustedKeys.maxBytes)
         }
-        client = try EvidenceClient(arguments)
+        client = try ClusterClient(arguments)
         state = try AuditState(path: path)
     }
 
@@ -247,9 +247,14 @@ final class Auditor {
     }
 
     /// The next page; it is empty only if all items are forgotten.
-    private func nextItems(_ head: TreeHead) throws -> [EvidenceClient.Item] {
-        for _ in 0..<client.nodeCount {
-            guard let page = try client.page(from: state.tree.size, limit: Auditor.pageSize) else {
+    private func nextItems(_ head: TreeHead) throws -> [FeedPage.Item] {
+        for _ in 0..<client.nodes.count {
+            guard
+                let (page, isFromOldest) = try client.page(
+                    from: state.tree.size,
+                    limit: Auditor.pageSize
+                )
+            else {
                 throw shortened(below: head.size)
             }
             guard page.origin == head.origin else {
@@ -258,7 +263,7 @@ final class Auditor {
                     "the feed's origin is \(page.origin), and the checkpoint's is \(head.origin); run the audit again"
                 )
             }
-            if !page.items.isEmpty || page.isFromOldest { return page.items }
+            if !page.items.isEmpty || isFromOldest { return page.items }
             // A node without a quorum serves what it has.
             client.moveToNextNode()
         }
@@ -288,10 +293,10 @@ final class Auditor {
         return true
     }
 
-    private func take(_ item: EvidenceClient.Item) throws {
+    private func take(_ item: FeedPage.Item) throws {
         let sequence = state.tree.size
         // The leaf has the flow's digest and not its name, so the name cannot be checked.
-        guard let bytes = Base64.decode(item.leaf), let leaf = OutcomeLeaf(bytes),
+        guard let bytes = item.leaf.flatMap({ Base64.decode($0) }), let leaf = OutcomeLeaf(bytes),
             item.sequence == sequence, leaf.sequence == sequence, leaf.attempt.text == item.attempt,
             leaf.state.name == item.state, leaf.index.number == item.index,
             RFC3339.string(milliseconds: leaf.decidedAt.milliseconds) == item.decided_at
@@ -302,7 +307,7 @@ final class Auditor {
         report.read += 1
         guard let earlier = state.note(leaf.attempt, at: sequence) else { return }
         if earlier >= oldest {
-            oldest = try client.page(from: earlier, limit: 1)?.items.first?.sequence ?? oldest
+            oldest = try client.page(from: earlier, limit: 1)?.page.items.first?.sequence ?? oldest
         }
         guard earlier < oldest else {
             throw Finding(

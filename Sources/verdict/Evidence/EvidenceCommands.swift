@@ -23,7 +23,7 @@ enum EvidenceCommands {
             """,
         options: ClusterClient.options
     ) { arguments throws(CommandFailure) in
-        let bytes = try EvidenceClient(arguments).evidence(of: arguments.operands[0])
+        let bytes = try ClusterClient(arguments).evidence(of: arguments.operands[0])
         return try output(bytes, isValid: (try? EvidenceFile(parsing: bytes)) != nil)
     }
 
@@ -34,7 +34,7 @@ enum EvidenceCommands {
             "Give them to a verifier before a dispute, over a channel that the verifier trusts.",
         options: ClusterClient.options
     ) { arguments throws(CommandFailure) in
-        let bytes = try EvidenceClient(arguments).keys()
+        let bytes = try ClusterClient(arguments).keys()
         return try output(bytes, isValid: (try? TrustedKeys(parsing: bytes)) != nil)
     }
 

@@ -2,31 +2,7 @@ import Glibc
 import HTTP
 import Server
 
-/// The response of every route under `/v1/cluster/members`.
-struct MemberList: Codable {
-    struct Member: Codable {
-        var node: Int
-        var region: String
-        var peer: String
-        var http: String
-        var `public`: String?
-        var role: String?
-        var reachable: Bool?
-        var condition: String?
-        var applied_index: UInt64?
-
-        var isVoter: Bool { role == "voter" }
-    }
-
-    var index: UInt64
-    var leader: Int?
-    /// The node of a change in progress.
-    var changing: Int?
-    var members: [Member]
-    var removed: [Int]
-
-    static let path = "/v1/cluster/members"
-
+extension MemberList {
     subscript(node: Int) -> Member? { members.first { $0.node == node } }
     var nextNumber: Int { ((members.map(\.node) + removed).max() ?? 0) + 1 }
 
@@ -111,44 +87,43 @@ final class MemberClient {
 
     private func list(at node: ClusterFile.Node) throws(CommandFailure) -> MemberList {
         let reply = try ClusterClient(file: file, nodes: [node], timeout: min(timeout, .seconds(3)))
-            .send("GET", MemberList.path, token: file.tokens.read)
-        if reply.status == 200, let list: MemberList = JSON.decode(reply.body) { return list }
+            .send(.members)
+        if let list = reply.value { return list }
         let problem =
             reply.status == 404
             ? "its release cannot change members; upgrade the cluster first"
-            : ClusterClient.problem(of: reply)
+            : reply.response.problemText
         throw CommandFailure(.no, "node \(node.node): \(problem)")
     }
 
     /// Sends a change of `node` to the leader, and repeats it through elections; changes are idempotent.
-    func change(_ node: Int, _ method: String, _ suffix: String, body: [UInt8]? = nil)
+    func change(_ node: Int, by endpoint: Endpoint<MemberList>)
         throws(CommandFailure) -> Result<MemberList, Refusal>
     {
-        struct Problem: Decodable { var type, detail: String }
-        let token = try file.tokens.operate
+        _ = try file.tokens.operate
         var deadline = ContinuousClock.now + timeout
         var failure = CommandFailure(.no, "the cluster has no leader; see verdict status")
         while true {
             let list = try list()
             // A node that is being removed may drain for longer than the timeout.
-            if method == "DELETE", list.leader != nil, list.changing == node {
+            if endpoint.method == .delete, list.leader != nil, list.changing == node {
                 deadline = .now + timeout
             }
             guard ContinuousClock.now < deadline else { throw failure }
             if let leader = nodes.first(where: { $0.node == list.leader }) {
                 do throws(CommandFailure) {
                     let reply = try ClusterClient(file: file, nodes: [leader], timeout: timeout)
-                        .send(method, MemberList.path + suffix, token: token, body: body)
-                    if reply.status == 200, let list: MemberList = JSON.decode(reply.body) {
+                        .send(endpoint)
+                    if let list = reply.value {
                         return .success(list)
                     }
-                    let problem: Problem? = JSON.decode(reply.body)
-                    let kind = String(problem?.type.split(separator: ":").last ?? "")
+                    let problem = reply.response.problem
+                    let kind = String(problem?.type?.split(separator: ":").last ?? "")
                     let isExplained = [404, 409].contains(reply.status)
                     let detail = isExplained ? problem?.detail : nil
                     let refusal = Refusal(
                         kind: kind,
-                        detail: detail ?? ClusterClient.problem(of: reply)
+                        detail: detail ?? reply.response.problemText
                     )
                     guard kind == "not-leader" else { return .failure(refusal) }
                 } catch {

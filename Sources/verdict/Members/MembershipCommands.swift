@@ -62,11 +62,10 @@ enum MembershipCommands {
         let client = try MemberClient(arguments)
         let before = try client.list()
         let new = try request.resolve(in: before, client)
-        let body = try JSON.encode(new)
         var deadline: ContinuousClock.Instant?
         var reported = ""
         // The leader checks everything else before it probes the node, so a refusal leaves no files.
-        while case .failure(let refusal) = try client.change(new.node, "POST", "", body: body) {
+        while case .failure(let refusal) = try client.change(new.node, by: .add(new)) {
             guard refusal.kind == "member-unreachable" else { throw refusal.failure }
             if deadline == nil, request.host != nil {
                 try prepare(new, joining: before, client.files)
@@ -96,7 +95,7 @@ enum MembershipCommands {
         details: exitStatuses,
         options: options
     ) { arguments throws(CommandFailure) in
-        let node = try MemberCommands.number(arguments)
+        let node = try NodeCommands.number(arguments)
         let client = try MemberClient(arguments)
         let list = try catchUp(node, promoting: true, client)
         return try finish("node \(node) is a voter", list, client, arguments)
@@ -113,11 +112,11 @@ enum MembershipCommands {
             """,
         options: options
     ) { arguments throws(CommandFailure) in
-        let node = try MemberCommands.number(arguments)
+        let node = try NodeCommands.number(arguments)
         let client = try MemberClient(arguments)
         let wasJoining = client.file.joining?.node == node
         let list: MemberList
-        switch try client.change(node, "DELETE", "/\(node)") {
+        switch try client.change(node, by: .remove(node)) {
         case .success(let changed): list = changed
         case .failure(let refusal):
             guard wasJoining, refusal.kind == "unknown-member" else { throw refusal.failure }
@@ -138,7 +137,7 @@ enum MembershipCommands {
             """,
         options: addressOptions + options
     ) { arguments throws(CommandFailure) in
-        let node = try MemberCommands.number(arguments)
+        let node = try NodeCommands.number(arguments)
         var fields = [
             "peer": try arguments.address("--peer"), "http": try arguments.address("--http"),
             "public": try arguments.publicOrigin(),
@@ -150,7 +149,7 @@ enum MembershipCommands {
         {
             fields["public"] = client.origin(of: http)
         }
-        let list = try client.change(node, "POST", "/\(node)/address", body: JSON.encode(fields))
+        let list = try client.change(node, by: .setAddress(of: node, fields))
             .mapError(\.failure).get()
         try client.record(list, moved: node)
         return try finish("node \(node) has its new addresses", list, client, arguments)
@@ -194,7 +193,7 @@ enum MembershipCommands {
             if !promoting, isCurrent { return list }
             // The leader explains a node that is not a member, and confirms a voter.
             if promoting, isCurrent || member?.role != "learner" {
-                switch try client.change(node, "POST", "/\(node)/promote") {
+                switch try client.change(node, by: .promote(node)) {
                 case .success(let list): return list
                 case .failure(let refusal):
                     guard refusal.kind == "not-caught-up" else { throw refusal.failure }

@@ -106,7 +106,9 @@ struct DemoAttempt {
         let deadline = ContinuousClock.now + Self.maxWait
         while true {
             let state = try backend.state(of: attempt)
-            if state.isTerminal { return state.state + (state.reason.map { " (\($0))" } ?? "") }
+            if state.terminal == true {
+                return state.state + (state.outcome?.reason.map { " (\($0))" } ?? "")
+            }
             guard !calls.isStopping, .now < deadline else { return "still open" }
             calls.pause(milliseconds: 2000)
         }

@@ -26,7 +26,7 @@ extension PlatformClient {
     /// The URL in the platform's settings, for the first request, status callbacks and fallback.
     func link(to attempt: String, at origin: String, urlToken: String) -> CallLink {
         let query = needsURLToken ? "?t=\(PercentEncoding.encode(urlToken.utf8))" : ""
-        return CallLink(CallURL(origin: origin, target: "/v1/callbacks/\(name)/\(attempt)\(query)"))
+        return CallLink(CallURL(origin: origin, target: APIPath.callback(name, attempt) + query))
     }
 }
 
@@ -98,35 +98,43 @@ struct CallEvent: Sendable {
     static let (from, to) = ("+12025550100", "+12025550101")
 }
 
-/// A `POST` without its `Host` and `Content-Length`.
+/// A request with the URL that it is for.
 struct PlatformRequest: Sendable {
     var url: CallURL
-    var headers: [(String, String)]
-    var body: [UInt8]
+    var http: Request
+
+    var body: [UInt8] { http.body }
 
     init(_ url: CallURL, form: [(String, String)]) {
-        self.url = url
-        headers = [("Content-Type", "application/x-www-form-urlencoded")]
         let pairs = form.map { "\($0.0)=\(PercentEncoding.encode($0.1.utf8))" }
-        body = Array(pairs.joined(separator: "&").utf8)
+        self.init(
+            url,
+            "application/x-www-form-urlencoded",
+            Array(pairs.joined(separator: "&").utf8)
+        )
     }
 
     init(_ url: CallURL, json members: (inout JSONText) -> Void) {
+        self.init(url, "application/json", JSONText.bytes(ofObject: members))
+    }
+
+    init(_ request: Request) {
+        (url, http) = (CallURL(origin: "", target: request.target), request)
+    }
+
+    private init(_ url: CallURL, _ type: String, _ body: [UInt8]) {
         self.url = url
-        headers = [("Content-Type", "application/json")]
-        body = JSONText.bytes(ofObject: members)
+        http = Request(
+            method: .post,
+            target: url.target,
+            headers: Headers([("Content-Type", type)]),
+            body: body
+        )
     }
 
     func adding(_ name: String, _ value: String) -> PlatformRequest {
         var request = self
-        request.headers.append((name, value))
+        request.http.headers.append(name, value)
         return request
-    }
-
-    /// The request as HTTP/1.1, for a connection that stays open.
-    func bytes(host: String) -> [UInt8] {
-        var head = "POST \(url.target) HTTP/1.1\r\nHost: \(host)\r\n"
-        for (name, value) in headers { head += "\(name): \(value)\r\n" }
-        return Array((head + "Content-Length: \(body.count)\r\n\r\n").utf8) + body
     }
 }

@@ -82,7 +82,7 @@ enum BenchCommand {
         )
         if arguments.has("--evidence") {
             do {
-                let client = try EvidenceClient(arguments)
+                let client = try ClusterClient(arguments)
                 Terminal.print(try EvidenceBench.measure(client, samples: settings.attempts))
             } catch {
                 throw CommandFailure(wrapping: error)

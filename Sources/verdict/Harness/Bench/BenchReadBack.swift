@@ -41,30 +41,17 @@ struct BenchReadBack {
     private mutating func read(_ name: String, _ node: ClusterFile.Node, _ file: ClusterFile)
         -> Bool
     {
-        guard let origin = node.origin,
-            let reply = try? file.get("/v1/attempts/\(name)", from: origin, within: .seconds(5)),
+        guard let reply = try? file.send(.attempt(name), to: node, within: .seconds(5)),
             reply.status != 503
         else { return false }
-        let view: View? = JSON.decode(reply.body)
         // The one callback that decided, whose repeats are none of it.
-        if reply.status == 200, let view, view.attempt == name, view.state == "verified",
-            view.counts.callbacks == 1, view.counts.contradicted == 0
+        if let view = reply.value, view.attempt == name, view.state == "verified",
+            view.counts?.callbacks == 1, view.counts?.contradicted == 0
         {
             right += 1
         } else {
-            let text = String(decoding: reply.body, as: UTF8.self)
-            wrong.append("\(name) at node \(node.node): \(reply.status) \(text)")
+            wrong.append("\(name) at node \(node.node): \(reply.status) \(reply.text)")
         }
         return true
-    }
-
-    private struct View: Decodable {
-        struct Counts: Decodable {
-            var callbacks: Int
-            var contradicted: Int
-        }
-        var attempt: String
-        var state: String
-        var counts: Counts
     }
 }

@@ -3,14 +3,15 @@ import Verification
 /// Measures the size of evidence files, and the time to export and to verify them.
 enum EvidenceBench {
     /// Exports up to `samples` random outcomes, each over a new connection.
-    static func measure(_ client: EvidenceClient, samples: Int) throws -> String {
+    static func measure(_ client: ClusterClient, samples: Int) throws -> String {
         let keys = try TrustedKeys(parsing: client.keys())
         let size = try SignedCheckpoint(parsing: client.checkpoint()[...]).head.size
-        guard let first = try client.page(from: 0, limit: 1)?.items.first?.sequence, first < size
+        guard let first = try client.page(from: 0, limit: 1)?.page.items.first?.sequence,
+            first < size
         else { throw CommandFailure(.no, "the cluster has no outcomes; run verdict bench first") }
         // All IDs come first, so that an export does not find its feed page just loaded.
         let attempts = try (0..<samples).compactMap { _ in
-            try client.page(from: .random(in: first..<size), limit: 1)?.items.first?.attempt
+            try client.page(from: .random(in: first..<size), limit: 1)?.page.items.first?.attempt
         }
         var (exports, checks) = (LatencyHistogram(), LatencyHistogram())
         var (proofBytes, fileBytes) = (0, 0)

@@ -9,14 +9,13 @@ final class FeedBench: HarnessRun {
 
     let loop: HarnessLoop
     private let file: ClusterFile
-    private let origins: [WebOrigin]
     private let addresses: [ResolvedAddress]
     private let requests: HarnessRequests
     private var workload: BenchWorkload
 
     init(_ file: ClusterFile) throws {
         self.file = file
-        origins = file.nodes.compactMap(\.origin)
+        let origins = file.nodes.compactMap(\.origin)
         guard !origins.contains(where: \.isSecure) else {
             throw CommandFailure(.usage, "--feed needs nodes that serve plain HTTP")
         }
@@ -30,7 +29,7 @@ final class FeedBench: HarnessRun {
 
     /// Decides `attempts` attempts at each node, then reads the feed for at most `seconds`.
     func measure(attempts: Int, seconds: Int) throws {
-        for node in origins.indices { Terminal.print(try latency(at: node, attempts: attempts)) }
+        for node in file.nodes.indices { Terminal.print(try latency(at: node, attempts: attempts)) }
         Terminal.print(try throughput(seconds: seconds))
     }
 
@@ -43,7 +42,7 @@ final class FeedBench: HarnessRun {
             requests,
             HarnessClient(loop, addresses: addresses, limit: 1),
             nodes: [node],
-            after: try lastSequence("order=desc&limit=1", at: node)
+            after: try lastSequence(.feed(limit: 1, order: "desc"), at: node)
         ) { [loop] items in
             if items.contains(where: { $0.attempt == awaited }) { arrival = loop.now }
         }
@@ -98,7 +97,7 @@ final class FeedBench: HarnessRun {
         guard response.status < 300 else {
             throw CommandFailure(
                 .no,
-                "node \(file.nodes[node].node): \(ClusterClient.problem(of: response))"
+                "node \(file.nodes[node].node): \(response.problemText)"
             )
         }
         return (result.sent, result.answered)
@@ -106,10 +105,10 @@ final class FeedBench: HarnessRun {
 
     private func throughput(seconds: Int) throws -> String {
         let start = loop.now
-        let first = try lastSequence("limit=1", at: 0) ?? 0
+        let first = try lastSequence(.feed(limit: 1), at: 0) ?? 0
         var cursor = first
         while loop.now - start < UInt64(seconds) * 1_000_000_000,
-            let last = try lastSequence("limit=1000&after=\(cursor)", at: 0)
+            let last = try lastSequence(.feed(limit: 1000, after: UInt64(cursor)), at: 0)
         {
             if let failure = check() { throw failure }
             cursor = last
@@ -120,27 +119,27 @@ final class FeedBench: HarnessRun {
     }
 
     /// Reads a page and decodes only its last item, so that the node is measured and not the JSON decoder.
-    private func lastSequence(_ query: String, at node: Int) throws -> Int? {
+    private func lastSequence(_ page: Endpoint<FeedPage>, at node: Int) throws -> Int? {
         let response: Response
         do {
-            response = try file.get(
-                "/v1/feed?\(query)",
-                from: origins[node],
+            response = try file.send(
+                page,
+                to: file.nodes[node],
                 within: .seconds(Self.timeoutSeconds)
-            )
+            ).response
         } catch {
             throw CommandFailure(.unreachable, "node \(file.nodes[node].node): \(error)")
         }
         guard response.status == 200 else {
             throw CommandFailure(
                 .no,
-                "node \(file.nodes[node].node): \(ClusterClient.problem(of: response))"
+                "node \(file.nodes[node].node): \(response.problemText)"
             )
         }
         guard let start = response.body.lastIndex(of: UInt8(ascii: "{")),
             let end = response.body[start...].firstIndex(of: UInt8(ascii: "}"))
         else { return nil }
-        let item: ObservedItem? = JSON.decode(Array(response.body[start...end]))
-        return item?.sequence
+        let item: FeedPage.Item? = JSON.decode(Array(response.body[start...end]))
+        return item.map { Int(clamping: $0.sequence) }
     }
 }

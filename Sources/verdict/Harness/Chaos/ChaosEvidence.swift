@@ -56,7 +56,7 @@ final class ChaosEvidence {
 
     private func problem(with response: Response, of item: ObservedItem, _ keys: [UInt8]) -> String?
     {
-        guard response.status == 200 else { return ClusterClient.problem(of: response) }
+        guard response.status == 200 else { return response.problemText }
         do {
             let file = try EvidenceFile(parsing: response.body)
             let proved = try file.verify(with: TrustedKeys(parsing: keys))
@@ -74,12 +74,11 @@ final class ChaosEvidence {
         guard !hasKeys || item != nil && item != exports.last?.item else { return askLater() }
         turn += 1
         let node = turn % nodeCount
-        let target = item.map { "/v1/attempts/\($0.attempt)/evidence" } ?? "/v1/checkpoint/keys"
-        client.send(requests.get(target, node: node), to: node, patience: 1_000_000_000) {
-            [weak self] end, _, _ in
+        let endpoint: Endpoint<Void> = item.map { .evidence($0.attempt) } ?? .evidenceKeys()
+        client.send(endpoint, to: node, requests, patience: 1_000_000_000) { [weak self] reply, _ in
             guard let self else { return }
             self.askLater()
-            guard case .answered(let response) = end, response.status < 500 else { return }
+            guard let response = reply?.response, response.status < 500 else { return }
             if let item {
                 self.exports.append((item, response, self.keyFiles.count))
             } else if response.status == 200 {

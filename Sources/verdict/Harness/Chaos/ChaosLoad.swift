@@ -321,10 +321,9 @@ final class ChaosLoad {
             let node = random.below(nodes)
             let isLocal = random.chance(percent: 50)
             let name = history.scripts[attempt].name
-            let query = isLocal ? "?consistency=local" : ""
             let reader = readers[0]
             reader.send(
-                requests.plain.get("/v1/attempts/\(name)\(query)", node: node),
+                requests.plain.bytes(.attempt(name, isLocal: isLocal), node: node),
                 to: node,
                 patience: settings.patience
             ) { [weak self] end, sent, ended in

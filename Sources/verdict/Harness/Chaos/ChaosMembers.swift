@@ -1,4 +1,5 @@
 import Glibc
+import HTTP
 import Reactor
 
 /// The fault `members`: adds and removes an extra node, or replaces a member, while other faults go on.
@@ -50,7 +51,7 @@ final class ChaosMembers {
     /// - Returns: a function that has it removed.
     func join() -> () -> Void {
         let number = prepareChange()
-        var member: MemberList.Member?
+        var member = MemberList.Member(node: number, region: "", peer: "", http: "")
         var isOver = false
         steps.run("starting node \(number)") { [unowned self] in
             let node = try cluster.startExtraNode(number, loop)
@@ -59,10 +60,10 @@ final class ChaosMembers {
             }
             member = .init(node: number, region: node.region, peer: node.peer, http: node.host)
         }
-        steps.change("POST", "") { try JSON.text(member) }
-        steps.change("POST", "/\(number)/promote")
+        steps.change(.add(member))
+        steps.change(.promote(number))
         steps.wait(for: "the end of the fault") { isOver }
-        steps.change("DELETE", "/\(number)")
+        steps.change(.remove(number))
         steps.run("ending node \(number)") { [unowned self] in
             if let process = cluster.process(of: number), !process.isRunning, process.status != 0 {
                 unexpectedEnds.append("node \(number) ended: \(cluster.lastLines(of: number))")
@@ -107,12 +108,11 @@ final class ChaosMembers {
         steps.wait(for: "responses of node \(number)") { [load] in
             load.postsInFlight[slot - 1] == 0
         }
-        steps.get("/v1/cluster", at: slot) { body in
-            let view: ClusterView? = JSON.decode(body)
-            return view?.nodes.first { $0.node == number }?.intake?.records == 0
+        steps.get(.cluster(), at: slot) { reply in
+            reply.value?.nodes.first { $0.node == number }?.intake?.records == 0
         }
         steps.run("releasing node \(number)") { node.isLeaving = true }
-        steps.change("DELETE", "/\(number)")
+        steps.change(.remove(number))
         steps.wait(for: "node \(number) to exit with status 0") { node.hasLeft }
     }
 
@@ -128,22 +128,18 @@ final class ChaosMembers {
             if node.downs == 0 { try nodes.start(node) }
             peer = try openDecoy(to: slot)
         }
-        steps.change("POST", "") {
-            try JSON.text(
-                MemberList.Member(node: number, region: old.region, peer: peer, http: old.host)
-            )
-        }
-        steps.change("POST", "/\(number)/promote")
+        steps.change(.add(.init(node: number, region: old.region, peer: peer, http: old.host)))
+        steps.change(.promote(number))
     }
 
     /// Waits until the node in a slot serves the evidence keys of exactly these voters.
     private func awaitKeys(of voters: [Int], at slot: Int, then: @escaping ([UInt8]) -> Void) {
-        steps.get("/v1/checkpoint/keys", at: slot) { body in
+        steps.get(.evidenceKeys(), at: slot) { reply in
             // A node's key is named verdict/CLUSTER/node-NUMBER/REGION.
-            let names = String(decoding: body, as: UTF8.self).split(separator: "/")
+            let names = reply.text.split(separator: "/")
             guard Set(names.filter { $0.hasPrefix("node-") }) == Set(voters.map { "node-\($0)" })
             else { return false }
-            then(body)
+            then(reply.response.body)
             return true
         }
     }
@@ -161,7 +157,7 @@ final class ChaosMembers {
             node.downs -= 1
             if node.downs == 0 { try nodes.start(node) }
         }
-        steps.get("/readyz", at: slot)
+        steps.get(.readiness(), at: slot)
     }
 
     // MARK: Addresses
@@ -181,7 +177,7 @@ final class ChaosMembers {
     private func hideFounder(_ slot: Int) {
         var peer = ""
         steps.run("opening a relay") { [unowned self] in peer = try openDecoy(to: slot) }
-        steps.change("POST", "/\(slot)/address") { #"{"peer":"\#(peer)"}"# }
+        steps.change(.setAddress(of: slot, ["peer": peer]))
         steps.run("hiding node \(slot)") { [unowned self] in decoys.last?.refuse() }
     }
 

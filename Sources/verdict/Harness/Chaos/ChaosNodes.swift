@@ -10,7 +10,7 @@ final class ChaosNodes {
         let number: Int
         let faults: FaultPage
         private let cluster: RelayedCluster
-        var process: HarnessProcess? { cluster.process(of: number) }
+        var process: SupervisedProcess? { cluster.process(of: number) }
         /// How many want it to be down.
         var downs = 0
         /// Faults under way of which it may end.
@@ -69,7 +69,7 @@ final class ChaosNodes {
         for compiler in ["cc", "clang", "gcc"] {
             let words = [compiler, "-shared", "-fPIC", "-O2", "-o", library, source]
             // A name that is in no directory of PATH shows as a failure to start, or as 127.
-            guard let process = try? HarnessProcess(words, output: "\(directory)/compiler.log")
+            guard let process = try? SupervisedProcess(words, output: "\(directory)/compiler.log")
             else {
                 continue
             }

@@ -35,7 +35,7 @@ final class ChaosRun: HarnessRun {
     private let requests: ScriptRequests
     private let addresses: [ResolvedAddress]
     private let schedule: FaultSchedule
-    private let progress = ChaosProgress()
+    private let progress = ProgressLine()
     private var notes: [String] = []
     private var facts = RunFacts()
     /// When the load began, and whether it goes on.
@@ -339,31 +339,6 @@ final class ChaosRun: HarnessRun {
         loop.after(milliseconds: 1000) { [weak self, weak load, weak director, weak monitor] in
             guard let self, let load, let director, let monitor else { return }
             self.tellProgress(load, director, monitor, since: decisions)
-        }
-    }
-}
-
-/// The line that says how a run is going: one that changes on a terminal, one in a while elsewhere.
-final class ChaosProgress {
-    private let isTerminal = isatty(STDERR_FILENO) == 1
-    private var told = 0
-
-    func tell(_ text: String) {
-        told += 1
-        if isTerminal {
-            write("\r\u{1b}[K" + text)
-        } else if told % 5 == 1 {
-            write(text + "\n")
-        }
-    }
-
-    func say(_ text: String) { write((isTerminal ? "\r\u{1b}[K" : "") + text + "\n") }
-
-    private func write(_ text: String) {
-        let bytes = Array(text.utf8)
-        unsafe bytes.withUnsafeBytes { buffer in
-            // Nobody is left to be told if it fails.
-            unsafe _ = Glibc.write(STDERR_FILENO, buffer.baseAddress, buffer.count)
         }
     }
 }

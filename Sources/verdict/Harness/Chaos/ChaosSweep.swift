@@ -158,54 +158,40 @@ final class ChaosSweep {
     }
 
     private func read(_ attempt: Int, _ node: Int, _ done: @escaping () -> Void) {
-        let path = "/v1/attempts/\(load.history.scripts[attempt].name)"
-        get(path, node) { [weak self] shown in
+        let name = load.history.scripts[attempt].name
+        get(.attempt(name, isLocal: true), node) { [weak self] shown in
             guard let self else { return }
-            self.get(path + "/timeline", node) { timeline in
+            self.get(.timeline(name, isLocal: true), node) { timeline in
                 if let shown, let timeline { self.note(attempt, node, shown, timeline) }
                 done()
             }
         }
     }
 
-    private func get(_ path: String, _ node: Int, _ then: @escaping (Response?) -> Void) {
-        client.send(
-            requests.plain.get(path + "?consistency=local", node: node),
-            to: node,
-            patience: ChaosSweep.patience
-        ) { [weak self] end, _, _ in
-            if case .answered(let response) = end,
-                response.status == 200 || response.status == 404
-            {
-                return then(response)
-            }
+    private func get<Body>(
+        _ endpoint: Endpoint<Body>,
+        _ node: Int,
+        _ then: @escaping (Reply<Body>?) -> Void
+    ) {
+        client.send(endpoint, to: node, requests.plain, patience: Self.patience) {
+            [weak self] reply, _ in
+            if let reply, [200, 404].contains(reply.status) { return then(reply) }
             if let self, self.unread.count < 20 {
-                self.unread.append("node \(node + 1) does not answer \(path)")
+                self.unread.append(
+                    "node \(node + 1) does not answer \(endpoint.target.prefix { $0 != "?" })"
+                )
             }
             then(nil)
         }
     }
 
-    private struct Shown: Decodable {
-        struct Outcome: Decodable { var index: UInt64 }
-        var state: String
-        var tries_left: Int
-        var outcome: Outcome?
-    }
-    private struct Timeline: Decodable {
-        struct Entry: Decodable {
-            var index: UInt64
-            var key: String?
-            var event: String
-            var disposition: String?
-            var state_before: String
-            var state_after: String
-        }
-        var entries: [Entry]
-    }
-
-    private func note(_ attempt: Int, _ node: Int, _ shown: Response, _ timeline: Response) {
-        let body = load.intern(timeline.body)
+    private func note(
+        _ attempt: Int,
+        _ node: Int,
+        _ shown: Reply<Attempt>,
+        _ timeline: Reply<Timeline>
+    ) {
+        let body = load.intern(timeline.response.body)
         var view = FinalView(
             node: load.number(node + 1),
             state: nil,
@@ -215,28 +201,28 @@ final class ChaosSweep {
             timeline: body
         )
         if shown.status == 200 {
-            guard let attempt: Shown = JSON.decode(shown.body) else {
+            guard let attempt = shown.value, let tries = attempt.tries_left else {
                 return unread.append("node \(node + 1): an attempt that cannot be read")
             }
             view.state = attempt.state
-            view.triesLeft = attempt.tries_left
+            view.triesLeft = tries
             view.decidedAt = attempt.outcome?.index
         }
         if let known = views[attempt].first(where: { $0.timeline == body }) {
             // The same bytes say the same.
             view.lines = known.lines
         } else if timeline.status == 200 {
-            guard let read: Timeline = JSON.decode(timeline.body) else {
+            guard let read = timeline.value else {
                 return unread.append("node \(node + 1): a timeline that cannot be read")
             }
             view.lines = read.entries.map { entry in
                 FinalView.Line(
                     index: entry.index,
                     key: entry.key,
-                    event: entry.event,
+                    event: entry.event ?? "",
                     disposition: entry.disposition.flatMap { Disposition(rawValue: $0) },
-                    before: entry.state_before,
-                    after: entry.state_after
+                    before: entry.state_before ?? "",
+                    after: entry.state_after ?? ""
                 )
             }
         }

@@ -9,7 +9,6 @@ final class MemberSteps {
     private let loop: HarnessLoop
     private let cluster: RelayedCluster
     private let requests: HarnessRequests
-    private let token: String
     /// By slot, or by number for an extra node.
     private var clients: [Int: HarnessClient] = [:]
     private var queue: [(name: String, attempt: Attempt)] = []
@@ -22,7 +21,6 @@ final class MemberSteps {
         self.loop = loop
         self.cluster = cluster
         requests = try HarnessRequests(cluster.file)
-        token = try cluster.file.tokens.operate
         for (slot, address) in zip(1..., cluster.addresses) { connect(slot, to: address) }
     }
 
@@ -50,23 +48,24 @@ final class MemberSteps {
     }
 
     /// Reads from the node in a slot until it answers 200 with a body that `accept` takes.
-    func get(_ path: String, at slot: Int, accept: @escaping ([UInt8]) -> Bool = { _ in true }) {
-        enqueue("GET \(path) in slot \(slot)") { [unowned self] done in
-            send(requests.get(path, node: slot - 1), to: slot) { response in
-                done(response.map { $0.status == 200 && accept($0.body) } ?? false)
+    func get<Body>(
+        _ endpoint: Endpoint<Body>,
+        at slot: Int,
+        accept: @escaping (Reply<Body>) -> Bool = { _ in true }
+    ) {
+        enqueue("GET \(endpoint.target) in slot \(slot)") { [unowned self] done in
+            send(requests.bytes(endpoint, node: slot - 1), to: slot) { response in
+                done(response.map { $0.status == 200 && accept(Reply($0)) } ?? false)
             }
         }
     }
 
-    /// Sends a change to whichever node leads; `path` continues that of the members.
-    func change(_ method: String, _ path: String, body: @escaping () throws -> String = { "" }) {
-        struct Redirection: Decodable { var leader: Int? }
-        let path = MemberList.path + path
-        enqueue("\(method) \(path)") { [unowned self] done in
+    /// Sends a change to whichever node leads; earlier steps may still supply a part of it.
+    func change(_ endpoint: @escaping @autoclosure () -> Endpoint<MemberList>) {
+        enqueue("\(endpoint().method.name) \(endpoint().target)") { [unowned self] done in
             if clients[asked] == nil { asked = 1 }
-            let bytes = requests.ownForm(method, path, 0, try body(), token: token)
-            send(bytes, to: asked) { [unowned self] response in
-                let leader = response.flatMap { JSON.decode($0.body) as Redirection? }?.leader
+            send(requests.bytes(endpoint(), node: 0), to: asked) { [unowned self] response in
+                let leader = response?.problem?.leader
                 let nodes = clients.keys.sorted()
                 asked =
                     nodes.first { cluster.number(in: $0) == leader }
@@ -83,7 +82,7 @@ final class MemberSteps {
         clients[node]?.send(bytes, to: 0, patience: 3_000_000_000) { [weak self] end, _, _ in
             guard let self else { return }
             guard case .answered(let response) = end else { return then(nil) }
-            lastProblem = ClusterClient.problem(of: response)
+            lastProblem = response.problemText
             then(response)
         }
     }

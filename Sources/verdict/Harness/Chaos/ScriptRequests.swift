@@ -26,36 +26,30 @@ struct ScriptRequests {
 
     func open(_ script: AttemptScript, node: Int) -> [UInt8] {
         let targets = Chaos.Outcome.allCases.map {
-            "\"\($0.rawValue)\":\"\(ToldState.targetStart)\($0.rawValue)/\(script.number)\""
+            ($0.rawValue, "\(ToldState.targetStart)\($0.rawValue)/\(script.number)")
         }
-        let body = """
-            {"flow":"chaos","subject":"user-\(script.number)","expires_in":\(script.expiresIn),\
-            "challenge":{"digits":"\(AttemptScript.rightDigits)","max_tries":\(script.maxTries)},\
-            "targets":{\(targets.joined(separator: ","))}}
-            """
-        return plain.ownForm("PUT", "/v1/attempts/\(script.name)", node, body)
+        let body = OpenRequest(
+            flow: "chaos",
+            subject: "user-\(script.number)",
+            expires_in: script.expiresIn,
+            challenge: .init(digits: AttemptScript.rightDigits, max_tries: script.maxTries),
+            targets: Dictionary(uniqueKeysWithValues: targets)
+        )
+        return plain.bytes(.open(script.name, body), node: node)
     }
 
     func post(_ post: Int, of script: AttemptScript, node: Int) -> [UInt8] {
         let scripted = script.posts[post]
-        let path = "/v1/attempts/\(script.name)/callbacks"
         switch scripted.event {
         case .outcome(let outcome):
-            return plain.ownForm(
-                "POST",
-                path,
-                node,
-                #"{"event":"outcome","outcome":"\#(outcome.rawValue)","channel":"app"}"#,
-                key: "app-\(outcome.rawValue)"
+            let event = ["event": "outcome", "outcome": outcome.rawValue, "channel": "app"]
+            return plain.bytes(
+                .report(event, to: script.name, key: "app-\(outcome.rawValue)"),
+                node: node
             )
         case .cancel:
-            return plain.ownForm(
-                "POST",
-                path,
-                node,
-                #"{"event":"cancel","channel":"app"}"#,
-                key: "app-cancel"
-            )
+            let event = ["event": "cancel", "channel": "app"]
+            return plain.bytes(.report(event, to: script.name, key: "app-cancel"), node: node)
         default: return callback(scripted, script, node)
         }
     }
@@ -90,7 +84,7 @@ struct ScriptRequests {
             query.append("t=\(token)")
         }
         if platform == .vxml, event.status != nil { query.append("event=hangup") }
-        let path = "/v1/callbacks/\(client.name)/\(script.name)"
+        let path = APIPath.callback(client.name, script.name)
         let url = CallURL(
             origin: nodes[node].public,
             target: query.isEmpty ? path : "\(path)?\(query.joined(separator: "&"))"
@@ -102,6 +96,6 @@ struct ScriptRequests {
                 now: event.time
             )
         else { fatalError("invariant broken: \(platform) does not report \(post.event)") }
-        return request.bytes(host: nodes[node].host)
+        return request.http.bytes(host: nodes[node].host)
     }
 }

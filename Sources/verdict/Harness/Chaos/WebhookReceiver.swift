@@ -8,7 +8,7 @@ final class WebhookReceiver: HarnessWatcher {
     private struct Event: Decodable {
         var type: String
         var timestamp: String
-        var data: ObservedItem
+        var data: FeedPage.Item
     }
 
     private final class Connection: HarnessWatcher {
@@ -96,14 +96,14 @@ final class WebhookReceiver: HarnessWatcher {
         if fails { failures[id, default: 0] += 1 }
         let event: Event? = JSON.decode(request.body)
         let isWellFormed = event.map {
-            !id.isEmpty && $0.type == "attempt.\($0.data.state)"
-                && $0.timestamp == $0.data.decidedAt
+            !id.isEmpty && $0.type == "attempt.\($0.data.state ?? "")"
+                && $0.timestamp == $0.data.decided_at
         }
         received(
             ObservedDelivery(
                 id: id,
                 body: request.body,
-                item: isWellFormed == true ? event?.data : nil,
+                item: isWellFormed == true ? event.map { ObservedItem($0.data) } : nil,
                 hasValidSignature: isSigned(request, id: id),
                 isAccepted: !fails
             )

@@ -8,7 +8,7 @@ import Server
 final class CompareProcesses {
     let directory: String
     private let signals: HarnessLoop
-    private var running: [(process: HarnessProcess, name: String, stop: Int32)] = []
+    private var running: [(process: SupervisedProcess, name: String, stop: Int32)] = []
     private var servers: Set<pid_t> = []
 
     static let interrupted = CommandFailure(.no, "interrupted; the comparison has no result")
@@ -21,9 +21,9 @@ final class CompareProcesses {
     /// Starts a program that runs until `stop()` sends it the given signal.
     @discardableResult
     func start(_ name: String, _ words: [String], isServer: Bool = true, stop: Int32 = SIGKILL)
-        throws -> HarnessProcess
+        throws -> SupervisedProcess
     {
-        let process = try HarnessProcess(words, output: "\(directory)/\(name).log")
+        let process = try SupervisedProcess(words, output: "\(directory)/\(name).log")
         running.append((process, name, stop))
         if isServer { servers.insert(process.pid) }
         return process
@@ -33,7 +33,7 @@ final class CompareProcesses {
     @discardableResult
     func run(_ words: [String]) throws -> String {
         unsafe unlink("\(directory)/tool.log")
-        let process = try HarnessProcess(words, output: "\(directory)/tool.log")
+        let process = try SupervisedProcess(words, output: "\(directory)/tool.log")
         defer { CompareProcesses.stop(process, with: SIGTERM) }
         try wait(for: "the end of \(words.joined(separator: " "))") { !process.isRunning }
         guard process.status == 0 else {
@@ -58,7 +58,12 @@ final class CompareProcesses {
         for port in ports {
             guard let origin = WebOrigin("http://127.0.0.1:\(port)") else { continue }
             try wait(for: "\(path) on port \(port)") {
-                (try? HTTPClient.send("GET", origin, path, trust: nil, within: .seconds(1)))?.status
+                (try? HTTPClient.send(
+                    Request(method: .get, target: path),
+                    to: origin,
+                    trust: nil,
+                    within: .seconds(1)
+                ))?.status
                     == 200
             }
         }
@@ -104,7 +109,7 @@ final class CompareProcesses {
     }
 
     /// Signals the whole process group, so that no child keeps writing to the directory.
-    private static func stop(_ process: HarnessProcess, with signal: Int32) {
+    private static func stop(_ process: SupervisedProcess, with signal: Int32) {
         if process.isRunning { kill(-process.pid, signal) }
         for _ in 0..<1000 where process.isRunning { usleep(10_000) }
         process.end()

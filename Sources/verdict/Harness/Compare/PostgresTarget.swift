@@ -9,7 +9,7 @@ final class PostgresTarget: CompareTarget {
     private let processes: CompareProcesses
     private let workload: CompareSettings.Workload
     private let base: Int
-    private var pgbench: HarnessProcess?
+    private var pgbench: SupervisedProcess?
     /// The measured interval in microseconds since 1970, as in pgbench's log.
     private var (start, end) = (0, 0)
 

@@ -12,15 +12,6 @@ extension RegionRun {
         var isAgain: Bool
     }
 
-    private struct Timeline: Decodable {
-        struct Entry: Decodable {
-            var call: String?
-            var event: String?
-            var repeats: UInt64?
-        }
-        var entries: [Entry]
-    }
-
     /// Cuts the regions off, one after another and the leader's among them, both ways, one way and from one
     /// other region, posts status callbacks to their nodes meanwhile, heals them, and looks for each of them in
     /// the timelines of all nodes.
@@ -53,8 +44,8 @@ extension RegionRun {
     ) throws -> [Call] {
         let node = (round - 1) % settings.matrix.count
         let attempt = "round-\(round)"
-        guard
-            let opened = try ask(client, node, requests.open(attempt, node: node)),
+        let open = Endpoint.open(attempt, OpenRequest(flow: "login", expires_in: 86_400))
+        guard let opened = try ask(client, node, requests.bytes(open, node: node)),
             opened.status == 201
         else { throw CommandFailure(.no, "\(attempt) cannot be opened at node \(node + 1)") }
         let ways = RegionLoss.allCases.filter(\.runs)
@@ -130,11 +121,11 @@ extension RegionRun {
             var entries: [Timeline.Entry] = []
             var missing = calls
             while !missing.isEmpty {
-                let path = "/v1/attempts/\(attempt)/timeline"
-                let answer = try ask(client, node, requests.get(path, node: node))
-                guard let answer, answer.status == 200,
-                    let timeline: Timeline = JSON.decode(answer.body)
-                else { throw CommandFailure(.no, "node \(node + 1) does not return \(path)") }
+                let read = Endpoint.timeline(attempt)
+                let answer = try ask(client, node, requests.bytes(read, node: node))
+                guard let answer, let timeline = Reply<Timeline>(answer).value else {
+                    throw CommandFailure(.no, "node \(node + 1) does not return \(read.target)")
+                }
                 entries = timeline.entries.filter { $0.event == "ended" }
                 missing = calls.filter { call in !entries.contains { $0.call == call.name } }
                 guard loop.now < until else { break }

@@ -144,7 +144,7 @@ final class RegionRun: HarnessRun {
             if !moves, self.loop.now >= asksAt {
                 asksAt = self.loop.now + 2_000_000_000
                 // Whether it worked shows in who leads.
-                let bytes = requests.transfer(to: wanted, node: leader - 1)
+                let bytes = requests.bytes(.lead(wanted), node: leader - 1)
                 client.send(bytes, to: leader - 1, patience: 5_000_000_000) { _, _, _ in }
             }
             return false

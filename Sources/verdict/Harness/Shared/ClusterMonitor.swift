@@ -78,9 +78,8 @@ final class ClusterMonitor {
 
     private func look(_ node: Int) {
         guard !isOver else { return }
-        ask(node, "/v1/cluster") { [weak self] response, at in
-            guard let self, response.status == 200,
-                let view: ClusterView = JSON.decode(response.body),
+        ask(node, .cluster()) { [weak self] reply, at in
+            guard let self, let view = reply.value,
                 let own = view.nodes.first(where: { $0.node == self.number(node + 1) })
             else { return }
             let leads = own.role == "leader"
@@ -102,7 +101,7 @@ final class ClusterMonitor {
         guard !isOver else { return }
         var isReady = false
         let generation = generations[node]
-        ask(node, "/readyz") { response, _ in
+        ask(node, .readiness()) { response, _ in
             isReady = response.status == 200
         } then: { [weak self] in
             guard let self else { return }
@@ -111,15 +110,15 @@ final class ClusterMonitor {
         }
     }
 
-    private func ask(
+    private func ask<Body>(
         _ node: Int,
-        _ target: String,
-        _ answered: @escaping (Response, UInt64) -> Void,
+        _ endpoint: Endpoint<Body>,
+        _ answered: @escaping (Reply<Body>, UInt64) -> Void,
         then: @escaping () -> Void
     ) {
-        client.send(requests.get(target, node: node), to: node, patience: ClusterMonitor.patience) {
-            [weak self] end, _, at in
-            if case .answered(let response) = end { answered(response, at) }
+        client.send(endpoint, to: node, requests, patience: Self.patience) {
+            [weak self] reply, at in
+            if let reply { answered(reply, at) }
             self?.loop.after(milliseconds: ClusterMonitor.interval, then)
         }
     }

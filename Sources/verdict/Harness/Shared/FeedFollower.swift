@@ -3,11 +3,6 @@ import HTTP
 
 /// Follows the feed with long polls until it is stopped.
 final class FeedFollower {
-    private struct Page: Decodable {
-        var origin: String
-        var items: [ObservedItem]
-    }
-
     private static let limit = 1000
     private static let timeout: UInt64 = 4_000_000_000
 
@@ -52,14 +47,15 @@ final class FeedFollower {
     private func poll() {
         guard !isStopped else { return }
         let node = nodes[position % nodes.count]
-        let query = cursor.map { "&after=\($0)" } ?? ""
         // The first response is not held, so that a start on an empty feed shows at once.
-        let wait = origin == nil ? "" : "&wait=1"
-        let target = "/v1/feed?limit=\(FeedFollower.limit)\(query)\(wait)"
-        client.send(requests.get(target, node: node), to: node, patience: FeedFollower.timeout) {
-            [weak self] end, _, _ in
+        let page = Endpoint.feed(
+            limit: Self.limit,
+            after: cursor.map(UInt64.init),
+            wait: origin == nil ? nil : 1
+        )
+        client.send(page, to: node, requests, patience: Self.timeout) { [weak self] reply, _ in
             guard let self else { return }
-            guard case .answered(let response) = end, let items = self.items(in: response, node)
+            guard let reply, let items = self.items(in: reply, node)
             else {
                 self.position += 1
                 return self.loop.after(milliseconds: 100) { [weak self] in self?.poll() }
@@ -68,13 +64,12 @@ final class FeedFollower {
         }
     }
 
-    private func items(in response: Response, _ node: Int) -> [ObservedItem]? {
-        if response.status == 200, let page: Page = JSON.decode(response.body),
-            page.origin == origin ?? page.origin
-        {
+    private func items(in reply: Reply<FeedPage>, _ node: Int) -> [ObservedItem]? {
+        if let page = reply.value, page.origin == origin ?? page.origin {
             origin = page.origin
-            return page.items
+            return page.items.map(ObservedItem.init)
         }
+        let response = reply.response
         if [200, 400, 410].contains(response.status), wrongResponses.count < Check.maxExamples {
             let body = String(decoding: response.body.prefix(300), as: UTF8.self)
             wrongResponses.append(
@@ -92,5 +87,20 @@ final class FeedFollower {
         // A partitioned node has no news. Leaving a healthy one takes the cursor to nodes that lag.
         if items.isEmpty || polls.isMultiple(of: 20) { position += 1 }
         poll()
+    }
+}
+
+extension ObservedItem {
+    /// A missing member gets a value that no outcome has, so the checks report it.
+    init(_ item: FeedPage.Item) {
+        self.init(
+            sequence: Int(clamping: item.sequence),
+            attempt: item.attempt,
+            flow: item.flow,
+            state: item.state ?? "",
+            index: item.index ?? 0,
+            decidedAt: item.decided_at ?? "",
+            leaf: item.leaf ?? ""
+        )
     }
 }

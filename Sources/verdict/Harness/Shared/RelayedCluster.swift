@@ -19,7 +19,7 @@ final class RelayedCluster {
     private let name: String
     private let binary: String
     private var settings = ""
-    private var processes: [Int: HarnessProcess] = [:]
+    private var processes: [Int: SupervisedProcess] = [:]
 
     /// Writes the cluster's files and opens the relays; starts no node.
     init(
@@ -124,11 +124,11 @@ final class RelayedCluster {
     }
 
     /// The node's latest process, which may have exited.
-    func process(of node: Int) -> HarnessProcess? { processes[node] }
+    func process(of node: Int) -> SupervisedProcess? { processes[node] }
 
     func start(_ node: Int, environment: [String] = []) throws(CommandFailure) {
         let number = number(in: node)
-        processes[node] = try HarnessProcess(
+        processes[node] = try SupervisedProcess(
             [binary, "serve", "--config", local.configuration(of: number)]
                 + (number > count ? ["--join"] : []),
             environment: ["SWIFT_BACKTRACE=enable=no"] + environment,
@@ -210,5 +210,3 @@ final class RelayedCluster {
         for relay in relays { relay.close() }
     }
 }
-
-func loopback(_ port: Int) -> HostPort { HostPort(host: "127.0.0.1", port: UInt16(port)) }

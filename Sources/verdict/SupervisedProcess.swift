@@ -3,7 +3,7 @@ import Glibc
 import Reactor
 
 /// A process that a run has started; nothing of it is left when this value goes or this process dies.
-final class HarnessProcess {
+final class SupervisedProcess {
     let pid: pid_t
     /// How it ended: its exit status, or 128 and the signal; `nil` while it runs.
     private(set) var status: Int32?

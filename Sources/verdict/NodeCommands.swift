@@ -1,7 +1,7 @@
 import HTTP
 
 /// Choose who leads, and bring a node back that its cluster does not count on, or whose state differs.
-enum MemberCommands {
+enum NodeCommands {
     static let all = [lead, readmit, rebuild]
 
     private static let lead = Command(
@@ -33,17 +33,13 @@ enum MemberCommands {
                 "node \(node) cannot be reached by the leader, node \(leader): start it first"
             )
         }
-        let reply = try client.post(
-            "/v1/cluster/leader",
-            to: client.file.node(leader),
-            body: body(node)
-        )
-        guard reply.status == 200, let done: HandedOver = JSON.decode(reply.body) else {
-            throw CommandFailure(.no, "node \(leader): \(ClusterClient.problem(of: reply))")
+        let reply = try client.send(.lead(node), to: client.file.node(leader))
+        guard let done = reply.value else {
+            throw CommandFailure(.no, "node \(leader): \(reply.response.problemText)")
         }
         Terminal.print(
             arguments.has("--json")
-                ? String(decoding: reply.body, as: UTF8.self)
+                ? reply.text
                 : "node \(done.leader) leads, term \(done.term)"
         )
         return done.leader == node ? .done : .no
@@ -77,21 +73,21 @@ enum MemberCommands {
         var status = ExitStatus.unreachable
         // Only a node that refuses it knows which directory to let in.
         for asked in others {
-            let reply: Response
+            let reply: Reply<Readmission>
             do throws(CommandFailure) {
-                reply = try client.post("/v1/cluster/readmit", to: asked, body: body(node))
+                reply = try client.send(.readmit(node), to: asked)
             } catch {
                 refusals.append(error.message)
                 continue
             }
-            guard reply.status == 200, let done: Readmitted = JSON.decode(reply.body) else {
-                refusals.append("node \(asked.node): \(ClusterClient.problem(of: reply))")
+            guard let done = reply.value else {
+                refusals.append("node \(asked.node): \(reply.response.problemText)")
                 status = .no
                 continue
             }
             Terminal.print(
                 arguments.has("--json")
-                    ? String(decoding: reply.body, as: UTF8.self)
+                    ? reply.text
                     : "node \(node) is readmitted with data directory \(done.directory); it votes "
                         + "again when it has caught up"
             )
@@ -121,28 +117,17 @@ enum MemberCommands {
     ) { arguments throws(CommandFailure) in
         let node = try number(arguments)
         let client = try ClusterClient(arguments)
-        let reply = try client.post(
-            "/v1/cluster/rebuild",
-            to: client.file.node(node),
-            body: body(node)
-        )
+        let reply = try client.send(.rebuild(node), to: client.file.node(node))
         guard reply.status == 200 else {
-            throw CommandFailure(.no, "node \(node): \(ClusterClient.problem(of: reply))")
+            throw CommandFailure(.no, "node \(node): \(reply.response.problemText)")
         }
         Terminal.print(
             arguments.has("--json")
-                ? String(decoding: reply.body, as: UTF8.self)
+                ? reply.text
                 : "node \(node) is rebuilding its state; verdict status shows when it is done"
         )
         return .done
     }
-
-    private struct HandedOver: Decodable {
-        var leader: Int
-        var term: UInt64
-    }
-
-    private struct Readmitted: Decodable { var directory: String }
 
     static func number(_ arguments: Arguments) throws(CommandFailure) -> Int {
         guard let text = arguments.operands.first, let number = Int(text), number > 0 else {
@@ -150,6 +135,4 @@ enum MemberCommands {
         }
         return number
     }
-
-    private static func body(_ node: Int) -> [UInt8] { Array("{\"node\":\(node)}".utf8) }
 }
