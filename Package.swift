@@ -14,8 +14,11 @@ let strict: [SwiftSetting] = [
     .unsafeFlags(["-cross-module-optimization"], .when(configuration: .release)),
 ]
 
-func room(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
-    .target(name: name, dependencies: dependencies, swiftSettings: strict)
+/// For code whose speed does not matter: optimisation is most of a build's time.
+let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+
+func room(_ name: String, _ dependencies: [Target.Dependency] = [], flags: [SwiftSetting] = []) -> Target {
+    .target(name: name, dependencies: dependencies, swiftSettings: strict + flags)
 }
 
 func tests(of name: String, _ dependencies: [Target.Dependency], resources: [Resource]? = nil)
@@ -26,7 +29,7 @@ func tests(of name: String, _ dependencies: [Target.Dependency], resources: [Res
         dependencies: dependencies,
         resources: resources,
         // Tests/run builds in release. Optimising the tests themselves costs more time than it saves.
-        swiftSettings: strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+        swiftSettings: strict + unoptimized
     )
 }
 
@@ -83,7 +86,7 @@ let package = Package(
         .target(
             name: "BuildInfo",
             // Optimisation would inline the commit into importers, and each commit would rebuild them.
-            swiftSettings: strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))],
+            swiftSettings: strict + unoptimized,
             plugins: ["StampCommit"]
         ),
 
@@ -105,20 +108,36 @@ let package = Package(
         room("TLS", ["CLibSSL"]),
         room("Reactor", ["CLinux", "Journal", "TLS"]),
         room(
+            "Configuration",
+            ["Raft", "Verification", "Replica", "Requests", "Digest", "HTTP", "Providers", "Reactor", "TLS"]
+        ),
+        room(
             "Server",
             [
-                "Raft", "Verification", "Journal", "Store", "Replica", "Digest", "HTTP",
+                "Configuration", "Raft", "Verification", "Journal", "Store", "Replica", "Digest", "HTTP",
                 "Providers", "Reactor", "Requests", "TLS", "Console",
             ]
         ),
+
+        // The command line.
+        room(
+            "Client",
+            ["Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS"],
+            flags: unoptimized
+        ),
+        room(
+            "CLI",
+            ["Client", "Configuration", "Backup", "Raft", "Verification", "Journal", "Store", "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux"],
+            flags: unoptimized
+        ),
+        room(
+            "Harness",
+            ["CLI", "Client", "Configuration", "Chaos", "Simulator", "Explorer", "Backup", "Replica", "Raft", "Verification", "Journal", "Store", "Digest", "HTTP", "Providers", "Reactor", "TLS"]
+        ),
         .executableTarget(
             name: "verdict",
-            dependencies: [
-                "Server", "Reactor", "Journal", "Store", "HTTP", "Digest", "Providers", "Raft",
-                "Replica", "Simulator", "Chaos", "Verification", "Backup", "TLS", "BuildInfo",
-                "CLinux", "Explorer",
-            ],
-            swiftSettings: strict
+            dependencies: ["Server", "CLI", "Harness", "Client", "Configuration", "BuildInfo"],
+            swiftSettings: strict + unoptimized
         ),
 
         tests(of: "Digest", ["Digest"]),
@@ -150,13 +169,13 @@ let package = Package(
         tests(of: "Chaos", ["Chaos"]),
         tests(of: "TLS", ["TLS"]),
         tests(of: "Reactor", ["Reactor", "CLinux", "Journal", "Raft"]),
-        tests(of: "Server", ["Server", "HTTP", "Providers", "Raft", "Verification"]),
+        tests(of: "Server", ["Server", "Configuration", "HTTP", "Providers", "Raft", "Verification"]),
 
         // Real processes of the command, whole clusters of them.
         tests(
             of: "Cluster",
             [
-                "verdict", "Server", "HTTP", "Providers", "Digest", "Reactor", "TLS", "Raft",
+                "verdict", "Server", "Configuration", "HTTP", "Providers", "Digest", "Reactor", "TLS", "Raft",
                 "Replica",
             ],
             resources: [.copy("Fixtures")]
@@ -167,7 +186,7 @@ let package = Package(
         tests(
             of: "Command",
             [
-                "verdict", "Server", "HTTP", "Providers", "Verification", "Replica", "Simulator",
+                "verdict", "CLI", "Client", "Harness", "Server", "Configuration", "HTTP", "Providers", "Verification", "Replica", "Simulator",
                 "TLS",
             ]
         ),

@@ -1,3 +1,5 @@
+import Configuration
+
 private import Digest
 private import Glibc
 private import Journal

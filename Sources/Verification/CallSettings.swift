@@ -155,3 +155,12 @@ extension FlowDefinition {
         }
     }
 }
+
+extension FlowDefinition {
+    /// Without the settings that an older level lacks; its digest is still to be set.
+    package func reduced(to level: FeatureLevel) -> FlowDefinition {
+        var older = self
+        older.call = call?.reduced(to: level)
+        return older
+    }
+}

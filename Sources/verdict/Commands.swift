@@ -1,4 +1,7 @@
 import BuildInfo
+package import CLI
+package import Client
+import Harness
 import Server
 
 /// All commands, in the order of the help.

@@ -1,3 +1,6 @@
+import CLI
+import Client
+
 /// `verdict completion`: a bash completion script, generated from the table of commands.
 enum CompletionCommand {
     static let command = Command(

@@ -1,3 +1,6 @@
+import CLI
+import Client
+import Configuration
 import Glibc
 import Server
 

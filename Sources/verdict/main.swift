@@ -1,3 +1,5 @@
+import CLI
+import Client
 import Glibc
 
 // A reader that has gone away is an error of the write, not a reason to die.

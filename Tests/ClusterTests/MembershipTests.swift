@@ -1,3 +1,4 @@
+import Configuration
 import FoundationEssentials
 import Glibc
 import HTTP

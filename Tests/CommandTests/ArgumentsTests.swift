@@ -1,3 +1,5 @@
+import CLI
+import Client
 import Testing
 import verdict
 

@@ -1,6 +1,6 @@
 import HTTP
+import Harness
 import Testing
-import verdict
 
 @Suite("answers under load")
 struct BenchAnswerTests {

@@ -1,5 +1,5 @@
+import Harness
 import Testing
-import verdict
 
 @Suite("the way of an attempt through the nodes")
 struct BenchScheduleTests {

@@ -1,8 +1,8 @@
 import HTTP
+import Harness
 import Providers
 import Testing
 import Verification
-import verdict
 
 @Suite("load")
 struct BenchTests {

@@ -1,3 +1,6 @@
+import CLI
+import Client
+import Harness
 import Simulator
 import Testing
 import verdict

@@ -1,4 +1,7 @@
+import CLI
+import Client
 import Foundation
+import Harness
 import Testing
 import verdict
 

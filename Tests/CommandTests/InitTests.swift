@@ -1,3 +1,5 @@
+import Client
+import Configuration
 import FoundationEssentials
 import Providers
 import Server
@@ -15,7 +17,7 @@ final class InitTests {
 
     deinit { try? FileManager.default.removeItem(atPath: root) }
 
-    private func run(_ command: String, _ words: [String]) -> verdict.ExitStatus {
+    private func run(_ command: String, _ words: [String]) -> Client.ExitStatus {
         Commands.run(command.split(separator: " ").map(String.init) + ["--dir", directory] + words)
     }
     private func bytes(_ name: String) throws -> [UInt8] {

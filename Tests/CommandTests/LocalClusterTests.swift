@@ -1,3 +1,5 @@
+import Client
+import Configuration
 import FoundationEssentials
 import Glibc
 import Providers
@@ -23,7 +25,7 @@ struct LocalClusterTests {
         func bytes(_ name: String) throws -> [UInt8] {
             try ConfigurationFile(reading: "\(path)/\(name)").bytes
         }
-        func local(_ command: String, _ words: String...) -> verdict.ExitStatus {
+        func local(_ command: String, _ words: String...) -> Client.ExitStatus {
             Commands.run(["local", command, "--dir", path] + words)
         }
         func cluster() throws -> ClusterFile { try ClusterFile.load("\(path)/cluster.json") }

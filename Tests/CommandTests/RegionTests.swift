@@ -1,6 +1,7 @@
+import Client
+import Harness
 import Replica
 import Testing
-import verdict
 
 @Suite("regions")
 struct RegionTests {

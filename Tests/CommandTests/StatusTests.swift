@@ -1,6 +1,7 @@
+import CLI
+import Client
 import FoundationEssentials
 import Testing
-import verdict
 
 @Suite("the cluster at a glance")
 struct StatusTests {

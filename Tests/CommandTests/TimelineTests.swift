@@ -1,6 +1,7 @@
+import CLI
+import Client
 import FoundationEssentials
 import Testing
-import verdict
 
 @Suite("a timeline for people")
 struct TimelineTests {

@@ -1,3 +1,4 @@
+import Configuration
 import Providers
 import Server
 import Testing

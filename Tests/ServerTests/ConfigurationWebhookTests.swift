@@ -1,3 +1,4 @@
+import Configuration
 import Server
 import Testing
 import Verification

@@ -1,3 +1,4 @@
+package import Configuration
 internal import Digest
 package import HTTP
 internal import Providers

@@ -1,3 +1,4 @@
+import Configuration
 package import HTTP
 package import Providers
 package import Verification

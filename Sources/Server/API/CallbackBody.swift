@@ -1,3 +1,4 @@
+import Configuration
 internal import HTTP
 package import Verification
 

@@ -1,3 +1,4 @@
+package import Configuration
 internal import Digest
 internal import HTTP
 package import Verification
@@ -50,13 +51,6 @@ package struct ConfiguredFlow: Sendable {
 }
 
 extension FlowDefinition {
-    /// Without the settings that an older level lacks; its digest is still to be set.
-    func reduced(to level: FeatureLevel) -> FlowDefinition {
-        var older = self
-        older.call = call?.reduced(to: level)
-        return older
-    }
-
     /// With the digest by which the log names it.
     var withDigest: FlowDefinition {
         var named = self

@@ -1,3 +1,4 @@
+package import Configuration
 package import HTTP
 internal import Providers
 package import Verification

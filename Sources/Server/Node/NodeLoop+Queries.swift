@@ -1,3 +1,4 @@
+import Configuration
 import Raft
 import Replica
 import Requests

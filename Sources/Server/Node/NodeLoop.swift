@@ -1,3 +1,4 @@
+import Configuration
 import Digest
 import HTTP
 import Journal

@@ -1,3 +1,4 @@
+import Configuration
 internal import HTTP
 
 /// Builds one log line, escaped so that no value can end the line or pass for another field.

@@ -1,3 +1,4 @@
+import Configuration
 internal import Verification
 
 extension Metrics {

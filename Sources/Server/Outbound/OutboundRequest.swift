@@ -1,3 +1,4 @@
+import Configuration
 package import HTTP
 
 /// A request to another service; the client adds `Host`, `User-Agent` and `Content-Length`.

@@ -1,3 +1,4 @@
+package import Configuration
 internal import Digest
 internal import HTTP
 
@@ -43,8 +44,4 @@ package struct Proxy: Sendable, CustomStringConvertible, CustomReflectable {
 
 extension WebOrigin {
     var address: SocketAddress { SocketAddress(host: host, port: port ?? (isSecure ? 443 : 80)) }
-
-    var isLoopback: Bool {
-        host == "localhost" || host == "::1" || host.hasPrefix("127.") && address.isNumeric
-    }
 }

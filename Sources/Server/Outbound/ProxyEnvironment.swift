@@ -1,3 +1,4 @@
+package import Configuration
 import Glibc
 
 /// Chooses the way to an origin from `https_proxy`, `http_proxy` and `no_proxy`.

@@ -1,3 +1,4 @@
+package import Configuration
 internal import Raft
 internal import Reactor
 internal import TLS

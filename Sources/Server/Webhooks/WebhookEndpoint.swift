@@ -1,3 +1,4 @@
+import Configuration
 internal import Raft
 internal import Reactor
 internal import Replica

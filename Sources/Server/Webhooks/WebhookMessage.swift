@@ -1,3 +1,4 @@
+import Configuration
 internal import Digest
 internal import HTTP
 internal import Raft

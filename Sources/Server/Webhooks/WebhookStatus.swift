@@ -1,3 +1,4 @@
+import Configuration
 internal import HTTP
 internal import Raft
 internal import Verification

@@ -1,3 +1,4 @@
+import Configuration
 internal import TLS
 
 /// The authorities that each HTTPS endpoint is verified against, and the client certificate that it is shown.

@@ -1,0 +1,126 @@
+import Client
+import HTTP
+import Verification
+
+/// Open, read and reconstruct attempts.
+package enum AttemptCommands {
+    package static let all = [open, show, timeline]
+
+    private static let local = Command.Option(
+        name: "--local",
+        help: "read the node's local state without asking the leader; may be stale"
+    )
+
+    private static let open = Command(
+        name: "attempt open",
+        operands: ["ID"],
+        summary: "open an attempt",
+        details: """
+            Repeating the command changes nothing and exits 0. Exits 1 if the attempt exists with
+            different values.
+            """,
+        options: [
+            .init(name: "--flow", value: "NAME", help: "a configured flow"),
+            .init(
+                name: "--subject",
+                value: "TEXT",
+                help: "your identifier for the person being verified"
+            ),
+            .init(name: "--call", value: "ID", help: "the platform's ID of the call to verify"),
+            .init(
+                name: "--digits",
+                value: "DIGITS",
+                help: "the code that the caller must enter; - reads it from standard input"
+            ),
+            .init(name: "--generate", help: "have Verdict draw the code, and print it"),
+            .init(name: "--language", value: "TAG", help: "the caller's language, such as de-DE"),
+            .variable,
+            .init(name: "--max-tries", value: "N", help: "override the flow's number of tries"),
+            .init(name: "--expires-in", value: "SECONDS", help: "override the flow's expiry"),
+            .init(
+                name: "--target",
+                value: "STATE=URL",
+                help: "redirect the call to URL in this state; repeatable",
+                isRepeatable: true
+            ),
+            .json,
+        ] + ClusterClient.options
+    ) { arguments throws(CommandFailure) in
+        let client = try ClusterClient(arguments)
+        var body = OpenRequest(
+            flow: arguments.value("--flow"),
+            subject: arguments.value("--subject"),
+            expires_in: try arguments.integer("--expires-in", 1...31_536_000),
+            call: arguments.value("--call"),
+            language: arguments.value("--language"),
+            variables: try arguments.pairs("--variable", form: "NAME=VALUE")
+        )
+        let tries = try arguments.integer("--max-tries", 1...255)
+        if let text = arguments.value("--digits") {
+            guard let digits = text == "-" ? readLine(strippingNewline: true) : text else {
+                throw arguments.failure("--digits - needs a line on standard input")
+            }
+            guard !arguments.has("--generate") else {
+                throw arguments.failure("give --digits or --generate, not both")
+            }
+            body.challenge = .init(digits: digits, max_tries: tries)
+        } else if arguments.has("--generate") {
+            body.challenge = .init(generate: true, max_tries: tries)
+        } else if tries != nil {
+            throw arguments.failure("--max-tries needs --digits or --generate")
+        }
+        body.targets = try arguments.pairs("--target", form: "STATE=URL")
+        let reply = try client.send(.open(id(arguments), body))
+        return try finish(reply, arguments) { attempt in
+            (reply.status == 201 ? "opened\n" : "already open\n") + attempt.table
+        }
+    }
+
+    private static let show = Command(
+        name: "attempt show",
+        operands: ["ID"],
+        summary: "show an attempt",
+        details: "Exits 1 if the attempt does not exist.",
+        options: [local, .json] + ClusterClient.options
+    ) { arguments throws(CommandFailure) in
+        let reply = try ClusterClient(arguments).send(
+            .attempt(id(arguments), isLocal: arguments.has("--local"))
+        )
+        return try finish(reply, arguments, show: \.table)
+    }
+
+    private static let timeline = Command(
+        name: "attempt timeline",
+        operands: ["ID"],
+        summary: "show an attempt's recorded events in log order",
+        details: """
+            Times are log times. The time of receipt is also shown if it differs by more than 1 s.
+            Exits 1 if the attempt does not exist.
+            """,
+        options: [local, .json] + ClusterClient.options
+    ) { arguments throws(CommandFailure) in
+        let reply = try ClusterClient(arguments).send(
+            .timeline(id(arguments), isLocal: arguments.has("--local"))
+        )
+        return try finish(reply, arguments, show: \.table)
+    }
+
+    /// Checked here, since it becomes a part of a URL.
+    private static func id(_ arguments: Arguments) throws(CommandFailure) -> String {
+        let id = arguments.operands[0]
+        guard Token.isValid(id.utf8) else {
+            throw arguments.failure("ID must be 1–128 characters of A-Z a-z 0-9 . _ : -")
+        }
+        return id
+    }
+
+    /// Prints a reply as it came, or as `show` words it; an error of the cluster is a no.
+    static func finish<Body: Decodable>(
+        _ reply: Reply<Body>,
+        _ arguments: Arguments,
+        show: (Body) -> String
+    ) throws(CommandFailure) -> ExitStatus {
+        Terminal.print(arguments.has("--json") ? reply.text : show(try reply.decoded()))
+        return reply.isSuccess ? .done : .no
+    }
+}

@@ -1,0 +1,88 @@
+package import Client
+import HTTP
+
+extension Attempt {
+    var table: String {
+        var rows: [(String, String?)] = [
+            ("attempt", attempt), ("state", state), ("flow", flow), ("subject", subject),
+            ("opened", opened_at), ("expires", expires_at),
+            ("tries left", tries_left.map(String.init)), ("language", language),
+            ("code", challenge?.digits), ("URL token", url_token),
+        ]
+        rows += (variables ?? [:]).sorted { $0.key < $1.key }.map { ("{\($0.key)}", $0.value) }
+        if let outcome {
+            let origin = [outcome.channel, outcome.call, outcome.region].compactMap { $0 }
+            rows.append(("decided", "\(outcome.decided_at) by entry \(outcome.index)"))
+            rows.append(("reason", outcome.reason))
+            if !origin.isEmpty { rows.append(("from", origin.joined(separator: ", "))) }
+            rows.append(("verified call", outcome.verified_call))
+        }
+        rows.append(("fraud reported", fraud_reported_at))
+        if let counts {
+            rows.append(
+                (
+                    "callbacks",
+                    "\(counts.callbacks): \(counts.repeated) repeated, "
+                        + "\(counts.mismatched) mismatched, \(counts.late) late, "
+                        + "\(counts.contradicted) contradicted, \(counts.stale) stale"
+                )
+            )
+        }
+        let width = rows.filter { $0.1 != nil }.map(\.0.count).max() ?? 0
+        return rows.compactMap { label, value in
+            value.map { "\(label.padded(to: width))  \($0)" }
+        }.joined(separator: "\n")
+    }
+}
+
+extension Timeline {
+    package var table: String {
+        let hasClients = entries.contains { $0.client != nil }
+        let rows = entries.map { entry -> [String] in
+            let before = entry.state_before ?? "-"
+            let after = entry.state_after ?? "-"
+            return [
+                "\(entry.index)", entry.time,
+                entry.node.map { "\($0) \(entry.region ?? "")" } ?? entry.region ?? "-",
+                entry.provider ?? "-", entry.call ?? "-", entry.event ?? "-",
+                entry.disposition ?? "-", before == after ? after : "\(before) → \(after)",
+                entry.repeats.map { $0 == 0 ? "" : "\($0)" } ?? "",
+            ] + (hasClients ? [entry.client ?? "-"] : []) + [entry.notes]
+        }
+        let hasNotes = entries.contains { !$0.notes.isEmpty }
+        return Terminal.table(
+            [
+                "index", "at", "node", "provider", "call", "event", "disposition", "state",
+                "repeats",
+            ] + (hasClients ? ["client"] : []) + [hasNotes ? "notes" : ""],
+            rows,
+            right: [0, 8]
+        )
+    }
+}
+
+extension Timeline.Entry {
+    private static let entries = [
+        "locked": "subject locked", "key_press": "asked for the code", "fraud": "reported fraud",
+        "ignored": "key ignored",
+    ]
+
+    fileprivate var notes: String {
+        [
+            code.map { Self.entries[$0] ?? "\($0) code" },
+            answered_by.map { "answered by \($0)" },
+            turned_away == true ? "turned away" : nil,
+            received_in_time == true ? "received before the expiry" : nil,
+        ].compactMap(\.self).joined(separator: ", ")
+    }
+
+    /// The entry's time in the log, with the time of receipt where that is another by more than a commit
+    /// takes: a callback that waited in an intake, or a clock that is wrong.
+    fileprivate var time: String {
+        guard let received_at, let receipt = RFC3339.parse(received_at),
+            let logged = RFC3339.parse(at),
+            max(receipt, logged) - min(receipt, logged) > 1000
+        else { return at }
+        return "\(at), received \(received_at)"
+    }
+}

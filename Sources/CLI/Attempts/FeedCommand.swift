@@ -1,0 +1,164 @@
+import Client
+import Glibc
+import HTTP
+
+/// Prints the feed or the alerts, and moves to another node when one fails.
+package struct FeedCommand {
+    package static let all = [
+        command(
+            "feed",
+            of: "outcome",
+            summary: "print outcomes in the order in which they were decided",
+            columns: "state, flow, attempt and any reason"
+        ),
+        command(
+            "alerts",
+            of: "alert",
+            summary: "print fraud reports and locks in the order in which they happened",
+            columns: "type, flow, attempt and any reason"
+        ),
+    ]
+
+    /// `name` is the route's too.
+    private static func command(_ name: String, of item: String, summary: String, columns: String)
+        -> Command
+    {
+        Command(
+            name: name,
+            summary: summary,
+            details: """
+                Prints one line per \(item): sequence, time, \(columns).
+                If a node fails, the next one continues without a gap or a duplicate. Exits 1 if the cursor is refused or
+                the feed's origin changes, as it does after a restore, and 3 if no node responds. Once started, --follow
+                outlasts an outage. To continue later, give --after with --origin; --follow prints the origin on
+                standard error.
+                """,
+            options: [
+                .init(name: "--follow", help: "keep waiting for new \(item)s"),
+                .init(name: "--after", value: "N", help: "start after this sequence number"),
+                .init(
+                    name: "--origin",
+                    value: "ORIGIN",
+                    help: "exit 1 if the feed has another origin"
+                ),
+                .init(name: "--since", value: "TIME", help: "start at this RFC 3339 time"),
+                .init(name: "--limit", value: "N", help: "stop after this many \(item)s"),
+                .init(name: "--json", help: "print one JSON object per line"),
+            ] + ClusterClient.options
+        ) { arguments throws(CommandFailure) in
+            var feed = try FeedCommand(stream: name, arguments)
+            try feed.run()
+            return .done
+        }
+    }
+
+    /// A node that is cut off has no news, so a follower asks the next one after this many seconds.
+    private static let waitSeconds = 5
+
+    private let stream: String
+    private let client: ClusterClient
+    private let follows: Bool
+    private let printsJSON: Bool
+    private var remaining: Int
+    private var after: UInt64?
+    private var since: String?
+    private var origin: String?
+    private var hasStarted = false
+
+    private init(stream: String, _ arguments: Arguments) throws(CommandFailure) {
+        self.stream = stream
+        follows = arguments.has("--follow")
+        origin = arguments.value("--origin")
+        printsJSON = arguments.has("--json")
+        remaining = try arguments.integer("--limit", 1...Int.max) ?? Int.max
+        after = try arguments.integer("--after", 0...Int.max).map(UInt64.init)
+        if let text = arguments.value("--since") {
+            guard !arguments.has("--after") else {
+                throw arguments.failure("--since cannot be combined with --after")
+            }
+            guard let time = RFC3339.parse(text) else {
+                throw arguments.failure("--since must be a time such as 2026-11-23T17:52:06Z")
+            }
+            since = RFC3339.string(milliseconds: time)
+        }
+        client = try ClusterClient(arguments)
+    }
+
+    private mutating func run() throws(CommandFailure) {
+        while remaining > 0, FeedCommand.isOutputOpen {
+            let limit = min(remaining, 1000)
+            let items = try read(limit: limit)
+            if let last = items.last {
+                Terminal.print(items.map { printsJSON ? $0.json : $0.line }.joined(separator: "\n"))
+                (after, since) = (last.sequence, nil)
+                remaining -= items.count
+            } else {
+                client.moveToNextNode()
+            }
+            if !follows, items.count < limit { return }
+        }
+    }
+
+    private mutating func read(limit: Int) throws(CommandFailure) -> [FeedPage.Item] {
+        let wait = follows ? FeedCommand.waitSeconds : 0
+        let reply = try ask(.feed(stream, limit: limit, after: after, since: since, wait: wait))
+        if let seen = reply.response.headers.first("verdict-feed-origin") {
+            if let origin, origin != seen {
+                throw CommandFailure(
+                    .no,
+                    "the feed's origin changed from \(origin) to \(seen), as it does after a restore; "
+                        + "its sequence numbers may name other outcomes now; read it again with --since"
+                )
+            }
+            if follows, origin == nil { Terminal.error("verdict: the origin is \(seen)") }
+            (origin, hasStarted) = (seen, true)
+        }
+        return try reply.decoded().items
+    }
+
+    /// A follower that has started outlasts an outage.
+    private func ask(_ endpoint: Endpoint<FeedPage>) throws(CommandFailure) -> Reply<FeedPage> {
+        var hasWarned = false
+        while true {
+            do {
+                return try client.send(endpoint)
+            } catch {
+                guard follows, hasStarted else { throw error }
+                if !hasWarned {
+                    Terminal.error("verdict: no node responds; retrying\n         \(error.message)")
+                }
+                hasWarned = true
+                sleep(1)
+            }
+        }
+    }
+
+    /// False once a write has failed or the reader of a pipe has gone.
+    private static var isOutputOpen: Bool {
+        var entry = pollfd(fd: STDOUT_FILENO, events: 0, revents: 0)
+        let failed = unsafe poll(&entry, 1, 0)
+        return failed <= 0 && !Terminal.hasLostOutput
+    }
+}
+
+extension FeedPage.Item {
+    fileprivate var line: String {
+        let what = state?.padded(to: 9) ?? type
+        return ["\(sequence)", decided_at ?? at, what, flow, attempt, reason].compactMap(\.self)
+            .joined(separator: "  ")
+    }
+
+    fileprivate var json: String {
+        var json = JSONText()
+        func add(_ members: KeyValuePairs<String, String?>) {
+            for case (let name, let value?) in members { json.member(name, value) }
+        }
+        json.beginObject()
+        json.member("sequence", sequence)
+        add(["type": type, "attempt": attempt, "flow": flow, "state": state, "reason": reason])
+        if let index { json.member("index", index) }
+        add(["decided_at": decided_at, "leaf": leaf, "at": at])
+        json.endObject()
+        return String(decoding: json.bytes, as: UTF8.self)
+    }
+}

@@ -1,0 +1,99 @@
+import Client
+import Configuration
+import HTTP
+import Verification
+
+/// Find attempts, and show and unlock subjects.
+package enum SearchCommands {
+    package static let all = [find, show, unlock]
+
+    private static let find = Command(
+        name: "attempt find",
+        summary: "list attempts by subject or call, or the open ones",
+        details: """
+            Needs one of --subject, --call and --open. Lists the newest attempt first, and exits 0 even
+            if there is none.
+            """,
+        options: [
+            .init(name: "--subject", value: "TEXT", help: "the attempts of this subject"),
+            .init(name: "--call", value: "ID", help: "the attempts that named this call"),
+            .init(name: "--open", help: "the attempts that are not decided"),
+            .init(name: "--limit", value: "N", help: "list at most N, 1–1000 (default 100)"),
+            .init(name: "--cursor", value: "CURSOR", help: "continue an earlier search"),
+            .json,
+        ] + ClusterClient.options
+    ) { arguments throws(CommandFailure) in
+        guard ["--subject", "--call", "--open"].count(where: { arguments.has($0) }) == 1 else {
+            throw arguments.failure("give exactly one of --subject, --call and --open")
+        }
+        if let text = arguments.value("--subject") { _ = try subject(text, arguments) }
+        if let call = arguments.value("--call"), !CallID.isValid(call.utf8) {
+            throw arguments.failure("--call must be \(CallID.form)")
+        }
+        let search = Endpoint.search(
+            subject: arguments.value("--subject"),
+            call: arguments.value("--call"),
+            limit: try arguments.integer("--limit", 1...1000),
+            cursor: arguments.value("--cursor")
+        )
+        return try AttemptCommands.finish(
+            ClusterClient(arguments).send(search),
+            arguments,
+            show: \.table
+        )
+    }
+
+    private static let show = Command(
+        name: "subject show",
+        operands: ["SUBJECT"],
+        summary: "show a subject's wrong codes in a row, and its locks",
+        options: [.json] + ClusterClient.options
+    ) { arguments throws(CommandFailure) in
+        let name = try subject(arguments.operands[0], arguments)
+        let reply = try ClusterClient(arguments).send(.subject(name))
+        return try AttemptCommands.finish(reply, arguments, show: \.table)
+    }
+
+    private static let unlock = Command(
+        name: "subject unlock",
+        operands: ["SUBJECT"],
+        summary: "end a subject's locks and reset its counts of wrong codes",
+        options: [.json] + ClusterClient.options
+    ) { arguments throws(CommandFailure) in
+        let name = try subject(arguments.operands[0], arguments)
+        let reply = try ClusterClient(arguments).send(.unlock(name))
+        return try AttemptCommands.finish(reply, arguments, show: \.table)
+    }
+
+    private static func subject(_ text: String, _ arguments: Arguments) throws(CommandFailure)
+        -> String
+    {
+        guard (1...BodyLimits.subjectLength).contains(text.utf8.count) else {
+            throw arguments.failure("a subject must have 1–\(BodyLimits.subjectLength) bytes")
+        }
+        return text
+    }
+}
+
+extension AttemptPage {
+    fileprivate var table: String {
+        guard !attempts.isEmpty else { return "no attempts found" }
+        let rows: [[String]] = attempts.map {
+            [$0.attempt, $0.state, $0.flow ?? "-", $0.opened_at ?? "-", $0.subject ?? "-"]
+        }
+        return Terminal.table(["attempt", "state", "flow", "opened", "subject"], rows)
+            + (next.map { "for older attempts, add --cursor \($0)" } ?? "")
+    }
+}
+
+extension SubjectState {
+    fileprivate var table: String {
+        let lock = locked ? "yes, until \(locked_until ?? "it is unlocked")" : "no"
+        // The lock that all flows share needs no explanation.
+        let causes = (locks ?? []).filter { $0.flow != nil || $0.reason != "failures" }.map {
+            "\n  for \($0.reason)\($0.flow.map { " in \($0)" } ?? ""), until \($0.until ?? "it is unlocked")"
+        }
+        return
+            "subject   \(subject)\nfailures  \(failures)\nlocked    \(lock)\(causes.joined())"
+    }
+}

@@ -1,0 +1,220 @@
+import Client
+import Configuration
+import Providers
+import Verification
+
+/// `verdict call`: plays a call against a cluster and prints its transcript.
+package enum CallCommand {
+    package static let command = Command(
+        name: "call",
+        summary: "play a verification call as a voice platform would",
+        details: """
+            Signs requests with the credentials in the cluster file, runs the documents that it gets, and
+            prints what the caller hears. It needs no phone number and never requests a target's URL.
+
+            Without --attempt it opens an attempt, and without --keys it also passes it. With --attempt and
+            no --keys it reads one entry a line from standard input; the end of the input is silence.
+            An approve flow needs --keys unless the cluster is local, since the API does not tell its keys.
+
+            Exits 0 if the call verified the attempt, and 1 after any other outcome.
+            """,
+        options: [
+            .init(
+                name: "--provider",
+                value: "NAME",
+                help: "\(providerNames.joined(separator: ", ")) (default twilio)"
+            ),
+            .init(name: "--flow", value: "NAME", help: "the new attempt's flow (default login)"),
+            .init(name: "--language", value: "TAG", help: "the new attempt's language"),
+            .init(
+                name: "--variable",
+                value: "NAME=VALUE",
+                help: "text for {NAME} in the new attempt's prompts; repeatable",
+                isRepeatable: true
+            ),
+            .init(name: "--attempt", value: "ID", help: "call for an existing attempt"),
+            .init(
+                name: "--url-token",
+                value: "TOKEN",
+                help: "the existing attempt's url_token; not needed for a local cluster"
+            ),
+            .init(name: "--call", value: "ID", help: "the call's ID (default random)"),
+            .init(
+                name: "--keys",
+                value: "DIGITS",
+                help: "the caller's entries, separated by commas; - reads standard input"
+            ),
+            .init(
+                name: "--wait",
+                value: "SECONDS",
+                help: "hang up after waiting this long for a decision (default 120)"
+            ),
+            .init(name: "--retry", help: "repeat each request at another node and compare"),
+            .init(name: "--late", help: "deliver status callbacks after the outcome"),
+            .init(name: "--reorder", help: "deliver status callbacks out of order"),
+            .init(name: "--two-regions", help: "alternate between nodes of two regions"),
+            .json, .cluster,
+        ]
+    ) { arguments throws(CommandFailure) in try run(arguments) }
+
+    private static func run(_ arguments: Arguments) throws(CommandFailure) -> ExitStatus {
+        let given = try CallArguments(arguments)
+        let file = try ClusterFile.load(arguments)
+        let platform = try file.platform(named: given.provider)
+        let transcript = CallTranscript(isJSON: arguments.has("--json"))
+        let transport = CallTransport(file, options: given.transport, note: transcript.add)
+        let backend = CallBackend(transport: transport)
+
+        let attempt = given.attempt?.text ?? "va_\(randomHex(bytes: 6))"
+        var caller = given.caller
+        var urlToken = ""
+        var wasDecided = false
+        if let existing = given.attempt {
+            let before = try backend.state(of: attempt)
+            if arguments.has("--flow"), before.flow != given.plan.flow {
+                throw arguments.failure("--flow: the attempt's flow is \(before.flow ?? "another")")
+            }
+            wasDecided = before.terminal == true
+            if platform.needsURLToken { urlToken = try self.urlToken(of: existing, arguments) }
+        } else {
+            var plan = given.plan
+            let opened = try backend.open(attempt, &plan)
+            urlToken = opened.urlToken
+            if let code = opened.code, caller is TerminalCaller {
+                Terminal.error("The attempt's code is \(code).")
+            }
+            if caller == nil {
+                let flows = try? localCluster(arguments).flows(of: file)
+                caller = PassingCaller(
+                    attempt,
+                    code: opened.code,
+                    approveKey: flows?.first { $0.name == plan.flow }?.approveKey,
+                    backend: backend
+                )
+            }
+        }
+        let player = CallPlayer(
+            platform: platform,
+            attempt: attempt,
+            urlToken: urlToken,
+            call: given.call,
+            transport: transport,
+            options: given.player
+        )
+        try player.play(caller ?? TerminalCaller())
+
+        let after = try backend.state(of: attempt)
+        let isOwn = after.outcome?.verified_call.map { $0 == given.call } ?? !wasDecided
+        let summary = CallTranscript.Summary(
+            attempt: attempt,
+            flow: after.flow,
+            provider: platform.name,
+            call: given.call,
+            state: after.state,
+            reason: after.outcome?.reason,
+            passed: after.state == AttemptState.verified.name && isOwn
+        )
+        try transcript.finish(summary)
+        return summary.passed ? .done : .no
+    }
+
+    /// The files beside the cluster file, which only a local cluster has.
+    private static func localCluster(_ arguments: Arguments) throws(CommandFailure) -> LocalCluster
+    {
+        guard let path = try arguments.path("--cluster") else { return try LocalCluster(arguments) }
+        return LocalCluster(directory: String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)]))
+    }
+
+    /// The API gives the token only to the attempt's opener, but the nodes' key derives it.
+    private static func urlToken(of attempt: AttemptID, _ arguments: Arguments)
+        throws(CommandFailure) -> String
+    {
+        if let token = arguments.value("--url-token") { return token }
+        let path = try localCluster(arguments).secretsFile
+        guard let secrets = try? Secrets.load(path) else {
+            throw arguments.failure(
+                "this provider needs --url-token, the url_token in the response to the attempt's "
+                    + "open, since it cannot be derived from \(path)"
+            )
+        }
+        return AttemptKeys(secrets.digestKey).urlToken(of: attempt)
+    }
+}
+
+/// The options of `verdict call`, checked before anything is sent.
+private struct CallArguments {
+    let provider: String
+    let attempt: AttemptID?
+    let call: String
+    let plan: CallBackend.Plan
+    /// `nil` without `--keys`.
+    let caller: (any Caller)?
+    let transport: CallTransport.Options
+    let player: CallPlayer.Options
+
+    init(_ arguments: Arguments) throws(CommandFailure) {
+        provider = arguments.value("--provider") ?? TwilioProvider.name
+        guard providerNames.contains(provider) else {
+            let all = providerNames.joined(separator: ", ")
+            throw arguments.failure("--provider: \"\(provider)\" is not one of \(all)")
+        }
+        attempt = arguments.value("--attempt").flatMap { AttemptID($0) }
+        if attempt == nil, arguments.has("--attempt") {
+            throw arguments.failure("--attempt must be 1–128 characters of A-Z a-z 0-9 . _ : -")
+        }
+        if attempt == nil, arguments.has("--url-token") {
+            throw arguments.failure("--url-token needs --attempt")
+        }
+        if attempt != nil, let name = ["--language", "--variable"].first(where: arguments.has) {
+            throw arguments.failure("\(name) is for a new attempt, so it cannot go with --attempt")
+        }
+        call = arguments.value("--call") ?? "call-\(randomHex(bytes: 6))"
+        guard CallID.isValid(call.utf8) else {
+            throw arguments.failure("--call must be \(CallID.form)")
+        }
+        plan = try Self.plan(arguments)
+        caller = try Self.caller(arguments)
+        transport = CallTransport.Options(
+            retries: arguments.has("--retry"),
+            alternates: arguments.has("--two-regions")
+        )
+        var player = CallPlayer.Options(
+            isLate: arguments.has("--late"),
+            reorders: arguments.has("--reorder")
+        )
+        if let seconds = try arguments.integer("--wait", 1...900) {
+            player.maxWait = .seconds(seconds)
+        }
+        self.player = player
+    }
+
+    private static func plan(_ arguments: Arguments) throws(CommandFailure) -> CallBackend.Plan {
+        var plan = CallBackend.Plan(
+            flow: arguments.value("--flow") ?? "login",
+            language: arguments.value("--language")
+        )
+        for text in arguments.all("--variable") {
+            // By bytes, since a combining mark would join the `=`.
+            let bytes = text.utf8.prefix { $0 != UInt8(ascii: "=") }
+            guard !bytes.isEmpty, bytes.count < text.utf8.count else {
+                throw arguments.failure("--variable must be NAME=VALUE")
+            }
+            let name = String(decoding: bytes, as: UTF8.self)
+            let value = String(decoding: text.utf8.dropFirst(bytes.count + 1), as: UTF8.self)
+            guard plan.variables.updateValue(value, forKey: name) == nil else {
+                throw arguments.failure("--variable \(name) is given twice")
+            }
+        }
+        return plan
+    }
+
+    private static func caller(_ arguments: Arguments) throws(CommandFailure) -> (any Caller)? {
+        guard let keys = arguments.value("--keys") else { return nil }
+        if keys == "-" { return TerminalCaller() }
+        let entries = keys.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
+        guard entries.allSatisfy(ScriptedCaller.isEntry) else {
+            throw arguments.failure("each entry of --keys must be \(ScriptedCaller.form)")
+        }
+        return ScriptedCaller(entries)
+    }
+}

@@ -1,0 +1,25 @@
+/// One line of a simulated call's transcript.
+package struct CallNote: Encodable, Sendable {
+    enum Kind: String, Encodable, Sendable {
+        case request, retry
+        /// A node did not serve a request.
+        case failure
+        case heard, pressed, silence, pause, hangup
+        /// The call goes to the target of its outcome.
+        case sent
+        /// A VoiceXML subdialog returns a state.
+        case returned
+    }
+
+    static let (caller, backend) = ("caller", "backend")
+
+    var kind: Kind
+    /// The caller, the backend, or a provider's name.
+    var who: String
+    var text: String?
+    var language: String?
+    var node: Int?
+    var region: String?
+    /// A response's disposition, `hold` or `intake`; or why there is no response.
+    var result: String?
+}

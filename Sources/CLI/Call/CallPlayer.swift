@@ -1,0 +1,249 @@
+package import Client
+import Glibc
+import HTTP
+import Providers
+import Reactor
+import Verification
+
+/// Plays one call as a voice platform would: it sends the status callbacks and runs the documents that it gets.
+package struct CallPlayer {
+    package struct Options: Sendable {
+        /// Status callbacks are delivered after the call, with their old event times.
+        let isLate: Bool
+        /// Status callbacks are delivered out of order.
+        let reorders: Bool
+        /// The caller hangs up after waiting this long without being asked for keys.
+        var maxWait: Duration
+
+package init(isLate: Bool, reorders: Bool, maxWait: Duration = .seconds(120)) {
+(self.isLate, self.reorders, self.maxWait) = (isLate, reorders, maxWait)
+}
+    }
+
+    /// A point at which a real call takes time.
+    package enum Delay {
+        case ringing
+        /// Between the end of the call and its late status callbacks.
+        case lateDelivery
+    }
+
+    private enum Next {
+        case request(CallEvent.Kind, CallLink)
+        case end
+        /// With the current document's URL for reporting it, if there is one.
+        case callerHangsUp(CallLink?)
+    }
+
+    /// More than any dialogue has, so that a faulty server cannot keep a call going.
+    private static let maxDocuments = 1000
+
+    private let platform: any PlatformClient
+    private let attempt: String
+    private let urlToken: String
+    private let call: String
+    private let transport: CallTransport
+    private let options: Options
+    private let delay: (Delay) -> Void
+
+package init(platform: any PlatformClient, attempt: String, urlToken: String, call: String, transport: CallTransport, options: Options, delay: @escaping (Delay) -> Void = { _ in }) {
+(self.platform, self.attempt, self.urlToken, self.call) = (platform, attempt, urlToken, call)
+(self.transport, self.options, self.delay) = (transport, options, delay)
+}
+
+    /// Plays a call to a busy line.
+    package func playBusy() throws(CommandFailure) {
+        _ = try send(event(.status(.initiated)), to: nil)
+        delay(.ringing)
+        _ = try send(event(.status(.ended(.busy))), to: nil)
+    }
+
+    /// Returns when the call has ended; a target's URL is never requested.
+    package func play(_ caller: any Caller) throws(CommandFailure) {
+        var setup: [CallEvent] = []
+        for status in [CallStatus.initiated, .ringing, .answered] {
+            if status == .answered { delay(.ringing) }
+            let next = event(.status(status))
+            setup.append(next)
+            if !options.isLate, !options.reorders { _ = try send(next, to: nil) }
+        }
+        var (early, late) = ([CallEvent](), [CallEvent]())
+        if options.isLate {
+            (early, late) = ([], options.reorders ? setup.reversed() : setup)
+        } else if options.reorders {
+            (early, late) = ([setup[2], setup[0]], [setup[1]])
+        }
+        func finish(at link: CallLink?) throws(CommandFailure) {
+            let ended = event(.status(.ended(.completed)))
+            if options.isLate { delay(.lateDelivery) }
+            for status in options.reorders ? [ended] + late : late + [ended] {
+                _ = try send(status, to: status.kind == ended.kind ? link : nil)
+            }
+        }
+        for status in early { _ = try send(status, to: nil) }
+        let hangupLink: CallLink?
+        do {
+            hangupLink = try converse(with: caller)
+        } catch {
+            // A call that stays live would keep the next one from being verified.
+            if error.status != .unreachable { try? finish(at: nil) }
+            throw error
+        }
+        try finish(at: hangupLink)
+    }
+
+    /// Runs documents until the call ends, and returns the URL at which to report the caller's hang-up, if any.
+    private func converse(with caller: any Caller) throws(CommandFailure) -> CallLink? {
+        var (kind, link) = (CallEvent.Kind.first, CallLink?.none)
+        var waitsSince = ContinuousClock.now
+        for _ in 0..<Self.maxDocuments {
+            guard let delivery = try send(event(kind), to: link) else { return nil }
+            let document: CallDocument
+            do throws(DocumentError) {
+                document = try platform.document(delivery.response.body, from: delivery.request.url)
+            } catch {
+                throw CommandFailure(.no, "\(platform.name) cannot run the response: \(error)")
+            }
+            var next = try run(document, caller)
+            if case .request = next {
+                if document.asksForKeys {
+                    waitsSince = .now
+                } else if waitsSince.duration(to: .now) > options.maxWait {
+                    next = .callerHangsUp(document.hangupLink)
+                } else if !delivery.isHold {
+                    try caller.wait()
+                }
+            }
+            switch next {
+            case .request(let nextKind, let nextLink): (kind, link) = (nextKind, nextLink)
+            case .end: return nil
+            case .callerHangsUp(let link):
+                transport.note(CallNote(kind: .hangup, who: CallNote.caller))
+                return link
+            }
+        }
+        throw CommandFailure(.no, "the call has not ended after \(Self.maxDocuments) documents")
+    }
+
+    private func run(_ document: CallDocument, _ caller: any Caller) throws(CommandFailure) -> Next
+    {
+        var said: [CallDocument.Speech] = []
+        steps: for step in document.steps {
+            switch step {
+            case .say(let speech):
+                hear(speech)
+                said.append(speech)
+            case .pause(let seconds):
+                note(.pause, "\(seconds)")
+                sleep(UInt32(clamping: min(seconds, 60)))
+            case .gather(var gather):
+                gather.prompts.forEach(hear)
+                // A prompt that no key may interrupt comes before the gather.
+                gather.prompts = said + gather.prompts
+                guard case .press(let keys) = try caller.answer(gather) else {
+                    return .callerHangsUp(document.hangupLink)
+                }
+                let entry = gather.entry(of: keys)
+                transport.note(
+                    entry.isEmpty
+                        ? CallNote(kind: .silence, who: CallNote.caller)
+                        : CallNote(kind: .pressed, who: CallNote.caller, text: entry)
+                )
+                if !entry.isEmpty || gather.postsSilence {
+                    return .request(.gathered(entry), gather.action)
+                }
+            case .redirect(let link):
+                if ownURL(link.url) != nil { return .request(.redirect, link) }
+                note(.sent, link.url.text)
+                return .end
+            case .return(let state, let url):
+                note(.returned, state)
+                if !url.isEmpty { note(.sent, url) }
+                return .end
+            case .hangup: break steps
+            }
+        }
+        note(.hangup, nil)
+        return .end
+    }
+
+    /// A URL of this attempt, with a proxy's path prefix moved into the origin; `nil` for any other.
+    private func ownURL(_ url: CallURL) -> CallURL? {
+        let paths = [false, true].map { APIPath.callback(platform.name, attempt, isAlias: $0) }
+        guard let path = paths.first(where: { url.path.hasSuffix($0) }) else { return nil }
+        let prefix = url.path.dropLast(path.count)
+        return CallURL(
+            origin: "\(url.origin)\(prefix)",
+            target: String(url.target.dropFirst(prefix.count))
+        )
+    }
+
+    /// Sends an event to a document's URL, or else to the one in the platform's settings.
+    private func send(_ event: CallEvent, to link: CallLink?) throws(CommandFailure)
+        -> CallTransport.Delivery?
+    {
+        var target: String?
+        if let link {
+            guard let url = ownURL(link.url) else {
+                throw CommandFailure(.no, "a document names \(link.url.text), which is not Verdict")
+            }
+            transport.prefer(origin: url.origin)
+            target = url.target
+        }
+        let delivery = try transport.send(event.summary, from: platform.name) { node, failed in
+            var event = event
+            var own = platform.link(to: attempt, at: node.public, urlToken: urlToken)
+            if failed != nil, platform.hasFallbackURL, event.status == nil {
+                event.failedURL = failed
+            } else if let target {
+                // As a load balancer would, if the URL's own node is down.
+                (own.url.target, own.credentials) = (target, link?.credentials)
+            }
+            return platform.request(for: event, to: own, now: Clock.wallMilliseconds())
+        }
+        if let delivery, !delivery.isSuccess {
+            throw CommandFailure(
+                .no,
+                "node \(delivery.node.node) refused \(platform.name)'s request (\(event.summary)): "
+                    + delivery.response.problemText
+            )
+        }
+        return delivery
+    }
+
+    private func event(_ kind: CallEvent.Kind) -> CallEvent {
+        CallEvent(kind: kind, call: call, time: Clock.wallMilliseconds())
+    }
+
+    private func hear(_ speech: CallDocument.Speech) {
+        transport.note(
+            CallNote(
+                kind: .heard,
+                who: CallNote.caller,
+                text: speech.text,
+                language: speech.language
+            )
+        )
+    }
+
+    private func note(_ kind: CallNote.Kind, _ text: String?) {
+        transport.note(CallNote(kind: kind, who: platform.name, text: text))
+    }
+}
+
+extension CallDocument {
+    fileprivate var asksForKeys: Bool {
+        steps.contains { if case .gather = $0 { true } else { false } }
+    }
+}
+
+extension CallEvent {
+    fileprivate var summary: String {
+        switch kind {
+        case .first: "first request"
+        case .gathered(let digits): digits.isEmpty ? "no digits" : "digits"
+        case .redirect: "next step"
+        case .status(.answered): "status answered"
+        case .status: "status \(twilioStatus)"
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package import Client
+import Glibc
+import HTTP
+
+/// Carries the requests of a simulated call to the nodes of a cluster file, and never to another host.
+package final class CallTransport {
+    package struct Options: Sendable {
+        /// Sends each request again at another node, and compares the responses.
+        let retries: Bool
+        /// Sends each request to another region than the one before.
+        let alternates: Bool
+        /// Longer than a node holds a request.
+        var timeout = Duration.seconds(15)
+
+package init(retries: Bool = false, alternates: Bool = false) {
+(self.retries, self.alternates) = (retries, alternates)
+}
+    }
+
+    struct Delivery {
+        var node: ClusterFile.Node
+        var request: PlatformRequest
+        var response: Response
+        /// Another node has failed to serve the request.
+        var hasMoved: Bool
+
+        var isSuccess: Bool { (200..<300).contains(response.status) }
+        var disposition: String? { response.headers.first("verdict-disposition") }
+        var pending: String? { response.headers.first("verdict-pending") }
+        var isHold: Bool { pending == "hold" }
+    }
+
+    /// Builds a request for a node; `failed` is the URL of a try that has failed.
+    typealias Builder = (_ node: ClusterFile.Node, _ failed: CallURL?) -> PlatformRequest?
+
+    let file: ClusterFile
+    let note: (CallNote) -> Void
+    private let options: Options
+    private var current: ClusterFile.Node
+    /// Nodes whose last request failed; they are asked last.
+    private var failing: Set<Int> = []
+
+    /// How often all nodes are asked while some respond with a server error.
+    private static let maxRounds = 3
+
+    package init(_ file: ClusterFile, options: Options = Options(), note: @escaping (CallNote) -> Void) {
+        self.file = file
+        self.options = options
+        self.note = note
+        current = file.nodes[0]
+    }
+
+    /// Sends the next request to the node with this public origin, unless the options choose the node.
+    func prefer(origin: String) {
+        guard !options.alternates, let node = file.nodes.first(where: { $0.public == origin })
+        else { return }
+        current = node
+    }
+
+    /// Sends a request with the options' faults; a refusal is returned without a note or a retry.
+    ///
+    /// - Returns: `nil` if `build` has no request.
+    func send(_ text: String, from who: String, _ build: Builder)
+        throws(CommandFailure) -> Delivery?
+    {
+        guard let first = try deliver(from: who, at: current, build) else { return nil }
+        current = first.node
+        guard first.isSuccess else { return first }
+        if options.alternates { current = other(than: first.node) }
+        note(line(.request, who, text, first.node, first.disposition ?? first.pending))
+        guard options.retries,
+            let second = try deliver(from: who, at: other(than: first.node), build)
+        else { return first }
+        // Polls and holds are not recorded, and a fallback URL's document leads to its own node.
+        let isRecorded = first.disposition != nil || first.request.http.method == .put
+        let isCompared = isRecorded && !second.isHold && !first.hasMoved && !second.hasMoved
+        guard second.isSuccess, !isCompared || second.response.body == first.response.body else {
+            throw CommandFailure(
+                .no,
+                "\(text): the retry at node \(second.node.node) got another response than node "
+                    + "\(first.node.node) gave (status \(second.response.status))"
+            )
+        }
+        let result = [second.disposition ?? second.pending, isCompared ? "same bytes" : nil]
+            .compactMap { $0 }.joined(separator: ", ")
+        note(line(.retry, who, text, second.node, result.isEmpty ? nil : result))
+        return first
+    }
+
+    /// Reads from the JSON API, without faults.
+    func get<Body>(_ endpoint: Endpoint<Body>) throws(CommandFailure) -> Reply<Body> {
+        let request = PlatformRequest(try endpoint.request(file.tokens))
+        let delivery = try deliver(from: CallNote.backend, at: current) { _, _ in request }
+        return Reply(delivery?.response ?? Response(status: 500))
+    }
+
+    private func other(than node: ClusterFile.Node) -> ClusterFile.Node {
+        let others = file.nodes.filter { $0.node != node.node && !failing.contains($0.node) }
+        return others.first { $0.region != node.region } ?? others.first ?? node
+    }
+
+    /// Asks one node after another until one serves the request.
+    private func deliver(
+        from who: String,
+        at start: ClusterFile.Node,
+        _ build: Builder
+    ) throws(CommandFailure) -> Delivery? {
+        var failed: CallURL?
+        var failures: [String] = []
+        for round in 0..<Self.maxRounds {
+            if round > 0 { sleep(1) }
+            let nodes = [start] + file.nodes.filter { $0.node != start.node }
+            let healthy = nodes.filter { !failing.contains($0.node) }
+            var hasResponse = false
+            failures = []
+            for node in healthy + nodes.filter({ failing.contains($0.node) }) {
+                guard let request = build(node, failed) else { return nil }
+                let reason: String
+                do throws(HTTPClient.Failure) {
+                    let response = try file.exchange(
+                        request.http,
+                        with: node,
+                        within: options.timeout
+                    )
+                    if response.status < 500 {
+                        failing.remove(node.node)
+                        return Delivery(
+                            node: node,
+                            request: request,
+                            response: response,
+                            hasMoved: failed != nil
+                        )
+                    }
+                    hasResponse = true
+                    reason = response.problemText
+                } catch {
+                    reason = error.description
+                }
+                failing.insert(node.node)
+                failed = failed ?? request.url
+                failures.append("node \(node.node) at \(node.http): \(reason)")
+                note(line(.failure, who, nil, node, reason))
+            }
+            guard hasResponse else { break }
+        }
+        throw CommandFailure(.unreachable, failures.joined(separator: "\n         "))
+    }
+
+    private func line(
+        _ kind: CallNote.Kind,
+        _ who: String,
+        _ text: String?,
+        _ node: ClusterFile.Node,
+        _ result: String?
+    ) -> CallNote {
+        CallNote(
+            kind: kind,
+            who: who,
+            text: text,
+            node: node.node,
+            region: node.region,
+            result: result
+        )
+    }
+}

@@ -1,0 +1,249 @@
+import Client
+import Configuration
+import TLS
+import Verification
+
+package enum InitCommand {
+    package static let command = Command(
+        name: "init",
+        summary: "create the certificates, secrets and configurations of a new cluster",
+        details: """
+            Writes DIR/node-N for each node, with everything that the node needs; DIR/ca.pem and DIR/ca.key,
+            the cluster's certificate authority; and DIR/cluster.json for the command line. Nodes are numbered
+            from 1. Exits 1 and writes nothing if one of these files exists. Add nodes later with verdict member add.
+            """,
+        options: [
+            .init(name: "--dir", value: "DIR", help: "where to write the files"),
+            .init(name: "--cluster", value: "NAME", help: "the cluster's name"),
+            .init(
+                name: "--node",
+                value: "REGION=HOST",
+                help: "a node's region and its IP address or DNS name; once for each node",
+                isRepeatable: true
+            ),
+            .init(name: "--http-port", value: "PORT", help: "the HTTPS port (default 8443)"),
+            .init(
+                name: "--peer-port",
+                value: "PORT",
+                help: "the port between nodes (default 9443)"
+            ),
+            .init(
+                name: "--allow-target",
+                value: "URL",
+                help: "a URL prefix that calls may be redirected to; repeatable",
+                isRepeatable: true
+            ),
+        ]
+    ) { arguments throws(CommandFailure) in
+        let directory = try arguments.directory()
+        let plan = try DeploymentPlan(arguments)
+        try plan.files(in: directory).create()
+        Terminal.print(plan.nextSteps(in: directory))
+        return .done
+    }
+}
+
+/// The cluster that `verdict init` was asked for.
+private struct DeploymentPlan {
+    private struct Node {
+        var number: Int
+        var region: String
+        var http: SocketAddress
+        var peer: SocketAddress
+        var origin: String { WebOrigin("https://\(http)")?.description ?? "" }
+    }
+
+    private let name: String
+    private let targets: [String]
+    private var nodes: [Node] = []
+
+    init(_ arguments: Arguments) throws(CommandFailure) {
+        name = try arguments.clusterName()
+        let httpPort = UInt16(try arguments.integer("--http-port", 1...65_535) ?? 8443)
+        let peerPort = UInt16(try arguments.integer("--peer-port", 1...65_535) ?? 9443)
+        guard httpPort != peerPort else {
+            throw arguments.failure("--http-port and --peer-port must differ")
+        }
+        targets = arguments.all("--allow-target")
+        for target in targets where TargetAllowList.Prefix(target) == nil {
+            throw arguments.failure(
+                "--allow-target must be a URL such as https://bank.example/ivr/, without a query, is \"\(target)\""
+            )
+        }
+        let given = arguments.all("--node")
+        guard (1...NodeConfiguration.maxNodes).contains(given.count) else {
+            throw arguments.failure("give --node REGION=HOST 1…\(NodeConfiguration.maxNodes) times")
+        }
+        for text in given {
+            let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
+            guard parts.count == 2, isName(parts[0]), let host = parseHost(parts[1]) else {
+                throw arguments.failure(
+                    "--node must be a region and a host without a port, such as eu-west=10.0.2.7, is \"\(text)\""
+                )
+            }
+            guard !nodes.contains(where: { $0.http.host == host }) else {
+                throw arguments.failure(
+                    "--node: \(host) is given twice; each node needs a host of its own"
+                )
+            }
+            nodes.append(
+                Node(
+                    number: nodes.count + 1,
+                    region: parts[0],
+                    http: SocketAddress(host: host, port: httpPort),
+                    peer: SocketAddress(host: host, port: peerPort)
+                )
+            )
+        }
+    }
+
+    /// `cluster.json` comes last, so that it stands for the whole.
+    func files(in directory: String) throws(CommandFailure) -> [NewFile] {
+        let authority = try ClusterAuthority(creatingFor: name)
+        let secrets = NewSecrets()
+        var files = authority.files(in: directory)
+        for node in nodes {
+            let own = "\(directory)/node-\(node.number)"
+            files += try authority.issue(
+                node: node.number,
+                hosts: [node.http.host],
+                days: ClusterAuthority.nodeDays
+            )
+            .files(at: "\(own)/node")
+            files += [
+                NewFile(path: "\(own)/ca.pem", text: authority.identity.certificate.pem),
+                NewFile(
+                    path: "\(own)/secrets.json5",
+                    text: secrets.document(nodes: [node.number], providers: nil),
+                    isSecret: true
+                ),
+                NewFile(path: "\(own)/verdict.json5", text: configuration(of: node)),
+            ]
+        }
+        let members = nodes.map {
+            ClusterFile.Node(
+                node: $0.number,
+                region: $0.region,
+                http: $0.origin,
+                public: $0.origin,
+                peer: $0.peer.description,
+                pid: nil,
+                data: "node-\($0.number)/data"
+            )
+        }
+        let cluster = ClusterFile(nodes: members, tokens: secrets.tokens, ca: "ca.pem")
+        return files + [
+            NewFile(path: "\(directory)/cluster.json", text: try cluster.text(), isSecret: true)
+        ]
+    }
+
+    private func configuration(of node: Node) -> String {
+        func listening(_ address: SocketAddress) -> String {
+            address.isNumeric
+                ? "\"\(address)\","
+                : "\"0.0.0.0:\(address.port)\", // for IPv6 too: [::]:\(address.port)"
+        }
+        let peers = nodes.map {
+            "    { node: \($0.number), region: \"\($0.region)\", peer: \"\($0.peer)\", http: \"\($0.http)\", "
+                + "public: \"\($0.origin)\" },"
+        }
+        return """
+            // Node \(node.number) of the cluster \(name). Paths are relative to this file.
+            {
+              cluster: "\(name)",
+              node: \(node.number),
+              region: "\(node.region)",
+              data: "data",
+              secrets: "secrets.json5",
+
+              http: \(listening(node.http))
+              public: "\(node.origin)", // what platforms call and sign
+              // Voice platforms accept only a public CA's certificate, here or on a proxy.
+              tls: { certificate: "node.pem", key: "node.key" },
+
+              peer: \(listening(node.peer))
+              peer_tls: { mode: "require", ca: "ca.pem", certificate: "node.pem", key: "node.key" },
+              peers: [
+            \(peers.joined(separator: "\n"))
+              ],
+
+              // Time for a load balancer to notice that this node is stopping.
+              timers: { drain_ms: 3000 },
+
+              // Keep the rest equal on all nodes.
+              allowed_targets: [\(targets.map(\.debugDescription).joined(separator: ", "))],
+              flows: {
+                // The limits apply to opens that name a subject; require_subject refuses all others.
+                login: {
+                  kind: "code", digits: 6, tries: 3, proof: true,
+                  max_attempts: { count: 5, seconds: 600 }, max_failures: 5, lock_seconds: 900,
+                },
+                app: { kind: "confirm", proof: true, max_attempts: { count: 5, seconds: 600 } },
+                payment: {
+                  kind: "approve", proof: true, require_subject: true,
+                  prompt: "You are paying {amount} to {payee}. Press {approve_key} to approve, or {fraud_key} if you did not ask for this.",
+                  max_attempts: { count: 5, seconds: 600 }, fraud_lock_seconds: 86400,
+                },
+              },
+            }
+
+            """
+    }
+
+    func nextSteps(in directory: String) -> String {
+        let rows = nodes.map {
+            ["\($0.number)", $0.region, $0.origin, "\(directory)/node-\($0.number)"]
+        }
+        var text = """
+            Created the cluster \(name).
+
+            \(Terminal.table(["node", "region", "address", "files"], rows, right: [0]))
+            Next steps:
+              1. To take calls, add your platform's secret to secrets.json5 of every node.
+              2. Copy each node's directory to its host. Open port \(nodes[0].peer.port) between the hosts.
+              3. Start all nodes; the cluster forms once every node has connected:
+                   verdict serve --config \(directory)/node-N/verdict.json5
+                 With the package, copy the files to /etc/verdict and start the systemd unit instead.
+              4. verdict status --cluster \(directory)/cluster.json
+              5. Keep \(directory) safe and off the nodes: ca.key admits nodes to the cluster.
+                 The nodes' certificates last \(ClusterAuthority.nodeDays) days; renew them with verdict certificate issue.
+
+            """
+        if nodes.count.isMultiple(of: 2) {
+            text +=
+                "\nNote: \(nodes.count) nodes survive no more failures than \(nodes.count - 1); use an odd number.\n"
+        }
+        if targets.isEmpty {
+            text += "\nNote: calls cannot be redirected until you list URLs in allowed_targets.\n"
+        }
+        return text
+    }
+}
+
+/// Whether a text may name a cluster or a region.
+func isName(_ text: String) -> Bool { text.utf8.count <= 64 && Token.isValid(text.utf8) }
+
+/// An IP address or a DNS name that others can reach, in its usual spelling.
+func parseHost(_ text: String) -> String? {
+    let isBare = text.contains(":") && !text.hasPrefix("[")
+    let host = SocketAddress(isBare ? "[\(text)]:1" : "\(text):1")?.host
+    return host == "0.0.0.0" || host == "::" ? nil : host
+}
+
+extension Arguments {
+    /// `--dir`, as it was given but without trailing slashes.
+    func directory() throws(CommandFailure) -> String {
+        var path = try required("--dir")
+        guard !path.isEmpty else { throw failure("--dir must be a path") }
+        while path.utf8.count > 1, path.hasSuffix("/") { path.removeLast() }
+        return path
+    }
+
+    func clusterName() throws(CommandFailure) -> String {
+        let name = try required("--cluster")
+        guard isName(name) else {
+            throw failure("--cluster must be 1–64 characters of A-Z a-z 0-9 . _ : -")
+        }
+        return name
+    }
+}

@@ -1,0 +1,161 @@
+import Client
+import Configuration
+import Glibc
+import HTTP
+
+// The steps that bring a local cluster up.
+extension LocalCluster {
+    static let defaultNodes = 3
+    static let defaultBasePort = 8100
+
+    /// The values of `--nodes` and `--base-port`.
+    static func layout(_ arguments: Arguments) throws(CommandFailure) -> (count: Int?, port: Int?) {
+        (
+            try arguments.integer("--nodes", 1...maxNodes),
+            try arguments.integer("--base-port", 1...65_535 - peerPortOffset - maxNodes)
+        )
+    }
+
+    /// Creates the cluster, or checks that the existing one matches the options.
+    func createIfMissing(_ arguments: Arguments) throws(CommandFailure) {
+        let (count, port) = try LocalCluster.layout(arguments)
+        if ClusterFile.access(clusterFile) {
+            let file = try load()
+            let first = file.nodes[0].origin
+            guard count == nil || count == file.nodes.count,
+                port == nil || first?.port.map(Int.init) == (port ?? 0) + file.nodes[0].node,
+                !arguments.has("--tls") || first?.isSecure == true
+            else {
+                throw CommandFailure(
+                    .usage,
+                    "\(directory) holds a cluster of \(file.nodes.count) nodes, the first "
+                        + "at \(file.nodes[0].http); omit --nodes and --base-port to keep it, "
+                        + "or use another directory (in a checkout, cluster/up --fresh replaces it)"
+                )
+            }
+            return try completeCertificates(of: file)
+        }
+        try create(
+            nodes: count ?? Self.defaultNodes,
+            basePort: port ?? Self.defaultBasePort,
+            servesHTTPS: arguments.has("--tls")
+        )
+    }
+
+    /// Changes a node's entry in `cluster.json`.
+    func update(node number: Int, _ change: (inout ClusterFile.Node) -> Void) throws(CommandFailure)
+    {
+        try locked { () throws(CommandFailure) in
+            var file = try load()
+            _ = try file.node(number)
+            for index in file.nodes.indices where file.nodes[index].node == number {
+                change(&file.nodes[index])
+            }
+            if var joining = file.joining, joining.node == number {
+                change(&joining)
+                file.joining = joining
+            }
+            try save(file)
+        }
+    }
+
+    /// Polls `probe` on each of `members` until all have responded with 200 or the wait is cancelled.
+    func wait(
+        for members: [ClusterFile.Node],
+        of file: ClusterFile,
+        probe: Endpoint<Void>,
+        seconds: Int,
+        isCancelled: () -> Bool = { false }
+    )
+        throws(CommandFailure)
+    {
+        var waiting = members
+        var excludedSince: [Int: ContinuousClock.Instant] = [:]
+        let deadline = ContinuousClock.now + .seconds(seconds)
+        while !isCancelled() {
+            var reasons: [String] = []
+            var left: [ClusterFile.Node] = []
+            for node in members where process(of: node) == nil {
+                throw CommandFailure(
+                    .no,
+                    "node \(node.node) is not running; see \(data(of: node.node))/log"
+                )
+            }
+            for node in waiting {
+                do throws(HTTPClient.Failure) {
+                    let reply = try file.send(probe, to: node, within: .seconds(1))
+                    if reply.status == 200 { continue }
+                    reasons.append("node \(node.node): \(reply.response.problemText)")
+                } catch {
+                    reasons.append("node \(node.node): \(error)")
+                }
+                left.append(node)
+                guard let exclusion = exclusion(of: node, file) else {
+                    excludedSince[node.node] = nil
+                    continue
+                }
+                let since = excludedSince[node.node] ?? .now
+                excludedSince[node.node] = since
+                // One that was let in lately may hear otherwise from a peer that lags.
+                guard since + .seconds(1) > .now else {
+                    throw CommandFailure(.no, "node \(node.node) is excluded: \(exclusion)")
+                }
+            }
+            if left.isEmpty { return }
+            waiting = left
+            guard ContinuousClock.now < deadline else {
+                throw CommandFailure(
+                    .no,
+                    "not ready after \(seconds) s: \(reasons.joined(separator: "; "))"
+                )
+            }
+            usleep(50_000)
+        }
+    }
+
+    /// Why the cluster does not take a node, as the node says itself; `nil` if it does not say so.
+    private func exclusion(of node: ClusterFile.Node, _ file: ClusterFile) -> String? {
+        guard let view = try? file.send(.cluster(), to: node, within: .seconds(1)).value,
+            let own = view.nodes.first(where: { $0.node == node.node }),
+            own.condition == "excluded"
+        else { return nil }
+        return own.refused ?? "the cluster does not accept its data directory"
+    }
+
+    /// Prints the nodes' addresses and a first request; `verdict` is how the user runs this program.
+    func printWelcome(command verdict: String) throws(CommandFailure) {
+        let file = try load()
+        let rows = file.nodes.map { node in
+            [
+                "\(node.node)", node.region, node.http, node.peer,
+                process(of: node).map { "\($0)" } ?? "-",
+            ]
+        }
+        let table = Terminal.table(["node", "region", "http", "peer", "pid"], rows, right: [0, 4])
+        let trust = file.ca.map { " --cacert \(directory)/\($0)" } ?? ""
+        let body =
+            #"{"flow":"login","challenge":{"digits":"482913"},"#
+            + #""targets":{"verified":"https://bank.example/ivr/ok"}}"#
+        Terminal.print(
+            """
+            \(table)
+            A first request:
+              curl -i\(trust) -X PUT \(file.nodes[0].http)\(APIPath.attempt("va_1")) \\
+                -H "Authorization: Bearer $(\(verdict) local token ingest --dir \(directory))" \\
+                -H 'Content-Type: application/json' \\
+                -d '\(body)'
+
+            The console: \(file.nodes[0].http)/console/
+            Sign in with the token that this prints:
+              \(verdict) local token read --dir \(directory)
+
+            More:
+              \(verdict) status --cluster \(clusterFile)
+              \(verdict) --help
+            """
+        )
+        if let advice = UpgradeSummary(ClusterSummary(asking: file, within: .seconds(1))).advice {
+            Terminal.print("\nNote: \(advice)")
+        }
+    }
+}

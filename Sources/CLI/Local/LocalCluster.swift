@@ -1,0 +1,216 @@
+package import Client
+import Configuration
+import Digest
+import Glibc
+package import Reactor
+import TLS
+
+/// The files of a cluster on this machine, all under one directory.
+///
+/// `cluster.json` is written last and stands for the whole: without it there is no cluster.
+package struct LocalCluster {
+    /// Absolute.
+    package let directory: String
+
+    var clusterFile: String { "\(directory)/cluster.json" }
+    package var secretsFile: String { "\(directory)/secrets.json5" }
+    package func configuration(of node: Int) -> String { "\(directory)/node-\(node).json5" }
+    /// The path of a node's certificate and key, without `.pem` or `.key`.
+    package func keyPairStem(of node: Int) -> String { "\(directory)/node-\(node)" }
+    func data(of node: Int) -> String { "\(directory)/node-\(node)" }
+
+    package static let maxNodes = 9
+    /// Peers listen this far above HTTP.
+    package static let peerPortOffset = 1000
+    static let regions = [
+        "us-east", "eu-west", "ap-south", "us-west", "eu-north", "ap-east", "sa-east", "af-south",
+        "me-central",
+    ]
+
+    package init(_ arguments: Arguments) throws(CommandFailure) {
+        directory = try arguments.path("--dir") ?? "\(currentDirectory())/.verdict"
+    }
+
+    /// The cluster of a directory, given as an absolute path.
+    package init(directory: String) { self.directory = directory }
+
+    package func load() throws(CommandFailure) -> ClusterFile {
+        guard ClusterFile.access(clusterFile) else {
+            throw CommandFailure(
+                .no,
+                "there is no cluster in \(directory); start one with verdict local up"
+            )
+        }
+        return try ClusterFile.load(clusterFile)
+    }
+
+    /// Writes all files, with secrets drawn at random; the nodes always use TLS among themselves.
+    ///
+    /// - Returns: the cluster's name.
+    @discardableResult
+    package func create(
+        nodes count: Int,
+        basePort: Int,
+        servesHTTPS: Bool = false,
+        secretLines: [String] = []
+    ) throws(CommandFailure) -> String {
+        let (secrets, trial) = (NewSecrets(), PlatformCredentials.trial())
+        let name = "local-\(randomHex(bytes: 4))"
+        let authority = try ClusterAuthority(creatingFor: name)
+        let scheme = servesHTTPS ? "https" : "http"
+        let nodes = (1...count).map { number in
+            ClusterFile.Node(
+                node: number,
+                region: LocalCluster.regions[number - 1],
+                http: "\(scheme)://127.0.0.1:\(basePort + number)",
+                public: "\(scheme)://127.0.0.1:\(basePort + number)",
+                peer: "127.0.0.1:\(basePort + LocalCluster.peerPortOffset + number)",
+                pid: nil,
+                data: "node-\(number)"
+            )
+        }
+        let flows = """
+              flows: {
+                login: { kind: "code", digits: 6, tries: 3 },
+                app: { kind: "confirm" },
+                otp: { kind: "speak" },
+                payment: {
+                  kind: "approve",
+                  prompt: "Press {approve_key} to pay {amount} to {payee}. Press {fraud_key} if you did not ask for this.",
+                  languages: {
+                    "de-DE": {
+                      prompt: "Drücken Sie {approve_key}, um {amount} an {payee} zu zahlen, oder {fraud_key}, um Betrug zu melden.",
+                      approved_prompt: "Danke. Die Zahlung ist freigegeben.",
+                      fraud_prompt: "Danke. Die Zahlung ist gestoppt.",
+                      late_fraud_prompt: "Danke für Ihre Meldung. Die Zahlung war schon freigegeben. Bitte rufen Sie uns an.",
+                      hold_prompt: "Bitte warten Sie einen Moment.",
+                      other_call_prompt: "Dieser Anruf konnte nicht bestätigt werden.",
+                      error_prompt: "Bitte versuchen Sie es später noch einmal.",
+                    },
+                  },
+                },
+              },
+            """
+        try makeDirectory(directory)
+        // First, and never over another CA: the directory may belong to a real cluster.
+        try authority.files(in: directory).create()
+        try write(
+            secrets.document(
+                nodes: Array(1...count),
+                providers: trial.settings,
+                lines: secretLines
+            ),
+            to: secretsFile,
+            mode: 0o600
+        )
+        for node in nodes {
+            try certify(node.node, by: authority)
+            try makeDirectory(data(of: node.node))
+            try configure(node, of: nodes, cluster: name, writer: "verdict", settings: flows)
+        }
+        try save(
+            ClusterFile(
+                nodes: nodes,
+                tokens: secrets.tokens,
+                providers: trial.credentials,
+                ca: servesHTTPS ? "ca.pem" : nil
+            )
+        )
+        return name
+    }
+
+    package func certify(_ node: Int, by authority: ClusterAuthority) throws(CommandFailure) {
+        let hosts = ["127.0.0.1", "localhost"]
+        try authority.issue(node: node, hosts: hosts, days: ClusterAuthority.days).files(
+            at: keyPairStem(of: node)
+        ).replace()
+    }
+
+    /// Issues the certificates that a copied or renamed cluster lacks; scripts from before TLS know nothing of them.
+    func completeCertificates(of file: ClusterFile) throws(CommandFailure) {
+        for node in file.nodes.map(\.node) {
+            let path = "\(keyPairStem(of: node)).pem"
+            guard let settings = try? NodeConfiguration.load(configuration(of: node)),
+                settings.tls.peer?.keyPair.certificate == path
+            else { continue }
+            let names = settings.tls.names(of: settings.node, in: settings.cluster)
+            let chain = (try? PEMFiles.certificates(path)) ?? []
+            if chain.contains(where: { $0.mismatch(with: names) == nil }) { continue }
+            if !ClusterFile.access("\(directory)/ca.pem") {
+                try ClusterAuthority(creatingFor: settings.cluster).files(in: directory).create()
+            }
+            var authority = try ClusterAuthority(loadingFrom: directory)
+            authority.cluster = settings.cluster
+            try certify(node, by: authority)
+        }
+    }
+
+    func save(_ file: ClusterFile) throws(CommandFailure) {
+        try write(try file.text(), to: clusterFile, mode: 0o600)
+    }
+
+    /// Does something while no other command of this directory changes its files.
+    func locked(_ body: () throws(CommandFailure) -> Void) throws(CommandFailure) {
+        let path = "\(directory)/lock"
+        let descriptor = unsafe open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else {
+            throw CommandFailure(.no, "\(path): cannot be opened: errno \(errno)")
+        }
+        defer { close(descriptor) }
+        while flock(descriptor, LOCK_EX) != 0 {
+            guard errno == EINTR else {
+                throw CommandFailure(.no, "\(path): cannot be locked: errno \(errno)")
+            }
+        }
+        try body()
+    }
+
+    /// The node's process, if it runs; a number that another program has got since is not it.
+    func process(of node: ClusterFile.Node) -> Int32? {
+        guard let pid = node.pid, pid > 1 else { return nil }
+        let words = commandLine(of: pid)
+        let expected = ["serve", "--config", configuration(of: node.node)]
+        return words.dropFirst().filter { $0 != "--join" }.elementsEqual(expected) ? pid : nil
+    }
+
+    /// Writes a node's configuration file; `settings` are its last lines and define the flows.
+    package func configure(
+        _ node: ClusterFile.Node,
+        of nodes: [ClusterFile.Node],
+        cluster: String,
+        writer: String,
+        settings: String
+    ) throws(CommandFailure) {
+        let peers = nodes.map { peer in
+            "    { node: \(peer.node), region: \"\(peer.region)\", peer: \"\(peer.peer)\", "
+                + "http: \"\(peer.host)\" },"
+        }
+        let keyPair = #"certificate: "node-\#(node.node).pem", key: "node-\#(node.node).key""#
+        let https = node.origin?.isSecure == true ? "\n  tls: { \(keyPair) }," : ""
+        let text = """
+            // Node \(node.node) of a cluster on one machine, written by \(writer).
+            {
+              cluster: "\(cluster)",
+              node: \(node.node),
+              region: "\(node.region)",
+              data: "\(node.data)", // relative to this file
+              secrets: "secrets.json5",
+
+              http: "\(node.host)",\(https)
+              public: "\(node.public)", // what platforms call and sign
+              peer: "\(node.peer)",
+              peer_tls: { mode: "require", ca: "ca.pem", \(keyPair) },
+              peers: [
+            \(peers.joined(separator: "\n"))
+              ],
+
+              allowed_targets: ["https://bank.example/"],
+            \(settings)
+            }
+
+            """
+        try write(text, to: configuration(of: node.node), mode: 0o644)
+    }
+}
+
+package func loopback(_ port: Int) -> HostPort { HostPort(host: "127.0.0.1", port: UInt16(port)) }

@@ -1,0 +1,173 @@
+import Client
+
+/// What the scripts in `cluster/` are made of; they keep files and processes apart from shell.
+package enum LocalCommands {
+    package static let all = [
+        LocalUpCommand.command, initialize, prepare, nodes, process, setProcess, waitFor, token,
+        welcome,
+    ]
+
+    private static let directory = Command.Option(
+        name: "--dir",
+        value: "DIR",
+        help: "the cluster's directory (default .verdict)"
+    )
+    private static let node = Command.Option(name: "--node", value: "N", help: "the node number")
+
+    /// The options that `LocalCluster.createIfMissing` reads.
+    static let creationOptions: [Command.Option] = [
+        directory,
+        .init(name: "--nodes", value: "N", help: "number of nodes, 1…9 (default 3)"),
+        .init(
+            name: "--base-port",
+            value: "P",
+            help: "HTTP on P+1…, peers on P+1001… (default 8100)"
+        ),
+        .init(name: "--tls", help: "serve HTTPS, with certificates from DIR/ca.pem"),
+    ]
+
+    private static let initialize = Command(
+        name: "local init",
+        summary: "write the files of a cluster on this machine",
+        details: """
+            Writes cluster.json, secrets.json5, a CA, and a configuration and a certificate for each node. An
+            existing cluster is left unchanged. Exits 2 if it differs from the one requested.
+            """,
+        options: creationOptions
+    ) { arguments throws(CommandFailure) in
+        try LocalCluster(arguments).createIfMissing(arguments)
+        return .done
+    }
+
+    private static let prepare = Command(
+        name: "local prepare",
+        summary: "write the files of one more node and print its number",
+        details: "If an earlier node has not finished joining, prints that node's number instead.",
+        options: [directory, .init(name: "--region", value: "NAME", help: "the node's region")],
+        isForScripts: true
+    ) { arguments throws(CommandFailure) in
+        Terminal.print("\(try LocalCluster(arguments).prepareNode(region: arguments.region()))")
+        return .done
+    }
+
+    private static let nodes = Command(
+        name: "local nodes",
+        summary: "list the nodes of a cluster on this machine",
+        details:
+            "Prints one line per node: number, region, HTTP origin, peer address, process ID or -.",
+        options: [directory, .init(name: "--all", help: "include a node that has not joined yet")],
+        isForScripts: true
+    ) { arguments throws(CommandFailure) in
+        let cluster = try LocalCluster(arguments)
+        let file = try cluster.load()
+        for node in arguments.has("--all") ? file.allNodes : file.nodes {
+            let pid = cluster.process(of: node).map { "\($0)" } ?? "-"
+            Terminal.print("\(node.node) \(node.region) \(node.http) \(node.peer) \(pid)")
+        }
+        return .done
+    }
+
+    private static let process = Command(
+        name: "local pid",
+        summary: "print a node's process ID",
+        details: """
+            Prints nothing and exits 1 if the node is not running. The process's command line is checked,
+            because another program may have reused the process ID.
+            """,
+        options: [directory, node],
+        isForScripts: true
+    ) { arguments throws(CommandFailure) in
+        let cluster = try LocalCluster(arguments)
+        let member = try cluster.load().node(try number(arguments))
+        guard let pid = cluster.process(of: member) else { return .no }
+        Terminal.print("\(pid)")
+        return .done
+    }
+
+    private static let setProcess = Command(
+        name: "local set-pid",
+        summary: "record a node's process ID in cluster.json",
+        options: [
+            directory, node,
+            .init(
+                name: "--pid",
+                value: "PID",
+                help: "the process ID; 0 if the node is not running"
+            ),
+        ],
+        isForScripts: true
+    ) { arguments throws(CommandFailure) in
+        let cluster = try LocalCluster(arguments)
+        let number = try number(arguments)
+        let pid = try arguments.required("--pid", 0...Int(Int32.max))
+        try cluster.update(node: number) { $0.pid = pid == 0 ? nil : Int32(pid) }
+        return .done
+    }
+
+    private static let waitFor = Command(
+        name: "local wait",
+        summary: "wait until the nodes of a cluster on this machine can commit",
+        details: """
+            Polls each node until it responds with 200. Exits 1 on timeout, or as soon as a node's process
+            exits or the cluster excludes a node.
+            """,
+        options: [
+            directory,
+            .init(name: "--node", value: "N", help: "only this node"),
+            .init(name: "--alive", help: "wait for /livez instead of /readyz"),
+            .init(name: "--timeout", value: "SECONDS", help: "timeout (default 30)"),
+        ],
+        isForScripts: true
+    ) { arguments throws(CommandFailure) in
+        let cluster = try LocalCluster(arguments)
+        let file = try cluster.load()
+        var members = file.nodes
+        if let number = try arguments.integer("--node", 1...65_535) {
+            members = [try file.node(number)]
+        }
+        try cluster.wait(
+            for: members,
+            of: file,
+            probe: arguments.has("--alive") ? .liveness() : .readiness(),
+            seconds: try arguments.integer("--timeout", 1...3600) ?? 30
+        )
+        return .done
+    }
+
+    private static let token = Command(
+        name: "local token",
+        operands: ["ROLE"],
+        summary: "print the token of a role: ingest, read or operate",
+        options: [directory]
+    ) { arguments throws(CommandFailure) in
+        let tokens = try LocalCluster(arguments).load().tokens
+        switch arguments.operands[0] {
+        case "ingest": Terminal.print(try tokens.ingest)
+        case "read": Terminal.print(try tokens.read)
+        case "operate": Terminal.print(try tokens.operate)
+        default: throw arguments.failure("ROLE must be ingest, read or operate")
+        }
+        return .done
+    }
+
+    private static let welcome = Command(
+        name: "local welcome",
+        summary: "print the addresses of a cluster on this machine and a first request",
+        options: [
+            directory,
+            .init(
+                name: "--command",
+                value: "PATH",
+                help: "the path of verdict to show in the examples"
+            ),
+        ],
+        isForScripts: true
+    ) { arguments throws(CommandFailure) in
+        try LocalCluster(arguments).printWelcome(command: arguments.value("--command") ?? "verdict")
+        return .done
+    }
+
+    private static func number(_ arguments: Arguments) throws(CommandFailure) -> Int {
+        try arguments.required("--node", 1...65_535)
+    }
+}

@@ -1,0 +1,123 @@
+package import Client
+import Configuration
+
+/// A command's options and operands, checked against what it declares.
+package struct Arguments: Sendable {
+    package let command: String
+    package private(set) var operands: [String] = []
+    private var values: [String: [String]] = [:]
+    package private(set) var wantsHelp = false
+
+    /// Reads `--name value`, `--name=value`, switches and operands; `--` ends the options.
+    package init(_ words: ArraySlice<String>, for command: Command) throws(CommandFailure) {
+        self.command = command.name
+        var rest = words
+        var optionsEnded = false
+        while let word = rest.popFirst() {
+            if optionsEnded || !word.hasPrefix("-") || word == "-" {
+                operands.append(word)
+            } else if word == "--" {
+                optionsEnded = true
+            } else if word == "--help" || word == "-h" {
+                wantsHelp = true
+            } else {
+                try take(word, from: &rest, for: command)
+            }
+        }
+        if wantsHelp { return }
+        guard operands.count <= command.operands.count else {
+            throw failure("unexpected operand \"\(operands[command.operands.count])\"")
+        }
+        guard operands.count == command.operands.count else {
+            throw failure("\(command.operands[operands.count]) is missing")
+        }
+    }
+
+    private mutating func take(
+        _ word: String,
+        from rest: inout ArraySlice<String>,
+        for command: Command
+    ) throws(CommandFailure) {
+        let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+        let name = String(parts[0])
+        guard let option = command.options.first(where: { $0.name == name }) else {
+            throw failure("unknown option \(name)")
+        }
+        let value: String
+        if option.value == nil {
+            guard parts.count == 1 else { throw failure("\(name) takes no value") }
+            value = ""
+        } else if parts.count == 2 {
+            value = String(parts[1])
+        } else {
+            guard let next = rest.popFirst() else { throw failure("\(name) needs a value") }
+            value = next
+        }
+        guard values[name] == nil || option.isRepeatable else {
+            throw failure("\(name) is given twice")
+        }
+        let places = ["DIR", "DIR2", "FILE", "PATH", "URL", "ORIGIN"]
+        if places.contains(option.value ?? ""), Placeholder.isIn(value) {
+            throw failure("\(name) looks like an unexpanded placeholder; write the value itself")
+        }
+        values[name, default: []].append(value)
+    }
+
+    package func failure(_ problem: String) -> CommandFailure {
+        CommandFailure(.usage, "\(problem)\nTry: verdict \(command) --help")
+    }
+
+    func without(_ name: String) -> Arguments {
+        var rest = self
+        rest.values[name] = nil
+        return rest
+    }
+
+    package func has(_ name: String) -> Bool { values[name] != nil }
+    package func value(_ name: String) -> String? { values[name]?.first }
+    package func all(_ name: String) -> [String] { values[name] ?? [] }
+
+    package func required(_ name: String) throws(CommandFailure) -> String {
+        guard let value = value(name) else { throw failure("\(name) is missing") }
+        return value
+    }
+    func required(_ name: String, _ range: ClosedRange<Int>) throws(CommandFailure) -> Int {
+        guard let number = try integer(name, range) else { throw failure("\(name) is missing") }
+        return number
+    }
+    /// The option's value as an absolute path.
+    package func path(_ name: String) throws(CommandFailure) -> String? {
+        guard let given = value(name) else { return nil }
+        guard !given.isEmpty else { throw failure("\(name) must be a path") }
+        return given.hasPrefix("/") ? given : "\(currentDirectory())/\(given)"
+    }
+    /// The option's value as a comma-separated list of an enum's cases.
+    package func cases<Case: CaseIterable & RawRepresentable<String>>(_ name: String) throws(CommandFailure)
+        -> [Case]?
+    {
+        try value(name)?.split(separator: ",").map { word throws(CommandFailure) in
+            if let found = Case(rawValue: String(word)) { return found }
+            let all = Case.allCases.map(\.rawValue).joined(separator: ", ")
+            throw failure("\(name): \"\(word)\" is not one of \(all)")
+        }
+    }
+    /// The values of a repeatable option of the form `NAME=VALUE`; `nil` if there are none.
+    func pairs(_ name: String, form: String) throws(CommandFailure) -> [String: String]? {
+        var pairs: [String: String] = [:]
+        for text in all(name) {
+            let parts = text.split(separator: "=", maxSplits: 1)
+            guard parts.count == 2 else { throw failure("\(name) must be \(form), is \"\(text)\"") }
+            pairs[String(parts[0])] = String(parts[1])
+        }
+        return pairs.isEmpty ? nil : pairs
+    }
+    package func integer(_ name: String, _ range: ClosedRange<Int>) throws(CommandFailure) -> Int? {
+        guard let text = value(name) else { return nil }
+        guard let number = Int(text), range.contains(number) else {
+            throw failure(
+                "\(name) must be \(range.lowerBound)…\(range.upperBound), is \"\(text)\""
+            )
+        }
+        return number
+    }
+}

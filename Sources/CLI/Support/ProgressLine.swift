@@ -1,0 +1,28 @@
+import Glibc
+
+/// The line that says how a run is going: one that changes on a terminal, one in a while elsewhere.
+package final class ProgressLine {
+    private let isTerminal = isatty(STDERR_FILENO) == 1
+    private var told = 0
+
+package init() {}
+
+    package func tell(_ text: String) {
+        told += 1
+        if isTerminal {
+            write("\r\u{1b}[K" + text)
+        } else if told % 5 == 1 {
+            write(text + "\n")
+        }
+    }
+
+    package func say(_ text: String) { write((isTerminal ? "\r\u{1b}[K" : "") + text + "\n") }
+
+    private func write(_ text: String) {
+        let bytes = Array(text.utf8)
+        unsafe bytes.withUnsafeBytes { buffer in
+            // Nobody is left to be told if it fails.
+            unsafe _ = Glibc.write(STDERR_FILENO, buffer.baseAddress, buffer.count)
+        }
+    }
+}

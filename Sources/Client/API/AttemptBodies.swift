@@ -1,0 +1,111 @@
+/// The body that opens an attempt.
+package struct OpenRequest: Encodable, Sendable {
+    package struct Challenge: Encodable, Sendable {
+        package var digits: String?
+        package var generate: Bool?
+        package var max_tries: Int?
+
+package init(digits: String? = nil, generate: Bool? = nil, max_tries: Int? = nil) {
+(self.digits, self.generate, self.max_tries) = (digits, generate, max_tries)
+}
+    }
+    package var flow: String?
+    package var subject: String?
+    package var expires_in: Int?
+    package var challenge: Challenge?
+    package var targets: [String: String]?
+    package var call: String?
+    package var language: String?
+    package var variables: [String: String]?
+
+package init(flow: String?, subject: String? = nil, expires_in: Int? = nil, challenge: Challenge? = nil, targets: [String: String]? = nil, call: String? = nil, language: String? = nil, variables: [String: String]? = nil) {
+(self.flow, self.subject, self.expires_in, self.challenge) = (flow, subject, expires_in, challenge)
+(self.targets, self.call, self.language, self.variables) = (targets, call, language, variables)
+}
+}
+
+/// An attempt as the API shows it.
+package struct Attempt: Decodable, Sendable {
+    package struct Outcome: Decodable, Sendable {
+        var state: String
+        package var index: UInt64
+        package var decided_at: String
+        package var channel: String?
+        package var call: String?
+        package var region: String?
+        package var verified_call: String?
+        package var reason: String?
+    }
+    package struct Counts: Decodable, Sendable {
+        package var callbacks: UInt64
+        package var repeated: UInt64
+        package var mismatched: UInt64
+        package var late: UInt64
+        package var contradicted: UInt64
+        package var stale: UInt64
+    }
+    package struct Challenge: Decodable, Sendable {
+        package var digits: String
+    }
+    package var attempt: String
+    package var flow: String?
+    package var subject: String?
+    package var state: String
+    package var terminal: Bool?
+    package var opened_at: String?
+    package var expires_at: String?
+    package var tries_left: Int?
+    package var challenge: Challenge?
+    package var url_token: String?
+    package var language: String?
+    package var variables: [String: String]?
+    package var outcome: Outcome?
+    package var fraud_reported_at: String?
+    package var counts: Counts?
+}
+
+/// A timeline as the API shows it.
+package struct Timeline: Decodable, Sendable {
+    package struct Entry: Decodable, Sendable {
+        package var index: UInt64
+        package var at: String
+        package var received_at: String?
+        package var region: String?
+        package var node: Int?
+        package var client: String?
+        package var provider: String?
+        package var call: String?
+        package var key: String?
+        package var event: String?
+        package var disposition: String?
+        package var state_before: String?
+        package var state_after: String?
+        package var repeats: UInt64?
+        package var code: String?
+        package var answered_by: String?
+        package var turned_away: Bool?
+        package var received_in_time: Bool?
+    }
+    var attempt: String
+    package var entries: [Entry]
+}
+
+/// The result of a search.
+package struct AttemptPage: Decodable {
+    package var attempts: [Attempt]
+    package var next: String?
+}
+
+/// A subject's failures and locks.
+package struct SubjectState: Decodable {
+    package struct Lock: Decodable {
+        package var reason: String
+        package var flow: String?
+        package var until: String?
+    }
+    package var subject: String
+    package var failures: UInt32
+    package var locked: Bool
+    package var locked_until: String?
+    package var locks: [Lock]?
+}

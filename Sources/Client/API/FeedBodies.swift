@@ -1,0 +1,36 @@
+/// A page of the feed or of the alerts.
+package struct FeedPage: Decodable {
+    /// An alert has `type` and `at`; an outcome has the other optional members.
+    package struct Item: Decodable {
+        package var sequence: UInt64
+        package var attempt, flow: String
+        package var type, state, reason, decided_at, leaf, at: String?
+        package var index: UInt64?
+    }
+    package var origin: String
+    package var items: [Item]
+}
+
+/// The hashes, in Base64, that show one checkpoint to extend another.
+package struct ConsistencyProof: Decodable { package var proof: [String] }
+
+/// The delivery of each configured webhook.
+package struct WebhookList: Decodable {
+    package struct Webhook: Decodable {
+        package var name: String
+        package var destination: String
+        /// Release 0.2.0 does not send it.
+        package var stream: String?
+        package var registered: Bool
+        package var paused: Bool
+        package var paused_until: String?
+        package var cursor: UInt64
+        package var lag: UInt64
+        package var retries: Int
+        package var dead_letter_sequences: [UInt64]
+        package var skipped: UInt64
+        package var last_error: String?
+        package var last_error_at: String?
+    }
+    package var webhooks: [Webhook]
+}

@@ -1,0 +1,76 @@
+package import HTTP
+
+/// Asks one node of a cluster until it fails, and then the next.
+package final class ClusterClient {
+    package let file: ClusterFile
+    /// The nodes in the order in which they are asked.
+    package let nodes: [ClusterFile.Node]
+    package let timeout: Duration
+    private var position = 0
+
+    package init(file: ClusterFile, nodes: [ClusterFile.Node], timeout: Duration) {
+        (self.file, self.nodes, self.timeout) = (file, nodes, timeout)
+    }
+
+    package func moveToNextNode() { position += 1 }
+
+    /// Returns the first response that is no server error.
+    ///
+    /// Only for requests that may be carried out twice: a node that gave no answer may have done it.
+    package func send<Body>(_ endpoint: Endpoint<Body>) throws(CommandFailure) -> Reply<Body> {
+        var failures: [String] = []
+        for _ in nodes {
+            let node = nodes[position % nodes.count]
+            do throws(CommandFailure) {
+                let reply = try send(endpoint, to: node)
+                if reply.status < 500 { return reply }
+                failures.append("node \(node.node): \(reply.response.problemText)")
+            } catch {
+                guard error.status == .unreachable else { throw error }
+                failures.append(error.message)
+            }
+            moveToNextNode()
+        }
+        throw CommandFailure(.unreachable, failures.joined(separator: "\n         "))
+    }
+
+    /// Asks one node, and returns its response even if that is a server error.
+    package func send<Body>(_ endpoint: Endpoint<Body>, to node: ClusterFile.Node) throws(CommandFailure)
+        -> Reply<Body>
+    {
+        let request = try endpoint.request(file.tokens)
+        do {
+            return Reply(
+                try file.exchange(
+                    request,
+                    with: node,
+                    within: timeout + .seconds(endpoint.waitSeconds)
+                )
+            )
+        } catch {
+            throw CommandFailure(.unreachable, "node \(node.node) at \(node.http): \(error)")
+        }
+    }
+}
+
+extension ClusterFile {
+    /// Asks one node; unlike those of a `ClusterClient`, the failure does not name it.
+    package func send<Body>(_ endpoint: Endpoint<Body>, to node: Node, within timeout: Duration)
+        throws(HTTPClient.Failure) -> Reply<Body>
+    {
+        let request: Request
+        do { request = try endpoint.request(tokens) } catch {
+            throw HTTPClient.Failure(description: error.message)
+        }
+        return Reply(try exchange(request, with: node, within: timeout))
+    }
+
+    package func exchange(_ request: Request, with node: Node, within timeout: Duration) throws(HTTPClient
+        .Failure) -> Response
+    {
+        guard let origin = node.origin else {
+            throw HTTPClient.Failure(description: "http is not an origin")
+        }
+        return try HTTPClient.send(request, to: origin, trust: trust, within: timeout)
+    }
+}

@@ -1,0 +1,221 @@
+package import Configuration
+import FoundationEssentials
+import HTTP
+import Reactor
+package import TLS
+
+/// A `cluster.json`: where the nodes of a cluster are, and what its callers need to be let in.
+package struct ClusterFile: Codable, Sendable {
+    package struct Node: Codable, Sendable {
+        package var node: Int
+        package var region: String
+        package var http: String
+        /// The origin that platforms sign for this node.
+        package var `public`: String
+        package var peer: String
+        /// The process, while it runs.
+        package var pid: Int32?
+        /// The data directory, relative to the file's own.
+        package var data: String
+
+        package init(
+            node: Int,
+            region: String,
+            http: String,
+            public: String,
+            peer: String,
+            pid: Int32?,
+            data: String
+        ) {
+            self.node = node
+            self.region = region
+            self.http = http
+            self.public = `public`
+            self.peer = peer
+            self.pid = pid
+            self.data = data
+        }
+    }
+    enum Role: String, Sendable { case ingest, read, operate }
+    /// Each is optional, so that a person holds only the tokens that they need.
+    package struct Tokens: Codable, Sendable {
+        private var byRole: [String: String]
+
+        package init(_ byRole: [String: String]) { self.byRole = byRole }
+        package init(from decoder: any Decoder) throws { byRole = try [String: String](from: decoder) }
+        package func encode(to encoder: any Encoder) throws { try byRole.encode(to: encoder) }
+
+        package var ingest: String { get throws(CommandFailure) { try token(.ingest) } }
+        package var read: String { get throws(CommandFailure) { try token(.read) } }
+        package var operate: String { get throws(CommandFailure) { try token(.operate) } }
+
+        func token(_ role: Role) throws(CommandFailure) -> String {
+            guard let token = byRole[role.rawValue] else {
+                throw CommandFailure(
+                    .usage,
+                    "this command needs tokens.\(role) in the cluster file"
+                )
+            }
+            guard token.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
+                throw CommandFailure(
+                    .usage,
+                    "tokens.\(role) in the cluster file has a space, a line break or a non-ASCII character"
+                )
+            }
+            return token
+        }
+    }
+    package var nodes: [Node]
+    /// A local node that `cluster/add` has not finished adding; clients ignore it.
+    package var joining: Node?
+    package var tokens: Tokens
+    package var providers: PlatformCredentials?
+    /// The authority of the nodes' HTTPS certificates, relative to the file's own directory; else the system's are used.
+    package var ca: String?
+    /// Made from `ca` by `load`.
+    package var trust: TLSContext?
+
+package init(nodes: [Node], tokens: Tokens, providers: PlatformCredentials? = nil, ca: String?) {
+(self.nodes, self.tokens, self.providers, self.ca) = (nodes, tokens, providers, ca)
+}
+
+    private enum CodingKeys: CodingKey { case nodes, joining, tokens, providers, ca }
+
+    package static let defaultPath = ".verdict/cluster.json"
+
+    package static func access(_ path: String) -> Bool { FileManager.default.fileExists(atPath: path) }
+
+    package static func load(_ path: String) throws(CommandFailure) -> ClusterFile {
+        let source: ConfigurationFile
+        do throws(ConfigurationError) {
+            source = try ConfigurationFile(reading: path)
+        } catch {
+            throw CommandFailure(.usage, "\(error)")
+        }
+        var file: ClusterFile
+        do {
+            file = try JSONDecoder().decode(ClusterFile.self, from: Data(source.bytes))
+        } catch {
+            throw CommandFailure(.usage, "\(path): is not a cluster file: \(fault(error))")
+        }
+        guard !file.nodes.isEmpty else { throw CommandFailure(.usage, "\(path): has no nodes") }
+        for node in file.nodes where WebOrigin(node.http) == nil {
+            throw CommandFailure(.usage, "\(path): node \(node.node): http is not an origin")
+        }
+        if file.nodes.contains(where: { $0.origin?.isSecure == true }) {
+            do {
+                let authorities = try file.ca.map { try PEMFiles.certificates(source.resolve($0)) }
+                file.trust = try .client(trusting: authorities)
+            } catch {
+                throw CommandFailure(.usage, "\(path): ca: \(error)")
+            }
+        }
+        return file
+    }
+
+    /// What a decoder found wrong, with its place, such as `nodes[0].http is missing`.
+    private static func fault(_ error: any Error) -> String {
+        guard let error = error as? DecodingError else { return "\(error)" }
+        switch error {
+        case .keyNotFound(let key, let context):
+            return place(context.codingPath + [key]) + " is missing"
+        case .valueNotFound(_, let context): return place(context.codingPath) + " is null"
+        case .typeMismatch(let type, let context):
+            let wanted =
+                switch type {
+                case is String.Type: "a string"
+                case is Int.Type, is Int32.Type: "a number"
+                default: "the expected object or list"
+                }
+            return place(context.codingPath) + " is not \(wanted)"
+        case .dataCorrupted(let context) where context.codingPath.isEmpty: return "it is not JSON"
+        case .dataCorrupted(let context): return place(context.codingPath) + " is not valid"
+        @unknown default: return "\(error)"
+        }
+    }
+
+    private static func place(_ path: [any CodingKey]) -> String {
+        let text = path.reduce(into: "") { text, key in
+            if let index = key.intValue {
+                text += "[\(index)]"
+            } else {
+                text += text.isEmpty ? key.stringValue : ".\(key.stringValue)"
+            }
+        }
+        return text.isEmpty ? "it" : text
+    }
+
+    /// The members, and the joining node if it is not among them yet.
+    package var allNodes: [Node] {
+        guard let joining, !nodes.contains(where: { $0.node == joining.node }) else { return nodes }
+        return nodes + [joining]
+    }
+
+    package func node(_ number: Int) throws(CommandFailure) -> Node {
+        guard let node = allNodes.first(where: { $0.node == number }) else {
+            let all = nodes.map { "\($0.node)" }.joined(separator: ", ")
+            throw CommandFailure(.usage, "there is no node \(number); the nodes are \(all)")
+        }
+        return node
+    }
+
+    package func twilioSecret() throws(CommandFailure) -> String {
+        if let secret = providers?.twilio?.secret { return secret }
+        throw CommandFailure(.usage, "the cluster file has no Twilio secret to sign with")
+    }
+
+    /// The file's text, as `load` reads it; a stopped node has `"pid": null`.
+    package func text() throws(CommandFailure) -> String {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
+        do {
+            var text = String(decoding: try encoder.encode(self), as: UTF8.self) + "\n"
+            // Scripts from the first release find Twilio's secret as the only line with `"secret" : `.
+            let others = [
+                providers?.signalwire?.secret, providers?.plivo?.secret, providers?.jambonz?.secret,
+                providers?.vonage?.secret,
+            ]
+            for case let secret? in others {
+                text = text.replacing(
+                    "\"secret\" : \"\(secret)\"",
+                    with: "\"secret\": \"\(secret)\""
+                )
+            }
+            return text
+        } catch {
+            throw CommandFailure(.no, "cannot write the cluster file: \(error)")
+        }
+    }
+}
+
+extension ClusterFile.Node {
+    package var origin: WebOrigin? { WebOrigin(http) }
+    /// The host and port of `http`.
+    package var host: String { origin.map { $0.address.description } ?? "" }
+
+    /// Only the number and the origin are required.
+    package init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        node = try container.decode(Int.self, forKey: .node)
+        http = try container.decode(String.self, forKey: .http)
+        region = try container.decodeIfPresent(String.self, forKey: .region) ?? ""
+        `public` = try container.decodeIfPresent(String.self, forKey: .public) ?? http
+        peer = try container.decodeIfPresent(String.self, forKey: .peer) ?? ""
+        pid = try container.decodeIfPresent(Int32.self, forKey: .pid)
+        data = try container.decodeIfPresent(String.self, forKey: .data) ?? ""
+    }
+
+    private enum CodingKeys: CodingKey { case node, region, http, `public`, peer, pid, data }
+
+    // Written out so that a stopped node's `pid` is there as null rather than absent.
+    package func encode(to encoder: any Encoder) throws {
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        try container.encode(node, forKey: .node)
+        try container.encode(region, forKey: .region)
+        try container.encode(http, forKey: .http)
+        try container.encode(`public`, forKey: .public)
+        try container.encode(peer, forKey: .peer)
+        try container.encode(pid, forKey: .pid)
+        try container.encode(data, forKey: .data)
+    }
+}

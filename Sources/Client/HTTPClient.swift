@@ -1,0 +1,75 @@
+package import Configuration
+package import HTTP
+package import Reactor
+package import TLS
+
+/// One HTTP/1.1 exchange at a time, each on a connection of its own; for commands, not for load.
+package enum HTTPClient {
+    /// Why there is no reply.
+    package struct Failure: Error, CustomStringConvertible {
+        package var description: String
+    }
+
+    /// More than any reply to a command has.
+    static let maxReplyBytes = 64 * 1024 * 1024
+
+    /// Sends one request; `trust` verifies an `https` origin, and nil trusts the system's authorities.
+    package static func send(
+        _ request: Request,
+        to origin: WebOrigin,
+        trust: TLSContext?,
+        within timeout: Duration
+    ) throws(Failure) -> Response {
+        var request = request
+        request.keepsAlive = false
+        do {
+            let tls = origin.isSecure ? try trust ?? .client(trusting: nil) : nil
+            let connection = try BlockingConnection(to: origin.address, tls: tls, timeout: timeout)
+            connection.send(request.bytes(host: authority(of: origin)))
+            return try response(on: connection, isHead: request.method == .head)
+        } catch {
+            throw Failure(description: "\(error)")
+        }
+    }
+
+    private static func response(on connection: BlockingConnection, isHead: Bool) throws -> Response
+    {
+        var parser = ResponseParser(limits: limits)
+        while true {
+            let chunk = try connection.receive()
+            if !chunk.isEmpty { parser.feed(chunk) }
+            switch chunk.isEmpty ? parser.finish() : parser.next(headOnly: isHead) {
+            case .response(let reply, _): return reply
+            case .failed(let error): throw Failure(description: error.reason)
+            case .needsMore where chunk.isEmpty:
+                throw Failure(
+                    description:
+                        "the connection closed without an answer; an HTTPS port does that to http://"
+                )
+            case .needsMore: continue
+            }
+        }
+    }
+
+    private static var limits: MessageLimits {
+        var limits = MessageLimits()
+        limits.bodyBytes = maxReplyBytes
+        return limits
+    }
+
+    package static func authority(of origin: WebOrigin) -> String {
+        String(origin.description.trimmingPrefix(origin.isSecure ? "https://" : "http://"))
+    }
+}
+
+extension WebOrigin {
+    package var address: HostPort { HostPort(host: host, port: port ?? (isSecure ? 443 : 80)) }
+}
+
+extension Request {
+    package func bytes(host: String) -> [UInt8] {
+        var bytes: [UInt8] = []
+        RequestSerializer.append(self, host: host, into: &bytes)
+        return bytes
+    }
+}

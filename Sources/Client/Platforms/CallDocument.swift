@@ -1,0 +1,122 @@
+/// A response of Verdict, in terms that all platforms share.
+package struct CallDocument: Sendable {
+    package struct Speech: Hashable, Sendable {
+        package var text: String
+        /// A BCP 47 tag.
+        package var language: String?
+    }
+
+    package struct Gather: Hashable, Sendable {
+        package var prompts: [Speech]
+        /// The entry ends after this many keys.
+        package var maxDigits: Int
+        /// Whether `#` ends the entry and is left out of it.
+        var endsAtHash: Bool
+        package var action: CallLink
+        /// The platform requests `action` after silence too; otherwise the next step runs.
+        package var postsSilence = false
+
+        /// What the platform collects of the keys that the caller presses.
+        package func entry(of keys: String) -> String {
+            String(keys.prefix { !endsAtHash || $0 != "#" }.prefix(maxDigits))
+        }
+    }
+
+    package enum Step: Hashable, Sendable {
+        case say(Speech)
+        case pause(seconds: Int)
+        case gather(Gather)
+        /// To Verdict's next step, or to the target of the outcome.
+        case redirect(CallLink)
+        case hangup
+        /// A VoiceXML subdialog returns to its calling page; `url` is the outcome's target, or empty.
+        case `return`(state: String, url: String)
+    }
+
+    /// The call is hung up after the last one.
+    package var steps: [Step]
+    /// Where a platform without status callbacks reports a hang-up during this document.
+    package var hangupLink: CallLink?
+}
+
+/// Why a platform could not run a document.
+package struct DocumentError: Error, CustomStringConvertible {
+    package var description: String
+
+    init(_ description: String) { self.description = description }
+}
+
+/// A URL, with the credentials that the document gives for it.
+package struct CallLink: Hashable, Sendable {
+    package var url: CallURL
+    /// `user:password`.
+    package var credentials: String?
+
+    package init(_ url: CallURL, credentials: String? = nil) {
+        self.url = url
+        self.credentials = credentials
+    }
+}
+
+/// An absolute URL without its fragment, which platforms neither send nor sign.
+package struct CallURL: Hashable, Sendable {
+    /// Such as `https://voice.example.com`.
+    package var origin: String
+    /// The path and the query.
+    package var target: String
+
+package init(origin: String, target: String) {
+(self.origin, self.target) = (origin, target)
+}
+
+    package var text: String { origin + target }
+    package var path: Substring { target.prefix { $0 != "?" } }
+    var query: Substring? { target.contains("?") ? target.dropFirst(path.count + 1) : nil }
+
+    /// Resolves a document's reference as RFC 3986 section 5 does.
+    func resolve(_ reference: String?) throws(DocumentError) -> CallURL {
+        guard let reference, reference.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
+            throw DocumentError("a URL is missing or is not visible ASCII")
+        }
+        let text = reference.prefix { $0 != "#" }
+        let start = text.prefix { $0 != "/" && $0 != "?" }
+        if start.contains(":") {
+            let rest = text.dropFirst(start.count)
+            let authority =
+                rest.hasPrefix("//")
+                ? 2 + rest.dropFirst(2).prefix { $0 != "/" && $0 != "?" }.count : 0
+            return CallURL(
+                origin: String(text.prefix(start.count + authority)),
+                target: String(rest.dropFirst(authority))
+            )
+        }
+        if text.hasPrefix("//") { return try resolve("\(origin.prefix { $0 != "/" })\(text)") }
+        let own = text.prefix { $0 != "?" }
+        guard !own.isEmpty else {
+            return text.isEmpty ? self : CallURL(origin: origin, target: "\(path)\(text)")
+        }
+        let given = own.split(separator: "/", omittingEmptySubsequences: false)
+        let base = path.split(separator: "/", omittingEmptySubsequences: false)
+        var segments = own.hasPrefix("/") ? [] : Array(base.dropLast())
+        for segment in given where segment != "." {
+            if segment != ".." {
+                segments.append(segment)
+            } else if segments.count > 1 {
+                segments.removeLast()
+            }
+        }
+        if given.last == "." || given.last == ".." { segments.append("") }
+        return CallURL(
+            origin: origin,
+            target: segments.joined(separator: "/") + String(text.dropFirst(own.count))
+        )
+    }
+
+    /// For platforms that take no relative URLs.
+    func absolute(_ reference: String?) throws(DocumentError) -> CallURL {
+        guard reference?.prefix(while: { $0 != "/" && $0 != "?" }).contains(":") == true else {
+            throw DocumentError("a URL is missing or is not absolute")
+        }
+        return try resolve(reference)
+    }
+}

@@ -1,0 +1,102 @@
+import Digest
+import HTTP
+import Providers
+
+/// Twilio, and SignalWire and Telnyx, which use its forms and its XML.
+package struct TwiMLClient: PlatformClient {
+    private enum Signer: Sendable {
+        case hmac(HMACKey, header: String)
+        case ed25519(Ed25519.PrivateKey)
+    }
+
+    package let name: String
+    private let signer: Signer
+
+    package var needsURLToken: Bool { name == TelnyxProvider.name }
+    package var hasFallbackURL: Bool { name != TelnyxProvider.name }
+
+    package init(twilio secret: String) {
+        name = TwilioProvider.name
+        signer = .hmac(
+            HMACKey(algorithm: .sha1, key: Array(secret.utf8)),
+            header: "X-Twilio-Signature"
+        )
+    }
+
+    init(signalWire secret: String) {
+        name = SignalWireProvider.name
+        signer = .hmac(
+            HMACKey(algorithm: .sha1, key: Array(secret.utf8)),
+            header: "X-SignalWire-Signature"
+        )
+    }
+
+    init(telnyx key: Ed25519.PrivateKey) {
+        name = TelnyxProvider.name
+        signer = .ed25519(key)
+    }
+
+    package func request(for event: CallEvent, to link: CallLink, now: UInt64) -> PlatformRequest? {
+        let form = form(of: event)
+        let request = PlatformRequest(link.url, form: form)
+        switch signer {
+        case .hmac(let key, let header):
+            return request.adding(
+                header,
+                TwilioSignature.sign(url: link.url.text, form: form, key: key)
+            )
+        case .ed25519(let key):
+            let signature = key.sign(Array("\(now / 1000)|".utf8) + request.body)
+            return request.adding("Telnyx-Timestamp", "\(now / 1000)")
+                .adding("Telnyx-Signature-Ed25519", Base64.string(signature))
+        }
+    }
+
+    private func form(of event: CallEvent) -> [(String, String)] {
+        var form = [
+            ("AccountSid", "AC" + String(repeating: "0", count: 32)), ("CallSid", event.call),
+            ("CallStatus", event.twilioStatus), ("Direction", "outbound-api"),
+            ("From", CallEvent.from), ("To", CallEvent.to),
+        ]
+        if let digits = event.digits { form.append(("Digits", digits)) }
+        if let failed = event.failedURL {
+            form += [("ErrorCode", "11200"), ("ErrorUrl", failed.text)]
+        }
+        guard let status = event.status else { return form }
+        let time =
+            name == TelnyxProvider.name
+            ? RFC3339.string(milliseconds: event.time)
+            : "\(IMFFixdate.string(secondsSinceEpoch: event.time / 1000).dropLast(3))+0000"
+        form += [("CallbackSource", "call-progress-events"), ("Timestamp", time)]
+        if name != SignalWireProvider.name {
+            let number = [CallStatus.initiated, .ringing, .answered].firstIndex(of: status) ?? 3
+            form.append(("SequenceNumber", "\(number)"))
+        }
+        return form
+    }
+
+    package func document(_ body: [UInt8], from url: CallURL) throws(DocumentError) -> CallDocument {
+        func speech(_ say: XMLElement) -> CallDocument.Speech {
+            CallDocument.Speech(text: say.text, language: say["language"])
+        }
+        var steps: [CallDocument.Step] = []
+        for verb in try XMLElement.parse(body, root: "Response").children {
+            switch verb.name {
+            case "Say": steps.append(.say(speech(verb)))
+            case "Pause": steps.append(.pause(seconds: verb.number("length") ?? 1))
+            case "Redirect": steps.append(.redirect(CallLink(try url.resolve(verb.text))))
+            case "Hangup": steps.append(.hangup)
+            case "Gather":
+                let gather = CallDocument.Gather(
+                    prompts: verb.all("Say").map(speech),
+                    maxDigits: verb.number("numDigits") ?? .max,
+                    endsAtHash: (verb["finishOnKey"] ?? "#") == "#",
+                    action: CallLink(try url.resolve(verb["action"] ?? ""))
+                )
+                steps.append(.gather(gather))
+            default: throw verb.unsupported
+            }
+        }
+        return CallDocument(steps: steps)
+    }
+}

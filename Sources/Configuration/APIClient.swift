@@ -1,0 +1,49 @@
+internal import HTTP
+package import Providers
+package import Verification
+
+/// What a token allows.
+package enum Scope: String, Hashable, Sendable, CaseIterable {
+    case open, report, decide, read, operate
+
+    /// Those of `tokens.ingest`.
+    package static let ingest: Set<Scope> = [.open, .report, .decide]
+
+    /// The scope that may report an event.
+    package init(reporting event: EventKind) {
+        self = event == .outcome || event == .cancel ? .decide : .report
+    }
+}
+
+/// A named caller of the API: an entry of `clients`, or a role of `tokens`.
+package struct APIClient: Sendable {
+    /// Appears in timelines, logs and metrics.
+    package var name: String
+    package var tokens: [Secret]
+    package var scopes: Set<Scope>
+    /// `nil` if it may use every flow.
+    package var flows: Set<String>?
+    /// Its tokens are refused from this time on.
+    package var expiresAt: WallTime?
+    /// It comes from `tokens`.
+    package var isRole = false
+
+    /// How long before its expiry a client is warned of, in milliseconds: 14 days.
+    private static let expiryWarning: UInt64 = 14 * 86_400_000
+
+    /// Findings that do not keep a node from starting, as `FIELD: PROBLEM`.
+    package func warnings(flows configured: [String], at now: WallTime) -> [String] {
+        var warnings = (flows ?? []).subtracting(configured).sorted().map {
+            "clients.\(name).flows: \($0) is not a configured flow"
+        }
+        if let end = expiresAt?.milliseconds, end <= now.milliseconds + APIClient.expiryWarning {
+            let time = RFC3339.string(milliseconds: end)
+            warnings.append(
+                end <= now.milliseconds
+                    ? "clients.\(name).expires_at: expired at \(time); its requests get 401"
+                    : "clients.\(name).expires_at: expires soon, at \(time); renew the client"
+            )
+        }
+        return warnings
+    }
+}

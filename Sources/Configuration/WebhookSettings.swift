@@ -1,0 +1,156 @@
+import HTTP
+internal import Requests
+package import Verification
+
+/// One entry of `webhooks`; its secrets are in the secrets file.
+package struct WebhookSettings: Sendable {
+    private static let maxEndpoints = 16
+    private static let maxURLBytes = 2048
+    private static let maxRetries = 100
+    private static let maxDelaySeconds: Int64 = 7 * 86_400
+    private static let outcomes = AttemptState.allCases.filter(\.isTerminal)
+
+    package let name: String
+    /// The only part of the URL that may be shown.
+    package let origin: WebOrigin
+    /// Path and query, either of which may hold a token.
+    package let target: String
+    package let stream: FeedStream
+    package let states: Set<AttemptState>
+    /// Seconds before each retry.
+    package let retrySchedule: [UInt32]
+    /// The PEM file of the authorities to trust; nil for the system's.
+    package let authority: String?
+    /// The client certificate, for a receiver that asks for one.
+    package let keyPair: TLSSettings.KeyPair?
+    package let timeoutSeconds: Int
+    package let maxInFlight: Int
+
+    /// The PEM files that it names.
+    package var files: [String] {
+        [authority, keyPair?.certificate, keyPair?.key].compactMap { $0 }
+    }
+
+    /// The name under which the replicated state has its progress.
+    package var stateName: String { stream.webhookState(of: name) }
+
+    /// For the fingerprint: the settings that release 0.2.0 lacks, if they are set.
+    var newerSettings: [String] {
+        (keyPair == nil ? [] : ["certificate"])
+            + (maxInFlight == WebhookDispatcher.maxInFlight ? [] : ["max_in_flight \(maxInFlight)"])
+    }
+
+    /// Sorted by name.
+    static func read(_ section: FieldReader) -> [WebhookSettings] {
+        if section.names.count > maxEndpoints {
+            section.document.report(
+                section.path,
+                "must have at most \(maxEndpoints) endpoints, has \(section.names.count)"
+            )
+        }
+        return section.names.compactMap { name in
+            if name.utf8.count > 64 || !Token.isValid(name.utf8) || name.first == "." {
+                section.report(
+                    name,
+                    "must be named with 1–64 characters of A-Z a-z 0-9 . _ : -, not starting with a dot"
+                )
+            }
+            return WebhookSettings(name, reading: section.object(name))
+        }
+    }
+
+    /// - Returns: nil after a report.
+    private init?(_ name: String, reading fields: FieldReader) {
+        defer { fields.close() }
+        let url = Self.url(in: fields)
+        let given = fields.strings("states") { text in
+            Self.outcomes.contains { $0.name == text }
+                ? nil : "must be one of \(Self.outcomes.map(\.name).joined(separator: ", "))"
+        }.map(\.text)
+        if fields.count(of: "states") == 0 {
+            fields.report("states", "must name a state; leave it out to send all outcomes")
+        }
+        stream = fields.choice(
+            "stream",
+            ["outcomes": .outcomes, "alerts": .alerts],
+            default: FeedStream.outcomes
+        )
+        if stream == .alerts, fields.has("states") {
+            fields.report(
+                "states",
+                "selects outcomes, so it cannot be combined with the stream alerts"
+            )
+        }
+        let schedule = Self.schedule(in: fields)
+        let authority = fields.string("ca", default: "", problem: pathProblem)
+        let timeout = fields.integer("timeout_seconds", 1...300, default: 15)
+        let certificate = fields.string("certificate", default: "", problem: pathProblem)
+        let key = fields.string("key", default: "", problem: pathProblem)
+        for (given, needed) in [("certificate", "key"), ("key", "certificate")]
+        where fields.has(given) && !fields.has(needed) {
+            fields.report(needed, "is missing, but \(given) is set")
+        }
+        let most = WebhookDispatcher.maxInFlight
+        maxInFlight = fields.integer("max_in_flight", 1...most, default: most)
+        guard let url else { return nil }
+        for setting in ["ca", "certificate"] where fields.has(setting) && !url.origin.isSecure {
+            fields.report(setting, "needs an https URL")
+        }
+        let file = fields.document.file
+        keyPair =
+            certificate.isEmpty
+            ? nil
+            : TLSSettings.KeyPair(certificate: file.resolve(certificate), key: file.resolve(key))
+        self.name = name
+        origin = url.origin
+        target = url.target
+        states = Set(Self.outcomes.filter { given.isEmpty || given.contains($0.name) })
+        retrySchedule = schedule
+        self.authority = authority.isEmpty ? nil : file.resolve(authority)
+        timeoutSeconds = timeout
+    }
+
+    /// Reports without quoting the URL.
+    private static func url(in fields: FieldReader) -> (origin: WebOrigin, target: String)? {
+        var isString = false
+        let text = fields.string("url") { _ in
+            isString = true
+            return nil
+        }
+        guard isString else { return nil }
+        let problem: String
+        if text.utf8.count > maxURLBytes {
+            problem = "must have at most \(maxURLBytes) characters"
+        } else if let found = SecretText.characterProblem(text) {
+            problem = found
+        } else if let (origin, rest) = WebOrigin.split(text), !rest.contains("#") {
+            if origin.isSecure || origin.isLoopback {
+                return (origin, rest.hasPrefix("/") ? String(rest) : "/\(rest)")
+            }
+            problem = "must use https; http is allowed only for a loopback address"
+        } else {
+            problem =
+                "must be a URL such as https://bank.example/hooks, without user information or a fragment"
+        }
+        fields.report("url", problem)
+        return nil
+    }
+
+    private static func schedule(in fields: FieldReader) -> [UInt32] {
+        let items = fields.list("retry_schedule")
+        guard fields.has("retry_schedule") else { return WebhookDispatcher.defaultSchedule }
+        if items.count > maxRetries {
+            fields.report(
+                "retry_schedule",
+                "must have at most \(maxRetries) delays, has \(items.count)"
+            )
+        }
+        return items.compactMap { item in
+            if case .integer(let seconds) = item.node, seconds >= 0, seconds <= maxDelaySeconds {
+                return UInt32(seconds)
+            }
+            fields.document.report(item.path, "must be whole seconds, 0…\(maxDelaySeconds)")
+            return nil
+        }
+    }
+}

@@ -1,0 +1,49 @@
+import CLI
+import Client
+import Simulator
+
+/// Known bugs, planted one at a time: the simulator has to find each.
+enum SimulateMutants {
+    static func run(
+        _ search: SimulateSearch,
+        from first: UInt64,
+        upTo runs: UInt64
+    ) throws(CommandFailure) -> ExitStatus {
+        guard !Mutants.names.isEmpty else {
+            throw CommandFailure(.usage, "this build has no mutants; see docs/internals/testing.md")
+        }
+        var rows: [[String]] = []
+        var missed = 0
+        // The simulator has no dialogue; `verdict explore` finds those.
+        for name in Mutants.names where !name.hasPrefix("promise-") {
+            var search = search
+            search.extra = ["--mutant", name]
+            var found: RunReport?
+            var tried: UInt64 = 0
+            try search.run(from: first, runs: runs) { report in
+                tried += 1
+                if report.violation != nil { found = report }
+                return found == nil
+            }
+            var options = search.options
+            options.seed = found?.seed ?? first
+            if found != nil, try SimulateSearch.once(options).violation != nil {
+                missed += 1
+                rows.append([name, "FAILS WITHOUT IT", "\(tried)", "\(options.seed)"])
+                Terminal.print("\(name): seed \(options.seed) also fails without the mutant")
+            } else if let found, let violation = found.violation {
+                rows.append([name, violation.checker, "\(tried)", "\(found.seed)"])
+                Terminal.print("\(name): \(violation.checker), \(tried) seeds: \(violation.what)")
+            } else {
+                missed += 1
+                rows.append([name, "NOT FOUND", "\(tried)", "-"])
+                Terminal.print("\(name): NOT FOUND in \(tried) seeds")
+            }
+        }
+        Terminal.print(
+            Terminal.table(["mutant", "found by", "seeds", "seed"], rows, right: [2, 3])
+        )
+        Terminal.print("\(rows.count) mutants, \(missed) not found")
+        return missed == 0 ? .done : .no
+    }
+}
