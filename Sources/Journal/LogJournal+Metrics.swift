@@ -5,8 +5,6 @@ extension LogJournal {
     package var hasPromise: Bool { promise.sequence > 0 }
     /// The oldest entry that is on this disk.
     package var firstIndex: LogIndex { nextEntry(from: .zero) }
-    /// Number of the segments' bytes.
-    package var segmentBytes: Int { segments.reduce(0) { $0 + $1.capacity } }
 
     /// Bytes that wait for the next batch.
     package var pendingBytes: Int { pending.isEmpty ? 0 : pending.bytes.count }

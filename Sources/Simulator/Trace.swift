@@ -58,8 +58,6 @@ package struct Trace {
         print("\(Trace.clock(now))  \(text())")
     }
 
-    var isPrinting: Bool { print != nil }
-
     /// Seconds with microseconds, such as `12.000340`.
     static func clock(_ nanoseconds: UInt64) -> String {
         let micros = nanoseconds / 1000

@@ -127,8 +127,6 @@ final class Host {
     /// Chance about directories.
     var directories: SeededRandom
 
-    /// When it comes back at the latest.
-    var restartsAt: UInt64?
     /// Platforms' secrets that it takes: this generation and the next.
     var secret = 0
     /// From then on the node is configured with the newer definitions of the flows.

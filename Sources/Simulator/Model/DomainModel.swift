@@ -152,8 +152,6 @@ struct DomainModel {
         activations.first { $0.level >= level }?.index ?? .max
     }
 
-    func isFlowKnown(_ digest: FlowDigest) -> Bool { flows[digest] != nil }
-
     // MARK: Deadlines
 
     private mutating func passDeadlines(_ index: UInt64, _ time: UInt64) {

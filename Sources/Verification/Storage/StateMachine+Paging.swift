@@ -422,6 +422,4 @@ extension StateMachine {
     package var cachedBytes: Int { paging.cachedBytes + index.cachedBytes }
     package var loadCount: UInt64 { paging.loads }
     package var evictionCount: UInt64 { paging.evictions }
-    /// Attempts that are open.
-    package var openCount: Int { deadlines.count }
 }
