@@ -74,7 +74,7 @@ try_example() {
     done <nodes
     # The probe uses this machine's root, so that a broken image fails instead of being skipped.
     if ! (directory=/ enter / true); then
-        echo "Running the nodes is skipped: this machine does not allow namespaces."
+        echo "Skipped: running the nodes needs the right to create namespaces."
         return
     fi
 

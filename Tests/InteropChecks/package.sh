@@ -108,7 +108,7 @@ same "$(grep -F 'PROT_WRITE|PROT_EXEC' trace)" ""
 echo "== Install, upgrade and purge"
 mkdir layers
 if ! unshare --mount mount -t tmpfs tmpfs layers; then
-    echo "Skipped: this needs the right to mount file systems."
+    echo "Skipped: installing the package needs the right to mount file systems."
     exit 0
 fi
 mkdir node-1
