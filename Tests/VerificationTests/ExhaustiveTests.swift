@@ -63,8 +63,6 @@ private struct Run: ~Copyable {
 
     init(_ kind: FlowKind) {
         twin = NaiveAttempt(kind: kind)
-        let store = store
-        decoding.setReader { store.read($0) }
         let flow = kind == .code ? Script.code : Script.confirm
         _ = apply(.defineFlow(flow), isRepeat: false)
         let open = OpenAttempt(
@@ -90,7 +88,7 @@ private struct Run: ~Copyable {
         }
         // That takes longer than all else.
         guard sequence.reduce(0, { $0 + $1.rawValue }) % 3 == 0 else { return nil }
-        return replica.canonicalBytes == decoding.canonicalBytes
+        return replica.canonicalBytes == store.canonicalBytes(of: decoding)
             ? nil : "the replicas' states differ"
     }
 
@@ -149,6 +147,7 @@ private struct Run: ~Copyable {
         command.encode(into: &bytes)
         guard let decoded = try? Command(decoding: bytes) else { return nil }
         let applied = replica.apply(command, at: index, time: time)
+        store.load(for: decoded, into: &decoding)
         let paged =
             index.number % 3 == 0
             ? decoding.paged(through: store) { $0.apply(decoded, at: index, time: time) }

@@ -3,10 +3,6 @@ import Verification
 
 @Suite("index records in the store")
 struct IndexRecordTests {
-    private func evictAll(_ script: inout Script) {
-        for _ in 0..<6 { script.machine.evict(keeping: 0) }
-    }
-
     private func checkpoint(_ script: inout Script, _ store: TestStore) {
         store.begin(&script.machine)
         store.finish(&script.machine)
@@ -31,7 +27,8 @@ struct IndexRecordTests {
         store.begin(&script.machine)
         script.verify(4..<8)
         store.finish(&script.machine)
-        let restored = try store.restored(hash: script.machine.hash)
+        var restored = try store.restored(hash: script.machine.hash)
+        store.loadAll(into: &restored)
         #expect(restored.canonicalBytes == expected)
         #expect(restored.allFeedItems.count == 4)
         #expect(restored.attemptIDs(ofCall: "CA1") == (0..<4).map { Script.id($0) })
@@ -43,7 +40,7 @@ struct IndexRecordTests {
         var script = Script.upgraded()
         script.open(number: 1, call: "CA1")
         checkpoint(&script, TestStore())
-        evictAll(&script)
+        script.machine.evictAll()
         var open = script.opening(Script.id(2), subject: "ann")
         (open.level, open.call) = (.two, "CA1")
         let cases: [(Command, Int)] = [
@@ -68,7 +65,7 @@ struct IndexRecordTests {
         var script = Script.upgraded()
         let store = TestStore()
         func compact(_ script: inout Script) throws -> Int {
-            evictAll(&script)
+            script.machine.evictAll()
             script.machine.beginMerge()
             defer { script.machine.endMerge() }
             for place in script.machine.unloadedPlaces where place.isIndex {

@@ -75,7 +75,6 @@ struct PagingTests {
         let store = TestStore()
         let hash = AttemptHash(key: seed, bits: hashBits)
         var paged = StateMachine(hash: hash)
-        paged.setReader { store.read($0) }
         var plain = StateMachine()
         for step in 1...steps {
             let command: Command =
@@ -84,6 +83,7 @@ struct PagingTests {
                 : step == 2 ? .defineFlow(Script.confirm) : traffic.next()
             let (index, time) = (EntryIndex(UInt64(step)), traffic.script.time)
             let expected = plain.apply(command, at: index, time: time)
+            store.load(for: command, into: &paged)
             let applied = paged.apply(command, at: index, time: time)
             guard applied == expected, paged.nextDeadline == plain.nextDeadline else {
                 Issue.record("seed \(seed), step \(step): \(applied), expected \(expected)")
@@ -91,7 +91,8 @@ struct PagingTests {
             }
             try page(&paged, store, &random)
             guard step % 20 == 0 || step == steps else { continue }
-            guard paged.canonicalBytes == plain.canonicalBytes, paged.counters == plain.counters
+            guard store.canonicalBytes(of: paged) == plain.canonicalBytes,
+                paged.counters == plain.counters
             else {
                 Issue.record("seed \(seed), step \(step): the states differ")
                 return
@@ -151,7 +152,7 @@ struct PagingTests {
             let hash = AttemptHash(key: seed, bits: seed % 2 == 0 ? 64 : 2)
             try play(seed: seed, hashBits: hash.bits, steps: 260) { machine, store, random in
                 if !machine.isCheckpointUnderWay {
-                    begun = machine.canonicalBytes
+                    begun = store.canonicalBytes(of: machine)
                     store.begin(&machine, encoding: Int.random(in: 0..<1500, using: &random))
                 } else if Int.random(in: 0..<8, using: &random) == 0 {
                     if Int.random(in: 0..<4, using: &random) == 0 {
@@ -161,7 +162,7 @@ struct PagingTests {
                     store.finish(&machine)
                     for _ in 0..<4 { machine.evict(keeping: 0) }
                     let restored = try store.restored(hash: hash)
-                    let bytes = restored.canonicalBytes
+                    let bytes = store.canonicalBytes(of: restored)
                     if bytes != begun { Issue.record("seed \(seed): the restored state differs") }
                 }
             }

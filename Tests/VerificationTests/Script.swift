@@ -8,7 +8,7 @@ struct Script: ~Copyable {
     private var requests: UInt64 = 0
     private let store: TestStore?
 
-    /// Whether scripts made here evict what they can after every step.
+    /// Whether scripts made here evict what they can at every step.
     @TaskLocal static var isPaged = false
 
     static let code = flow("login", .code)
@@ -20,9 +20,7 @@ struct Script: ~Copyable {
 
     init(limits: VerificationLimits = .init()) {
         machine = StateMachine(limits: limits, hash: AttemptHash(key: 7))
-        let store = Script.isPaged ? TestStore() : nil
-        self.store = store
-        if let store { machine.setReader { store.read($0) } }
+        store = Script.isPaged ? TestStore() : nil
         apply(.defineFlow(Script.code))
         apply(.defineFlow(Script.confirm))
     }
@@ -59,7 +57,12 @@ struct Script: ~Copyable {
         guard let store, !machine.isBetweenEntries else {
             return machine.apply(command, at: entry, time: time)
         }
-        return machine.paged(through: store) { $0.apply(command, at: entry, time: time) }
+        // The command sees only what a replica would load for it. The test's queries see everything.
+        machine.evictAll()
+        store.load(for: command, into: &machine)
+        let applied = machine.paged(through: store) { $0.apply(command, at: entry, time: time) }
+        store.loadAll(into: &machine)
+        return applied
     }
 
     mutating func activate(_ level: FeatureLevel = .two) {

@@ -20,6 +20,42 @@ final class TestStore: Sendable {
         contents.withLock { $0.records[place.location] ?? [] }
     }
 
+    /// Loads what a command names, as a replica does before it applies the command.
+    func load(for command: Command, into machine: inout StateMachine) {
+        guard machine.mayNeedLoads else { return }
+        var payload: [UInt8] = []
+        command.encode(into: &payload)
+        var places: [RecordPlace] = []
+        repeat {
+            places.removeAll()
+            machine.unloaded(forCommand: payload, into: &places)
+            load(places, into: &machine)
+        } while !places.isEmpty
+    }
+
+    /// Loads every record, so that a test can ask for any of them.
+    func loadAll(into machine: inout StateMachine) {
+        guard machine.mayNeedLoads else { return }
+        load(machine.unloadedPlaces, into: &machine)
+    }
+
+    private func load(_ places: [RecordPlace], into machine: inout StateMachine) {
+        for place in places {
+            do {
+                try machine.load(read(place)[...], from: place)
+            } catch {
+                fatalError("the record at \(place) does not load: \(error)")
+            }
+        }
+    }
+
+    /// The whole state as one list of bytes, without loading any record.
+    func canonicalBytes(of machine: borrowing StateMachine) -> [UInt8] {
+        var all: [UInt8] = []
+        machine.forEachCanonicalChunk(reading: read) { all += $0 }
+        return all
+    }
+
     /// Begins a checkpoint and encodes some of its records.
     func begin(_ machine: inout StateMachine, encoding maxBytes: Int = 0) {
         let head = machine.beginCheckpoint()
@@ -86,7 +122,6 @@ final class TestStore: Sendable {
             machine.place(place)
             if open.contains(ordinal) { try machine.load(read(place)[...], from: place) }
         }
-        machine.setReader { self.read($0) }
         return machine
     }
 }
@@ -100,13 +135,17 @@ extension StateMachine {
         store.begin(&self)
         let result = apply(&self)
         store.finish(&self)
+        evictAll()
+        return result
+    }
+
+    mutating func evictAll() {
         // Those kept for who waits for them go at the third time.
         for _ in 0..<6 { evict(keeping: 0) }
-        return result
     }
 }
 
-/// Runs each test twice: with all attempts in memory, and with decided ones evicted after every step.
+/// Runs each test twice: with all attempts in memory, and with decided ones evicted and reloaded at every step.
 struct InMemoryAndPaged: SuiteTrait, TestTrait, TestScoping {
     let isRecursive = true
 

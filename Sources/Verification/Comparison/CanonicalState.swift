@@ -103,11 +103,8 @@ extension StateMachine {
     /// The same where all attempts are in memory.
     package func forEachCanonicalChunk(_ consume: ([UInt8]) -> Void) {
         forEachCanonicalChunk(
-            reading: { place in
-                guard let read = paging.reader else {
-                    fatalError("invariant broken: the state is compared and not all of it loaded")
-                }
-                return read(place)
+            reading: { _ in
+                fatalError("invariant broken: the state is compared and not all of it loaded")
             },
             consume
         )

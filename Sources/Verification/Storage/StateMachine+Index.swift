@@ -1,38 +1,21 @@
 /// Reading, writing and loading index records.
 extension StateMachine {
-    /// The value of a record that has not expired; it must be loaded, unless there is a reader.
+    /// The value of a record that has not expired; it must be loaded.
     func indexValue(_ key: IndexKey) -> ArraySlice<UInt8>? {
         let hash = self.hash(key)
         if let record = index.record(key, hash, retention) { return record.value }
-        return readUnloaded(hash).first {
-            $0.record.kind == key.kind && $0.record.key == key.bytes[...]
-                && !$0.record.isExpired(retention)
-        }?.record.value
+        invariant(!index.hasUnloaded(hash), "an index record is read before it is loaded")
+        return nil
     }
 
     /// Writes a record that is kept at least as long as an attempt decided at `time`.
     mutating func putIndex(_ key: IndexKey, time: LogTime, _ encode: (inout [UInt8]) -> Void) {
         let hash = self.hash(key)
-        if paging.reader != nil {
-            for (place, record) in readUnloaded(hash) {
-                index.load(record, from: place, keptUntil: 0)
-            }
-        }
         var value: [UInt8] = []
         value.reserveCapacity(64)
         encode(&value)
         index.put(key, hash, time: time, value: value, retention)
         if !key.kind.isPage { digest.fold { $0.append(contentsOf: value) } }
-    }
-
-    private func readUnloaded(_ hash: UInt64) -> [(place: RecordPlace, record: IndexRecord)] {
-        guard index.hasUnloaded(hash) else { return [] }
-        guard let reader = paging.reader else {
-            fatalError("invariant broken: an index record is read before it is loaded")
-        }
-        var places: [RecordPlace] = []
-        index.unloaded(hash, into: &places)
-        return places.map { ($0, StateMachine.indexRecord(reader($0))) }
     }
 
     static func indexRecord(_ bytes: [UInt8]) -> IndexRecord {
@@ -55,7 +38,6 @@ extension StateMachine {
 
     /// Whether a record has to be loaded before it is read.
     package func isUnloaded(_ key: RecordKey) -> Bool {
-        guard paging.reader == nil else { return false }
         if case .attempt(let id) = key {
             return position(of: id) == nil && settled.hasUnloaded(hash(id))
         }

@@ -23,8 +23,6 @@ struct Paging: Sendable {
     var held: [UInt64: Int] = [:]
     var loads: UInt64 = 0
     var evictions: UInt64 = 0
-    /// Reads records at once, for tests and for a start from the log: whoever sets it need not load.
-    var reader: (@Sendable (RecordPlace) -> [UInt8])?
 }
 
 /// Whether an attempt can be asked for.
@@ -45,13 +43,10 @@ extension StateMachine {
     /// Where an attempt stands in memory, for a change; `nil` if there is none with this ID.
     mutating func find(_ id: AttemptID) -> Int? {
         if let position = position(of: id) { return use(position) }
-        guard !settled.isEmpty else { return nil }
-        let hash = self.hash(id)
-        if settled.hasUnloaded(hash) {
-            loadNow(hash)
-            guard let position = position(of: id) else { return nil }
-            return use(position)
-        }
+        invariant(
+            settled.isEmpty || !settled.hasUnloaded(hash(id)),
+            "entry \(appliedIndex.number) applied before its load"
+        )
         return nil
     }
 
@@ -70,13 +65,11 @@ extension StateMachine {
     /// Shows an attempt as the state has it.
     func look<Result>(_ id: AttemptID, _ body: (AttemptRecord) -> Result) -> Result? {
         guard let position = position(of: id) else {
-            guard !settled.isEmpty else { return nil }
-            let hash = self.hash(id)
-            guard settled.hasUnloaded(hash) else { return nil }
-            guard let reader = paging.reader else {
-                fatalError("invariant broken: \(id) is read before it is loaded")
-            }
-            return peek(id, hash, { decode(reader($0)) }, body)
+            invariant(
+                settled.isEmpty || !settled.hasUnloaded(hash(id)),
+                "\(id) is read before it is loaded"
+            )
+            return nil
         }
         guard attempts[position].verdict != nil else { return body(attempts[position]) }
         if retention.isForgotten(attempts[position]) { return nil }
@@ -174,7 +167,7 @@ extension StateMachine {
             attempts.residences[position].isReferenced = true
             return retention.isForgotten(attempts[position]) ? .absent : .resident
         }
-        guard !settled.isEmpty, paging.reader == nil else { return .absent }
+        guard !settled.isEmpty else { return .absent }
         return settled.hasUnloaded(hash(id)) ? .unloaded : .absent
     }
 
@@ -201,21 +194,6 @@ extension StateMachine {
         settled.forEach(hash) { word in
             if word & RecordLocation.residentBit == 0 {
                 places.append(RecordPlace(hash: hash, location: RecordLocation(word: word)))
-            }
-        }
-    }
-
-    private mutating func loadNow(_ hash: UInt64) {
-        guard let reader = paging.reader else {
-            fatalError("invariant broken: entry \(appliedIndex.number) applied before its load")
-        }
-        var places: [RecordPlace] = []
-        unloaded(hash, into: &places)
-        for place in places {
-            do {
-                _ = try load(reader(place)[...], from: place)
-            } catch {
-                fatalError("invariant broken: a record that was read does not decode: \(error)")
             }
         }
     }
@@ -388,11 +366,6 @@ extension StateMachine {
     }
 
     // MARK: Sizes
-
-    /// Reads records at once from here on; for tests, and for a start from the log.
-    package mutating func setReader(_ reader: (@Sendable (RecordPlace) -> [UInt8])?) {
-        paging.reader = reader
-    }
 
     /// Attempts in memory.
     package var residentCount: Int { attempts.count }
