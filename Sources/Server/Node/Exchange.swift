@@ -12,11 +12,9 @@ final class Exchange {
     enum Step {
         /// A poll is held; it gets this answer unless the attempt is decided first.
         case awaitingOutcome(Answer)
-        case upgrading
         case transferring(NodeID)
         /// The leader was asked to transfer leadership to this node.
         case awaitingLeader(NodeID, until: Instant)
-        case readmitting(NodeID, DirectoryID)
         case readingBackup
         case querying(QueryHandler, then: (QueryReply, Exchange) -> Void)
         /// An operator's command is on its way through the log.

@@ -109,22 +109,13 @@ extension NodeLoop {
         )
         {
         case .taken:
-            exchange.step = .readmitting(node, directory)
+            exchange.step = .committing { [unowned self] in readmitted(node, directory, $0) }
             needsTurn = true
         case .refused: throw .overloaded(retryAfter: 1)
         }
     }
 
-    func readmitted(
-        _ node: NodeID,
-        _ directory: DirectoryID,
-        _ result: Completion.Result,
-        _ exchange: Exchange
-    ) {
-        guard case .applied = result else {
-            answer(exchange, problem(.undecided).response)
-            return
-        }
+    private func readmitted(_ node: NodeID, _ directory: DirectoryID, _ exchange: Exchange) {
         // Another one may have been let in meanwhile.
         guard replica.directory(of: node) == directory else {
             return answer(exchange, Problem.notWaiting(node.number).response)
@@ -154,12 +145,9 @@ extension NodeLoop {
         guard blockers.isEmpty else {
             throw .upgradeRefused(by: blockers, level: replica.configuration.release.level)
         }
-        exchange.step = .upgrading
+        exchange.step = .committing { [unowned self] in
+            answer($0, json(UpgradeBody.bytes(level: replica.machine.level.number)))
+        }
         needsTurn = true
-    }
-
-    func upgraded(_ result: Completion.Result, _ exchange: Exchange) {
-        guard case .applied = result else { return answer(exchange, problem(.undecided).response) }
-        answer(exchange, json(UpgradeBody.bytes(level: replica.machine.level.number)))
     }
 }

@@ -128,9 +128,6 @@ extension NodeLoop {
         metrics.commitTime.observe(nanoseconds: now.nanoseconds(since: completion.submittedAt))
         guard let exchange = exchanges[completion.context] else { return }
         switch exchange.step {
-        case .readmitting(let node, let directory):
-            readmitted(node, directory, completion.result, exchange)
-        case .upgrading: upgraded(completion.result, exchange)
         case .committing(let finish):
             exchange.step = nil
             guard case .applied = completion.result else {
