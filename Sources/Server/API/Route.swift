@@ -3,124 +3,7 @@ package import HTTP
 internal import Providers
 package import Verification
 
-/// What a request asks for: one row of the API's table, with what its path carries.
-package enum Route: Hashable, Sendable {
-    case openAttempt(AttemptID)
-    case showAttempt(AttemptID)
-    /// A callback in Verdict's own form.
-    case callback(AttemptID)
-    /// A callback in a platform's form; whether the provider is known is its caller's to say.
-    case platformCallback(provider: String, AttemptID)
-    /// The same at a fixed URL; its call names the attempt.
-    case inboundCallback(provider: String)
-    case timeline(AttemptID)
-    case evidence(AttemptID)
-    case checkpoint
-    case checkpointKeys
-    case consistency
-    case feed
-    case alerts
-    case findAttempts
-    /// The subject is as the path has it, still percent-encoded.
-    case showSubject(String)
-    case unlockSubject(String)
-    case webhooks
-    case replayWebhook(String)
-    case pauseWebhook(String)
-    case resumeWebhook(String)
-    case discardDeadLetters(String)
-    case cluster
-    case members
-    case addMember
-    case promoteMember(UInt32)
-    case moveMember(UInt32)
-    case removeMember(UInt32)
-    case handOver
-    /// Lets a node's data directory stand for it.
-    case readmit
-    /// Builds the answering node's state anew from its log.
-    case rebuild
-    /// Activates the newest feature level.
-    case finishUpgrade
-    /// The public keys of proofs.
-    case proofKeys
-    /// Begins a copy of the answering node.
-    case beginBackup
-    case showBackup(String)
-    /// Lets go of what it consists of.
-    case endBackup(String)
-    /// A piece of one of its files.
-    case backupFile(String, file: String)
-    /// Some entries of its log.
-    case backupLog(String)
-    case livez
-    case readyz
-    /// Whether a load balancer should send requests here.
-    case routez
-    case metrics
-    /// The console's page, its other files, and its address without the trailing slash.
-    case console
-    case consoleFile(String)
-    case consoleRedirect
-
-    /// The node that the path names.
-    var member: UInt32? {
-        switch self {
-        case .promoteMember(let node), .moveMember(let node), .removeMember(let node): node
-        default: nil
-        }
-    }
-
-    /// The row of the table, without what the path carries.
-    package var kind: RouteKind {
-        switch self {
-        case .openAttempt: .openAttempt
-        case .showAttempt: .showAttempt
-        case .callback: .callback
-        case .platformCallback: .platformCallback
-        case .timeline: .timeline
-        case .evidence: .evidence
-        case .checkpoint: .checkpoint
-        case .checkpointKeys: .checkpointKeys
-        case .consistency: .consistency
-        case .feed: .feed
-        case .alerts: .alerts
-        case .findAttempts: .findAttempts
-        case .showSubject: .showSubject
-        case .unlockSubject: .unlockSubject
-        case .inboundCallback: .inboundCallback
-        case .webhooks: .webhooks
-        case .replayWebhook: .replayWebhook
-        case .pauseWebhook: .pauseWebhook
-        case .resumeWebhook: .resumeWebhook
-        case .discardDeadLetters: .discardDeadLetters
-        case .cluster: .cluster
-        case .members: .members
-        case .addMember: .addMember
-        case .promoteMember: .promoteMember
-        case .moveMember: .moveMember
-        case .removeMember: .removeMember
-        case .handOver: .handOver
-        case .readmit: .readmit
-        case .rebuild: .rebuild
-        case .finishUpgrade: .finishUpgrade
-        case .proofKeys: .proofKeys
-        case .beginBackup: .beginBackup
-        case .showBackup: .showBackup
-        case .endBackup: .endBackup
-        case .backupFile: .backupFile
-        case .backupLog: .backupLog
-        case .livez: .livez
-        case .readyz: .readyz
-        case .routez: .routez
-        case .metrics: .metrics
-        case .console, .consoleRedirect: .console
-        case .consoleFile: .consoleFile
-        }
-    }
-}
-
-/// The rows of the API's table; also the label `route` of the metrics.
+/// The routes of the API, in the order of the metrics page.
 package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case openAttempt, showAttempt, callback, platformCallback, timeline
     case inboundCallback, feed, alerts, findAttempts, showSubject, unlockSubject
@@ -132,150 +15,155 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case livez, readyz, routez, metrics
     case console, consoleFile
 
-    package var name: String {
+    private var declaration: Row {
         switch self {
-        case .openAttempt: "open_attempt"
-        case .showAttempt: "show_attempt"
-        case .callback: "callback"
-        case .platformCallback: "platform_callback"
-        case .timeline: "timeline"
-        case .evidence: "evidence"
-        case .checkpoint: "checkpoint"
-        case .checkpointKeys: "checkpoint_keys"
-        case .consistency: "consistency"
-        case .feed: "feed"
-        case .alerts: "alerts"
-        case .findAttempts: "find_attempts"
-        case .showSubject: "show_subject"
-        case .unlockSubject: "unlock_subject"
-        case .inboundCallback: "inbound_callback"
-        case .webhooks: "webhooks"
-        case .replayWebhook: "replay_webhook"
-        case .pauseWebhook: "pause_webhook"
-        case .resumeWebhook: "resume_webhook"
-        case .discardDeadLetters: "discard_dead_letters"
-        case .cluster: "cluster"
-        case .members: "members"
-        case .addMember: "add_member"
-        case .promoteMember: "promote_member"
-        case .moveMember: "move_member"
-        case .removeMember: "remove_member"
-        case .handOver: "hand_over"
-        case .readmit: "readmit"
-        case .rebuild: "rebuild"
-        case .finishUpgrade: "finish_upgrade"
-        case .proofKeys: "proof_keys"
-        case .beginBackup: "begin_backup"
-        case .showBackup: "show_backup"
-        case .endBackup: "end_backup"
-        case .backupFile: "backup_file"
-        case .backupLog: "backup_log"
-        case .livez: "livez"
-        case .readyz: "readyz"
-        case .routez: "routez"
-        case .metrics: "metrics"
-        case .console: "console"
-        case .consoleFile: "console_file"
+        case .openAttempt:
+            Row("open_attempt", [.post, .put], "/v1/attempts/{attempt}", [.open], holdLimit: true)
+        case .showAttempt:
+            Row("show_attempt", [.get], "/v1/attempts/{attempt}", [.read], holdLimit: true)
+        // The body's event says which of the two scopes it needs.
+        case .callback:
+            Row(
+                "callback",
+                [.post],
+                "/v1/attempts/{attempt}/callbacks",
+                [.report, .decide],
+                holdLimit: true
+            )
+        case .platformCallback:
+            Row("platform_callback", [.get, .post], "/v1/callbacks/{provider}/{attempt}", [])
+        case .timeline:
+            Row("timeline", [.get], "/v1/attempts/{attempt}/timeline", [.read], holdLimit: true)
+        case .inboundCallback:
+            Row("inbound_callback", [.get, .post], "/v1/callbacks/{provider}", [])
+        case .feed: Row("feed", [.get], "/v1/feed", [.read], holdLimit: true)
+        case .alerts: Row("alerts", [.get], "/v1/alerts", [.read], holdLimit: true)
+        case .findAttempts: Row("find_attempts", [.get], "/v1/attempts", [.read], holdLimit: true)
+        case .showSubject:
+            Row("show_subject", [.get], "/v1/subjects/{subject}", [.read], holdLimit: true)
+        case .unlockSubject:
+            Row("unlock_subject", [.post], "/v1/subjects/{subject}/unlock", [.operate])
+        case .evidence:
+            Row("evidence", [.get], "/v1/attempts/{attempt}/evidence", [.read], holdLimit: true)
+        case .checkpoint: Row("checkpoint", [.get], "/v1/checkpoint", [.read], holdLimit: true)
+        case .checkpointKeys: Row("checkpoint_keys", [.get], "/v1/checkpoint/keys", [])
+        case .consistency:
+            Row("consistency", [.get], "/v1/checkpoint/consistency", [.read], holdLimit: true)
+        case .webhooks: Row("webhooks", [.get], "/v1/webhooks", [.read])
+        case .replayWebhook:
+            Row("replay_webhook", [.post], "/v1/webhooks/{name}/replay", [.operate])
+        case .pauseWebhook: Row("pause_webhook", [.post], "/v1/webhooks/{name}/pause", [.operate])
+        case .resumeWebhook:
+            Row("resume_webhook", [.post], "/v1/webhooks/{name}/resume", [.operate])
+        case .discardDeadLetters:
+            Row("discard_dead_letters", [.post], "/v1/webhooks/{name}/discard", [.operate])
+        case .cluster: Row("cluster", [.get], "/v1/cluster", [.read])
+        case .handOver: Row("hand_over", [.post], "/v1/cluster/leader", [.operate])
+        case .readmit: Row("readmit", [.post], "/v1/cluster/readmit", [.operate])
+        case .rebuild: Row("rebuild", [.post], "/v1/cluster/rebuild", [.operate])
+        case .finishUpgrade: Row("finish_upgrade", [.post], "/v1/cluster/upgrade", [.operate])
+        case .proofKeys: Row("proof_keys", [.get], "/.well-known/jwks.json", [])
+        case .members: Row("members", [.get], "/v1/cluster/members", [.read])
+        case .addMember: Row("add_member", [.post], "/v1/cluster/members", [.operate])
+        case .promoteMember:
+            Row("promote_member", [.post], "/v1/cluster/members/{node}/promote", [.operate])
+        case .moveMember:
+            Row("move_member", [.post], "/v1/cluster/members/{node}/address", [.operate])
+        case .removeMember:
+            Row("remove_member", [.delete], "/v1/cluster/members/{node}", [.operate])
+        case .beginBackup: Row("begin_backup", [.post], "/v1/backups", [.operate])
+        case .showBackup: Row("show_backup", [.get], "/v1/backups/{backup}", [.operate])
+        case .endBackup: Row("end_backup", [.delete], "/v1/backups/{backup}", [.operate])
+        case .backupFile:
+            Row("backup_file", [.get], "/v1/backups/{backup}/files/{file}", [.operate])
+        case .backupLog: Row("backup_log", [.get], "/v1/backups/{backup}/log", [.operate])
+        case .livez: Row("livez", [.get], "/livez", [])
+        case .readyz: Row("readyz", [.get], "/readyz", [])
+        case .routez: Row("routez", [.get], "/routez", [])
+        case .metrics: Row("metrics", [.get], "/metrics", [])
+        case .console: Row("console", [.get], "/console/", [])
+        case .consoleFile: Row("console_file", [.get], "/console/{file}", [])
         }
     }
 
-    /// The methods it is served under.
-    package var methods: [String] {
-        switch self {
-        case .openAttempt: ["POST", "PUT"]
-        case .callback, .handOver, .readmit, .rebuild, .finishUpgrade, .beginBackup, .unlockSubject,
-            .replayWebhook, .pauseWebhook, .resumeWebhook, .discardDeadLetters, .addMember,
-            .promoteMember, .moveMember:
-            ["POST"]
-        case .endBackup, .removeMember: ["DELETE"]
-        case .platformCallback, .inboundCallback: ["GET", "POST"]
-        case .showAttempt, .timeline, .cluster, .showBackup, .backupFile, .backupLog, .livez,
-            .readyz, .routez, .metrics, .proofKeys, .feed, .alerts, .findAttempts, .showSubject,
-            .webhooks,
-            .console, .consoleFile, .evidence, .checkpoint, .checkpointKeys, .consistency, .members:
-            ["GET"]
-        }
-    }
+    /// Built once, so that reading a row does not allocate.
+    private static let rows = allCases.map(\.declaration)
+    fileprivate var row: Row { Self.rows[rawValue] }
 
-    /// The path with its variables in braces, as `docs/openapi.yaml` has it.
-    package var template: String {
-        switch self {
-        case .openAttempt, .showAttempt: "/v1/attempts/{attempt}"
-        case .callback: "/v1/attempts/{attempt}/callbacks"
-        case .platformCallback: "/v1/callbacks/{provider}/{attempt}"
-        case .timeline: "/v1/attempts/{attempt}/timeline"
-        case .evidence: "/v1/attempts/{attempt}/evidence"
-        case .checkpoint: "/v1/checkpoint"
-        case .checkpointKeys: "/v1/checkpoint/keys"
-        case .consistency: "/v1/checkpoint/consistency"
-        case .feed: "/v1/feed"
-        case .alerts: "/v1/alerts"
-        case .findAttempts: "/v1/attempts"
-        case .showSubject: "/v1/subjects/{subject}"
-        case .unlockSubject: "/v1/subjects/{subject}/unlock"
-        case .inboundCallback: "/v1/callbacks/{provider}"
-        case .webhooks: "/v1/webhooks"
-        case .replayWebhook: "/v1/webhooks/{name}/replay"
-        case .pauseWebhook: "/v1/webhooks/{name}/pause"
-        case .resumeWebhook: "/v1/webhooks/{name}/resume"
-        case .discardDeadLetters: "/v1/webhooks/{name}/discard"
-        case .cluster: "/v1/cluster"
-        case .members, .addMember: "/v1/cluster/members"
-        case .promoteMember: "/v1/cluster/members/{node}/promote"
-        case .moveMember: "/v1/cluster/members/{node}/address"
-        case .removeMember: "/v1/cluster/members/{node}"
-        case .handOver: "/v1/cluster/leader"
-        case .readmit: "/v1/cluster/readmit"
-        case .rebuild: "/v1/cluster/rebuild"
-        case .finishUpgrade: "/v1/cluster/upgrade"
-        case .proofKeys: "/.well-known/jwks.json"
-        case .beginBackup: "/v1/backups"
-        case .showBackup, .endBackup: "/v1/backups/{backup}"
-        case .backupFile: "/v1/backups/{backup}/files/{file}"
-        case .backupLog: "/v1/backups/{backup}/log"
-        case .livez: "/livez"
-        case .readyz: "/readyz"
-        case .routez: "/routez"
-        case .metrics: "/metrics"
-        case .console: "/console/"
-        case .consoleFile: "/console/{file}"
-        }
-    }
-
-    /// A token needs one of these; none: no token is asked for.
-    package var scopes: [Scope] {
-        switch self {
-        case .openAttempt: [.open]
-        // The body's event says which.
-        case .callback: [.report, .decide]
-        case .showAttempt, .timeline, .cluster, .feed, .alerts, .findAttempts, .showSubject,
-            .webhooks,
-            .evidence, .checkpoint, .consistency, .members:
-            [.read]
-        case .handOver, .readmit, .rebuild, .beginBackup, .showBackup, .endBackup, .backupFile,
-            .backupLog, .finishUpgrade, .unlockSubject, .replayWebhook, .pauseWebhook,
-            .resumeWebhook, .discardDeadLetters, .addMember, .promoteMember, .moveMember,
-            .removeMember:
-            [.operate]
-        case .platformCallback, .inboundCallback, .livez, .readyz, .routez, .metrics, .proofKeys,
-            .console, .consoleFile, .checkpointKeys:
-            []
-        }
-    }
-
-    /// Whether a request may limit how long it is held.
-    var takesHoldLimit: Bool {
-        switch self {
-        case .openAttempt, .callback, .showAttempt, .timeline, .feed, .alerts, .findAttempts,
-            .showSubject,
-            .evidence, .checkpoint, .consistency:
-            true
-        default: false
-        }
-    }
-
+    /// The label `route` in metrics and logs.
+    package var name: String { row.name }
+    package var methods: [String] { row.methods.map(\.name) }
+    /// The path with its parameters in braces, as `docs/openapi.yaml` has it.
+    package var template: String { row.template }
+    /// A token needs one of these; a route without scopes needs no token.
+    package var scopes: [Scope] { row.scopes }
+    /// Whether a request may limit how long the node waits.
+    var takesHoldLimit: Bool { row.takesHoldLimit }
     /// Whether it needs `operate` and changes something, so that each use is logged.
-    package var isOperatorAction: Bool { scopes == [.operate] && methods != ["GET"] }
+    package var isOperatorAction: Bool { scopes == [.operate] && row.methods != [.get] }
+}
+
+private struct Row {
+    let name: String, methods: [Request.Method], template: String
+    let scopes: [Scope], takesHoldLimit: Bool
+
+    init(
+        _ name: String,
+        _ methods: [Request.Method],
+        _ template: String,
+        _ scopes: [Scope],
+        holdLimit: Bool = false
+    ) {
+        (self.name, self.methods, self.template) = (name, methods, template)
+        (self.scopes, takesHoldLimit) = (scopes, holdLimit)
+    }
+}
+
+/// The route of a request, with the parameters of its path.
+package struct Route: Hashable, Sendable {
+    package let kind: RouteKind
+    fileprivate var attemptID: AttemptID?
+    /// The provider, subject, webhook or backup, still percent-encoded.
+    fileprivate(set) var name: String
+    fileprivate(set) var file = ""
+    fileprivate(set) var member: UInt32?
+    /// Set for `/console`, which redirects to `/console/`.
+    fileprivate(set) var isRedirect = false
+
+    package init(_ kind: RouteKind, name: String = "", attempt: AttemptID? = nil) {
+        (self.kind, self.name, attemptID) = (kind, name, attempt)
+    }
+
+    var attempt: AttemptID { required(attemptID) }
+    var node: UInt32 { required(member) }
+
+    private func required<Value>(_ parameter: Value?) -> Value {
+        guard let parameter else { fatalError("\(kind.template) has no \(Value.self)") }
+        return parameter
+    }
+
+    /// Finds the route of a request target, ignoring its query.
+    ///
+    /// A wrong method is reported before an invalid attempt ID.
+    package static func match(_ method: Request.Method, _ target: some StringProtocol) -> RouteMatch
+    {
+        let target = String(target)
+        if method == .head || method == .options, case .route(let route) = match(.get, target) {
+            switch route.kind {
+            // HAProxy's checks use OPTIONS by default.
+            case .livez, .readyz, .routez: return .route(route)
+            // This GET records a callback.
+            case .platformCallback, .inboundCallback: break
+            default: if method == .head { return .route(route) }
+            }
+        }
+        for pattern in Pattern.all where pattern.methods.contains(method) {
+            if let match = pattern.match(target) { return match }
+        }
+        let allowed = Pattern.all.filter { $0.match(target) != nil }.flatMap(\.methods).map(\.name)
+        return allowed.isEmpty
+            ? .unknown : .wrongMethod(allow: allowed.sorted().joined(separator: ", "))
+    }
 }
 
 package enum RouteMatch: Hashable, Sendable {
@@ -300,236 +188,92 @@ package enum RouteMatch: Hashable, Sendable {
     }
 }
 
-extension Route {
-    /// Finds the route of a request.
-    ///
-    /// A trailing slash or a path outside the table is unknown; the method is looked at before the
-    /// attempt's name, and the name may be percent-encoded.
-    ///
-    /// The path is the target up to its question mark, escapes untouched.
-    package static func match(_ method: Request.Method, _ path: Substring) -> RouteMatch {
-        guard method == .head || method == .options else { return matchExactly(method, path) }
-        let match = matchExactly(.get, path)
-        guard case .route(let route) = match else { return matchExactly(method, path) }
-        switch route {
-        // HAProxy's checks use OPTIONS by default.
-        case .livez, .readyz, .routez: return match
-        // This GET records a callback.
-        case .platformCallback, .inboundCallback: return matchExactly(method, path)
-        default: return method == .head ? match : matchExactly(method, path)
+/// A path template, parsed for matching.
+private struct Pattern {
+    enum Parameter: String {
+        case attempt, aliasAttempt, provider, subject, name, backup, file, node
+    }
+    enum Part { case text([UInt8]), parameter(Parameter) }
+
+    /// Callbacks come first, because they are most of the traffic.
+    static let all: [Pattern] = {
+        let callbacks: [RouteKind] = [.platformCallback, .callback, .inboundCallback]
+        // Relative URLs in a response from `/v1/callbacks/NAME` resolve to `/v1/NAME/ATTEMPT`.
+        let aliases = providerNames.map {
+            Pattern(Route(.platformCallback, name: $0), "/v1/\($0)/{aliasAttempt}")
+        }
+        var redirect = Route(.console)
+        redirect.isRedirect = true
+        let others = RouteKind.allCases.filter { !callbacks.contains($0) }
+        var all = (callbacks + others).map { Pattern(Route($0), $0.template) }
+        all.insert(contentsOf: aliases, at: callbacks.count)
+        return all + [Pattern(redirect, "/console")]
+    }()
+
+    let route: Route, methods: [Request.Method], parts: [Part]
+
+    init(_ route: Route, _ template: String) {
+        (self.route, methods) = (route, route.kind.row.methods)
+        parts = template.split { $0 == "{" || $0 == "}" }.map { part in
+            if part.hasPrefix("/") { return .text(Array(part.utf8)) }
+            guard let parameter = Parameter(rawValue: String(part)) else {
+                fatalError("\(template) has the unknown parameter \(part)")
+            }
+            return .parameter(parameter)
         }
     }
 
-    private static func matchExactly(_ method: Request.Method, _ path: Substring) -> RouteMatch {
-        var rest = path
-        guard rest.utf8.first == UInt8(ascii: "/") else { return .unknown }
-        rest = rest.dropFirst()
-        let root = nextSegment(of: &rest)
-        guard root == "v1" else {
-            if path == RouteKind.proofKeys.template { return fixed(.proofKeys, method, .get) }
-            if root == "console" { return matchConsole(method, path, rest) }
-            guard rest.isEmpty, !path.hasSuffixSlash else { return .unknown }
-            switch root {
-            case "livez": return fixed(.livez, method, .get)
-            case "readyz": return fixed(.readyz, method, .get)
-            case "routez": return fixed(.routez, method, .get)
-            case "metrics": return fixed(.metrics, method, .get)
-            default: return .unknown
+    /// Returns `nil` if the path does not fit the template.
+    func match(_ target: String) -> RouteMatch? {
+        let (bytes, slash) = (target.utf8.span, UInt8(ascii: "/"))
+        var (route, offset) = (self.route, 0)
+        var attempt: Substring?
+        for part in parts {
+            switch part {
+            case .text(let text):
+                for byte in text {
+                    guard bytes.pathByte(at: offset) == byte else { return nil }
+                    offset += 1
+                }
+            case .parameter(let parameter):
+                // `/v1/attempts/` names an empty attempt, which is 400. `/v1/twilio/` is 404.
+                guard parameter == .attempt || bytes.pathByte(at: offset) != nil else { return nil }
+                let start = offset
+                while let byte = bytes.pathByte(at: offset), byte != slash { offset += 1 }
+                let value = Substring(target.utf8.prefix(offset).dropFirst(start))
+                switch parameter {
+                case .attempt, .aliasAttempt:
+                    attempt = value
+                    // `/v1/attempts//` names an empty attempt too.
+                    if value.isEmpty, bytes.pathByte(at: offset) == slash,
+                        bytes.pathByte(at: offset + 1) == nil
+                    {
+                        offset += 1
+                    }
+                case .provider where Token.isValid(value.utf8),
+                    .name where Token.isValid(value.utf8),
+                    .backup where !value.isEmpty, .subject:
+                    route.name = String(value)
+                case .file where !value.isEmpty: route.file = String(value)
+                case .node where value.utf8.allSatisfy(\.isDigit) && UInt32(value) != nil:
+                    route.member = UInt32(value)
+                default: return nil
+                }
             }
         }
-        let area = nextSegment(of: &rest)
-        switch area {
-        case "attempts": return matchAttempt(method, path, &rest)
-        case "callbacks": return matchPlatformCallback(method, path, &rest)
-        case "cluster":
-            if rest.isEmpty {
-                return path.hasSuffixSlash ? .unknown : fixed(.cluster, method, .get)
-            }
-            let leaf = nextSegment(of: &rest)
-            if leaf == "members", !path.hasSuffixSlash { return matchMember(method, &rest) }
-            guard rest.isEmpty, !path.hasSuffixSlash else { return .unknown }
-            switch leaf {
-            case "leader": return fixed(.handOver, method, .post)
-            case "readmit": return fixed(.readmit, method, .post)
-            case "rebuild": return fixed(.rebuild, method, .post)
-            case "upgrade": return fixed(.finishUpgrade, method, .post)
-            default: return .unknown
-            }
-        case "checkpoint" where !path.hasSuffixSlash:
-            switch rest {
-            case "": return fixed(.checkpoint, method, .get)
-            case "keys": return fixed(.checkpointKeys, method, .get)
-            case "consistency": return fixed(.consistency, method, .get)
-            default: return .unknown
-            }
-        case "feed" where rest.isEmpty && !path.hasSuffixSlash: return fixed(.feed, method, .get)
-        case "alerts" where rest.isEmpty && !path.hasSuffixSlash:
-            return fixed(.alerts, method, .get)
-        case "subjects" where !rest.isEmpty && !path.hasSuffixSlash:
-            let subject = String(nextSegment(of: &rest))
-            if rest.isEmpty { return fixed(.showSubject(subject), method, .get) }
-            return rest.utf8.elementsEqual("unlock".utf8)
-                ? fixed(.unlockSubject(subject), method, .post) : .unknown
-        case "webhooks" where !path.hasSuffixSlash: return matchWebhook(method, &rest)
-        case "backups": return matchBackup(method, path, &rest)
-        // Where a document's relative URLs lead from the fixed URL, which is one segment shorter than an attempt's.
-        case _ where !rest.isEmpty && providerNames.contains { $0.utf8.elementsEqual(area.utf8) }:
-            var whole = path[area.startIndex...]
-            return matchPlatformCallback(method, path, &whole)
-        default: return .unknown
+        guard bytes.pathByte(at: offset) == nil else { return nil }
+        guard let attempt else { return .route(route) }
+        route.attemptID = AttemptID(attempt)
+        if route.attemptID == nil, let decoded = try? PercentDecoding.decode(attempt.utf8) {
+            route.attemptID = AttemptID(String(decoding: decoded, as: UTF8.self))
         }
-    }
-
-    private static func matchConsole(_ method: Request.Method, _ path: Substring, _ file: Substring)
-        -> RouteMatch
-    {
-        if file.isEmpty {
-            return fixed(path.hasSuffixSlash ? .console : .consoleRedirect, method, .get)
-        }
-        guard !file.utf8.contains(UInt8(ascii: "/")) else { return .unknown }
-        return fixed(.consoleFile(String(file)), method, .get)
-    }
-
-    private static func matchMember(_ method: Request.Method, _ rest: inout Substring) -> RouteMatch
-    {
-        if rest.isEmpty {
-            guard method == .get || method == .post else { return .wrongMethod(allow: "GET, POST") }
-            return .route(method == .get ? .members : .addMember)
-        }
-        let number = nextSegment(of: &rest)
-        guard number.utf8.allSatisfy(\.isDigit), let node = UInt32(number) else { return .unknown }
-        switch rest {
-        case "": return fixed(.removeMember(node), method, .delete)
-        case "promote": return fixed(.promoteMember(node), method, .post)
-        case "address": return fixed(.moveMember(node), method, .post)
-        default: return .unknown
-        }
-    }
-
-    private static func matchWebhook(_ method: Request.Method, _ rest: inout Substring)
-        -> RouteMatch
-    {
-        if rest.isEmpty { return fixed(.webhooks, method, .get) }
-        let name = String(nextSegment(of: &rest))
-        guard Token.isValid(name.utf8), Token.isValid(rest.utf8) else { return .unknown }
-        switch rest {
-        case "replay": return fixed(.replayWebhook(name), method, .post)
-        case "pause": return fixed(.pauseWebhook(name), method, .post)
-        case "resume": return fixed(.resumeWebhook(name), method, .post)
-        case "discard": return fixed(.discardDeadLetters(name), method, .post)
-        default: return .unknown
-        }
-    }
-
-    private static func matchBackup(
-        _ method: Request.Method,
-        _ path: Substring,
-        _ rest: inout Substring
-    ) -> RouteMatch {
-        guard !path.hasSuffixSlash else { return .unknown }
-        if rest.isEmpty { return fixed(.beginBackup, method, .post) }
-        let name = String(nextSegment(of: &rest))
-        guard !name.isEmpty else { return .unknown }
-        if rest.isEmpty {
-            switch method {
-            case .get: return .route(.showBackup(name))
-            case .delete: return .route(.endBackup(name))
-            default: return .wrongMethod(allow: "DELETE, GET")
-            }
-        }
-        switch nextSegment(of: &rest) {
-        case "log" where rest.isEmpty: return fixed(.backupLog(name), method, .get)
-        case "files":
-            let file = String(nextSegment(of: &rest))
-            guard !file.isEmpty, rest.isEmpty else { return .unknown }
-            return fixed(.backupFile(name, file: file), method, .get)
-        default: return .unknown
-        }
-    }
-
-    private static func matchAttempt(
-        _ method: Request.Method,
-        _ path: Substring,
-        _ rest: inout Substring
-    ) -> RouteMatch {
-        // "/v1/attempts/" names an empty attempt.
-        guard !rest.isEmpty || path.hasSuffixSlash else {
-            return fixed(.findAttempts, method, .get)
-        }
-        let encoded = nextSegment(of: &rest)
-        guard !rest.isEmpty else {
-            guard encoded.isEmpty || !path.hasSuffixSlash else { return .unknown }
-            switch method {
-            case .put, .post: return attempt(encoded) { .openAttempt($0) }
-            case .get: return attempt(encoded) { .showAttempt($0) }
-            default: return .wrongMethod(allow: "GET, POST, PUT")
-            }
-        }
-        let leaf = nextSegment(of: &rest)
-        guard rest.isEmpty, !path.hasSuffixSlash else { return .unknown }
-        switch leaf {
-        case "callbacks":
-            guard method == .post else { return .wrongMethod(allow: "POST") }
-            return attempt(encoded) { .callback($0) }
-        case "timeline":
-            guard method == .get else { return .wrongMethod(allow: "GET") }
-            return attempt(encoded) { .timeline($0) }
-        case "evidence":
-            guard method == .get else { return .wrongMethod(allow: "GET") }
-            return attempt(encoded) { .evidence($0) }
-        default: return .unknown
-        }
-    }
-
-    private static func matchPlatformCallback(
-        _ method: Request.Method,
-        _ path: Substring,
-        _ rest: inout Substring
-    ) -> RouteMatch {
-        let provider = String(nextSegment(of: &rest))
-        guard Token.isValid(text: provider) else { return .unknown }
-        guard !rest.isEmpty || path.hasSuffixSlash else {
-            return method == .get || method == .post
-                ? .route(.inboundCallback(provider: provider))
-                : .wrongMethod(allow: "GET, POST")
-        }
-        let encoded = nextSegment(of: &rest)
-        guard rest.isEmpty, encoded.isEmpty || !path.hasSuffixSlash else { return .unknown }
-        guard method == .get || method == .post else { return .wrongMethod(allow: "GET, POST") }
-        return attempt(encoded) { .platformCallback(provider: provider, $0) }
-    }
-
-    private static func fixed(
-        _ route: Route,
-        _ method: Request.Method,
-        _ served: Request.Method
-    ) -> RouteMatch {
-        method == served ? .route(route) : .wrongMethod(allow: served.name)
-    }
-
-    private static func attempt(_ encoded: Substring, _ route: (AttemptID) -> Route) -> RouteMatch {
-        // The common spelling has no escape and is taken without a copy in between.
-        if let attempt = AttemptID(encoded) { return .route(route(attempt)) }
-        guard encoded.utf8.contains(UInt8(ascii: "%")),
-            let decoded = try? PercentDecoding.decode(encoded.utf8),
-            let attempt = AttemptID(String(decoding: decoded, as: UTF8.self))
-        else { return .invalidAttempt }
-        return .route(route(attempt))
-    }
-
-    /// Takes the text up to the next slash, and the slash.
-    private static func nextSegment(of rest: inout Substring) -> Substring {
-        guard let slash = rest.utf8.firstIndex(of: UInt8(ascii: "/")) else {
-            let segment = rest
-            rest = rest[rest.endIndex...]
-            return segment
-        }
-        let segment = rest[..<slash]
-        rest = rest[rest.utf8.index(after: slash)...]
-        return segment
+        return route.attemptID == nil ? .invalidAttempt : .route(route)
     }
 }
 
-extension Substring {
-    fileprivate var hasSuffixSlash: Bool { utf8.last == UInt8(ascii: "/") }
+extension Span<UInt8> {
+    /// Returns `nil` where the path of a request target ends.
+    fileprivate func pathByte(at offset: Int) -> UInt8? {
+        offset < count && self[offset] != UInt8(ascii: "?") ? self[offset] : nil
+    }
 }

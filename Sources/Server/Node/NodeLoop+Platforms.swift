@@ -111,7 +111,7 @@ extension NodeLoop {
     ) {
         exchange.platformAttempt = attempt
         needsTurn = true
-        serve(.inboundCallback(provider: name), request, exchange)
+        serve(Route(.inboundCallback, name: name), request, exchange)
     }
 
     private func provider(named name: String, _ exchange: Exchange) throws(Problem) -> any Provider

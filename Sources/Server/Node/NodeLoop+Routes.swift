@@ -18,7 +18,7 @@ extension NodeLoop {
             metrics.malformed += 1
             answer(exchange, Problem(error).response)
         case .request(let request):
-            let match = Route.match(request.method, request.path)
+            let match = Route.match(request.method, request.target)
             guard case .route(let route) = match else {
                 return answer(exchange, (match.problem ?? .unknownRoute).response)
             }
@@ -38,54 +38,53 @@ extension NodeLoop {
             if route.kind.takesHoldLimit, readers[exchange.context] == nil {
                 exchange.holdLimit = try HoldLimit.read(request)
             }
-            switch route {
-            case .openAttempt(let attempt):
-                try handle(attempt, request, exchange) { () throws(Problem) in
-                    try opening(attempt, request, exchange)
+            switch route.kind {
+            case .openAttempt:
+                try handle(route.attempt, request, exchange) { () throws(Problem) in
+                    try opening(route.attempt, request, exchange)
                 }
-            case .showAttempt(let attempt):
+            case .showAttempt:
                 exchange.allowWait(try Duration.wait(inQuery: request.query))
-                try handle(attempt, request, exchange) { () throws(Problem) in
+                try handle(route.attempt, request, exchange) { () throws(Problem) in
                     .attempt(isLocal: try ReadConsistency(query: request.query) == .local)
                 }
-            case .timeline(let attempt):
-                try handle(attempt, request, exchange) { () throws(Problem) in
+            case .timeline:
+                try handle(route.attempt, request, exchange) { () throws(Problem) in
                     .timeline(isLocal: try ReadConsistency(query: request.query) == .local)
                 }
-            case .callback(let attempt):
-                try handle(attempt, request, exchange) { () throws(Problem) in
-                    var callback = try bodies.callback(attempt, request, origin: makeOrigin())
+            case .callback:
+                try handle(route.attempt, request, exchange) { () throws(Problem) in
+                    let origin = makeOrigin()
+                    var callback = try bodies.callback(route.attempt, request, origin: origin)
                     try authorize(callback.event, exchange)
                     callback.origin.client = exchange.client?.name
                     return .callback(callback, .init())
                 }
-            case .platformCallback(let name, let attempt):
-                try servePlatform(name, attempt, request, exchange)
-            case .inboundCallback(let name): try serveInbound(name, request, exchange)
-            case .evidence(let attempt):
-                serveEvidence(.file(attempt, flows: exchange.client?.flows), exchange)
+            case .platformCallback: try servePlatform(route.name, route.attempt, request, exchange)
+            case .inboundCallback: try serveInbound(route.name, request, exchange)
+            case .evidence:
+                serveEvidence(.file(route.attempt, flows: exchange.client?.flows), exchange)
             case .checkpoint: serveEvidence(.checkpoint, exchange)
             case .checkpointKeys: serveEvidence(.keys, exchange)
             case .consistency: serveEvidence(try EvidenceQuery(consistency: request), exchange)
             case .feed: try serveFeed(.outcomes, request, exchange)
             case .alerts: try serveFeed(.alerts, request, exchange)
             case .findAttempts: try findAttempts(request, exchange)
-            case .showSubject(let subject): try showSubject(subject, exchange)
-            case .unlockSubject(let subject): try unlockSubject(subject, exchange)
+            case .showSubject: try showSubject(route.name, exchange)
+            case .unlockSubject: try unlockSubject(route.name, exchange)
             case .webhooks: try showWebhooks(request, exchange)
-            case .replayWebhook(let name): try replayWebhook(name, request, exchange)
-            case .pauseWebhook(let name): try changeWebhook(name, .pause, exchange)
-            case .resumeWebhook(let name): try changeWebhook(name, .resume, exchange)
-            case .discardDeadLetters(let name):
-                try changeWebhook(name, .discardDeadLetters, exchange)
+            case .replayWebhook: try replayWebhook(route.name, request, exchange)
+            case .pauseWebhook: try changeWebhook(route.name, .pause, exchange)
+            case .resumeWebhook: try changeWebhook(route.name, .resume, exchange)
+            case .discardDeadLetters: try changeWebhook(route.name, .discardDeadLetters, exchange)
             case .cluster: answer(exchange, json(clusterBody().bytes))
             case .members: answer(exchange, membersBody())
             case .addMember: try changeMembers(try MemberChange(adding: request), exchange)
-            case .promoteMember(let node): try changeMembers(.promote(NodeID(node)), exchange)
-            case .removeMember(let node): try changeMembers(.remove(NodeID(node)), exchange)
-            case .moveMember(let node):
-                guard let member = replica.raft.membership[NodeID(node)] else {
-                    throw Problem(.notAMember, of: NodeID(node))
+            case .promoteMember: try changeMembers(.promote(NodeID(route.node)), exchange)
+            case .removeMember: try changeMembers(.remove(NodeID(route.node)), exchange)
+            case .moveMember:
+                guard let member = replica.raft.membership[NodeID(route.node)] else {
+                    throw Problem(.notAMember, of: NodeID(route.node))
                 }
                 try changeMembers(try MemberChange(moving: member, request), exchange)
             case .handOver:
@@ -96,18 +95,17 @@ extension NodeLoop {
             case .finishUpgrade: try finishUpgrade(exchange)
             case .proofKeys: answer(exchange, json(signer.keySet))
             case .beginBackup: try beginBackup(request, exchange)
-            case .showBackup(let name): try showBackup(name, exchange)
-            case .endBackup(let name): try endBackup(name, exchange)
-            case .backupFile(let name, let file):
-                try readBackup(name, file: file, request, exchange)
-            case .backupLog(let name): try readBackupLog(name, request, exchange)
+            case .showBackup: try showBackup(route.name, exchange)
+            case .endBackup: try endBackup(route.name, exchange)
+            case .backupFile: try readBackup(route.name, file: route.file, request, exchange)
+            case .backupLog: try readBackupLog(route.name, request, exchange)
             case .livez: answer(exchange, plain(200, "alive\n"))
             case .readyz: answer(exchange, readiness())
             case .routez: answer(exchange, routability())
             case .metrics: answer(exchange, metricsPage())
+            case .console where route.isRedirect: answer(exchange, ConsoleResponse.redirect)
             case .console: answer(exchange, try ConsoleResponse.file("index.html"))
-            case .consoleFile(let name): answer(exchange, try ConsoleResponse.file(name))
-            case .consoleRedirect: answer(exchange, ConsoleResponse.redirect)
+            case .consoleFile: answer(exchange, try ConsoleResponse.file(route.file))
             }
         } catch {
             if error.status == 400 { metrics.malformed += 1 }
@@ -153,7 +151,9 @@ extension NodeLoop {
         if response.status >= 400, let apology = exchange.apology { response = apology }
         auditResult(status: response.status, exchange)
         // Only the public keys may be cached: a kept poll, read or health check would be stale.
-        if exchange.route != .proofKeys { response.headers.append("Cache-Control", "no-store") }
+        if exchange.route?.kind != .proofKeys {
+            response.headers.append("Cache-Control", "no-store")
+        }
         // The time that a client asked to wait is not latency.
         let end = readers.remove(exchange.context)?.since ?? now
         if let route = exchange.route {

@@ -56,18 +56,35 @@ struct RouteTests {
     func names() throws {
         let attempt = try #require(AttemptID("va:1.x-Y_2"))
         #expect(
-            Route.match(.put, "/v1/attempts/va:1.x-Y_2") == .route(.openAttempt(attempt))
+            Route.match(.put, "/v1/attempts/va:1.x-Y_2")
+                == .route(Route(.openAttempt, attempt: attempt))
         )
         #expect(
-            Route.match(.get, "/v1/attempts/va%3A1.x-Y%5f2/timeline") == .route(.timeline(attempt))
+            Route.match(.get, "/v1/attempts/va%3A1.x-Y%5f2/timeline")
+                == .route(Route(.timeline, attempt: attempt))
         )
         #expect(
             Route.match(.get, "/v1/callbacks/vonage/va:1.x-Y_2")
-                == .route(.platformCallback(provider: "vonage", attempt))
+                == .route(Route(.platformCallback, name: "vonage", attempt: attempt))
         )
-        #expect(Route.match(.get, "/v1/subjects/unlock") == .route(.showSubject("unlock")))
-        #expect(Route.match(.post, "/v1/subjects/a%2F+/unlock") == .route(.unlockSubject("a%2F+")))
-        #expect(Route.match(.post, "/v1/webhooks/crm/pause") == .route(.pauseWebhook("crm")))
+        #expect(
+            Route.match(.get, "/v1/subjects/unlock") == .route(Route(.showSubject, name: "unlock"))
+        )
+        #expect(
+            Route.match(.post, "/v1/subjects/a%2F+/unlock")
+                == .route(Route(.unlockSubject, name: "a%2F+"))
+        )
+        #expect(
+            Route.match(.post, "/v1/webhooks/crm/pause")
+                == .route(Route(.pauseWebhook, name: "crm"))
+        )
+    }
+
+    @Test("the query does not change the route", arguments: RouteKind.allCases)
+    func query(kind: RouteKind) {
+        for method in kind.methods.map(method) {
+            #expect(Route.match(method, path(kind) + "?a=/b") == Route.match(method, path(kind)))
+        }
     }
 
     @Test(
@@ -93,7 +110,8 @@ struct RouteTests {
     @Test(
         "a name that no attempt can have is 400 and names the field",
         arguments: [
-            "/v1/attempts/", "/v1/attempts/a%20b", "/v1/attempts/a%2Fb", "/v1/attempts/a%",
+            "/v1/attempts/", "/v1/attempts//", "/v1/attempts//timeline", "/v1/callbacks/twilio/",
+            "/v1/attempts/a%20b", "/v1/attempts/a%2Fb", "/v1/attempts/a%",
             "/v1/attempts/a%zz", "/v1/attempts/%ff", "/v1/attempts/a+b",
             "/v1/attempts/\(String(repeating: "x", count: 129))",
         ]
