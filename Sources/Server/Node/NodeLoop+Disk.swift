@@ -67,19 +67,3 @@ extension NodeStatus {
         }
     }
 }
-
-extension Gauges.Scrub {
-    init(_ counts: ScrubCounts) {
-        self.init(bytes: counts.bytes, rounds: counts.rounds, damages: counts.damages)
-    }
-}
-
-extension Gauges.DiskRoom {
-    init(_ room: DiskRoom) {
-        switch room {
-        case .enough: self = .enough
-        case .reserve: self = .reserve
-        case .none: self = .none
-        }
-    }
-}

@@ -156,123 +156,18 @@ extension NodeLoop {
     }
 
     func metricsPage() -> Response {
-        collectCounters()
-        return Response(
+        Response(
             status: 200,
             contentType: PrometheusText.contentType,
-            body: metrics.text(gauges())
+            body: MetricsPage(of: self).text.bytes
         )
     }
 
     /// The totals that the next loop of this process continues from.
     func finalMetricsHistory() -> MetricsHistory {
-        collectCounters()
-        return metrics.finalHistory(gauges())
-    }
-
-    private func collectCounters() {
-        let counters = replica.counters
-        metrics.connectionsAccepted = http.counters.accepted
-        metrics.connectionsRefused = http.counters.refused
-        metrics.httpBytesReceived = http.counters.bytesReceived
-        metrics.httpBytesSent = http.counters.bytesSent
-        metrics.refusedPeers = peers.refusedPeers
-        metrics.httpHandshakeFailures = http.counters.handshakeFailures
-        metrics.peerHandshakeFailures = peers.handshakeFailures
-        metrics.proposals = counters.proposed
-        metrics.forwards = counters.forwardedOut
-        metrics.proposedAgain = counters.sentAgain
-        metrics.takenIn = counters.takenIn
-        metrics.intakeReplicated = counters.intakeReplicated
-        metrics.intakeNotRecorded = counters.intakeNotRecorded
-        metrics.intakeRefused = counters.intakeRefused
-        metrics.diskStalls = counters.diskStalls
-        metrics.timesOutOfRoom = counters.timesOutOfRoom
-        metrics.unstoredEntries = replica.raft.unstoredEntries
-        metrics.setOutcomes { replica.machine.counters.attempts(in: $0) }
-    }
-
-    private func gauges() -> Gauges {
-        let counters = replica.counters
-        var gauges = Gauges(
-            node: configuration.node.number,
-            region: configuration.region,
-            version: VerdictVersion.text
-        )
-        gauges.role = Gauges.Role(rawValue: replica.raft.role.rawValue) ?? .follower
-        gauges.featureLevel = UInt64(replica.machine.level.number)
-        gauges.term = replica.raft.currentTerm.number
-        gauges.leader = replica.raft.leader?.number ?? 0
-        let placement = replica.placementView
-        gauges.bestLeader = placement.best?.number ?? 0
-        gauges.meanDecision = placement.mean
-        gauges.bestMeanDecision = placement.bestMean
-        gauges.electionTimeout = replica.raft.timing.electionTimeout
-        gauges.placementMoves = replica.counters.placementMoves
-        gauges.clockCorrectionMilliseconds = replica.clockCorrection
-        gauges.missingEntries = replica.missingEntries
-        gauges.commitIndex = replica.raft.commitIndex.number
-        gauges.appliedIndex = replica.appliedIndex.number
-        gauges.lastLogIndex = replica.raft.lastIndex.number
-        gauges.durableIndex = replica.raft.durableIndex.number
-        gauges.inferredCommits = replica.raft.inferredCommits
-        gauges.attempts = AttemptState.allCases.reduce(0) {
-            $0 + replica.machine.counters.attempts(in: $1)
-        }
-        gauges.checkpointIndex = replica.checkpoint?.index.number ?? 0
-        gauges.checkpoints = counters.checkpoints
-        gauges.storeFailures = counters.storeFailures
-        gauges.residentAttempts = UInt64(replica.machine.residentCount)
-        gauges.settledAttempts = UInt64(replica.machine.settledCount)
-        gauges.recordLoads = replica.machine.loadCount
-        gauges.recordEvictions = replica.machine.evictionCount
-        let files = replica.stateFiles
-        gauges.runs = UInt64(files.count)
-        gauges.runBytes = UInt64(files.bytes)
-        gauges.liveRunBytes = UInt64(max(0, files.liveBytes))
-        gauges.logScrub = Gauges.Scrub(replica.logScrubCounts)
-        gauges.stateScrub = Gauges.Scrub(replica.stateScrubCounts)
-        gauges.connections = UInt64(http.connectionCount)
-        gauges.feedItems = replica.machine.feed.count
-        gauges.alerts = replica.machine.alerts.count
-        gauges.waitingRequests = UInt64(readers.count)
-        gauges.waitingRequestsLimit = UInt64(waitingLimit)
-        gauges.waitingProposals = UInt64(replica.forwardedCount)
-        gauges.waitingReads = UInt64(replica.pendingReads)
-        gauges.heldRequests = UInt64(replica.pendingRequests)
-        gauges.waitingWrites = UInt64(replica.journal.pendingBytes)
-        let depth = replica.intakeDepth(wall: wall)
-        gauges.intakeRecords = UInt64(depth.records)
-        gauges.intakeBytes = UInt64(depth.bytes)
-        gauges.intakeOldestMilliseconds = depth.oldestMilliseconds
-        gauges.diskRoom = Gauges.DiskRoom(replica.diskRoom)
-        gauges.isDiskStalled = replica.isDiskStalled
-        gauges.diskWaitNanoseconds = replica.diskWait(at: now)
-        gauges.condition = replica.condition.name
-        gauges.conditions = NodeCondition.allCases.map(\.name)
-        gauges.directoryStarts = replica.directoryIdentity?.starts ?? 0
-        gauges.digestIndex = replica.machine.digest.marks.last?.index.number ?? 0
-        gauges.digestsChecked = replica.machine.counters.checkedDigests
-        gauges.digestsUnchecked = replica.machine.counters.uncheckedDigests
-        gauges.isReady = readiness().status == 200
-        gauges.isRoutable = routability().status == 200
-        gauges.voters = replica.raft.membership.voters.count
-        gauges.isLearner = !replica.raft.membership.isVoter(configuration.node)
-        gauges.process = .measure()
-        gauges.webhooks = webhookStatuses
-        gauges.certificateExpiries = tls.expiries.map { ($0.use, UInt64(clamping: $0.seconds)) }
-        gauges.clientExpiries = secrets.clients.compactMap { client in
-            client.expiresAt.map { (client.name, $0.milliseconds / 1000) }
-        }
-        gauges.lastReloadSucceeded = metrics.history.lastReloadSucceeded && !tls.watch.hasFailed
-        gauges.peers = peers.gauges.map { link in
-            var link = link
-            let state = replica.peerStates.first { $0.node.number == link.node }
-            link.roundTripNanoseconds = state?.roundTrip
-            link.clockOffsetMilliseconds = state?.clockOffset
-            return link
-        }
-        return gauges
+        var history = metrics.history
+        history.totals = MetricsPage(of: self, recordsTotals: true).text.totals
+        return history
     }
 }
 

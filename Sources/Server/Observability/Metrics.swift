@@ -2,16 +2,21 @@ package import Verification
 
 /// What a node counts and measures about itself.
 ///
-/// Owned by the node's one thread: every update is an addition in place. Gauges that the node knows
-/// better at the moment of asking are in `Gauges`, filled in when `/metrics` is rendered.
+/// Owned by the node's one thread: every update is an addition in place. `MetricsPage` reads all
+/// other values from their owners.
 package struct Metrics {
-    /// A fixed set of counters, one for each case of an enum numbered from 0 or 1.
-    package struct Counters<Label: RawRepresentable & CaseIterable> where Label.RawValue == Int {
-        private var values: [UInt64]
-        init() { values = Array(repeating: 0, count: Label.allCases.count) }
-        package subscript(label: Label) -> UInt64 {
-            get { values[label.rawValue] }
-            set { values[label.rawValue] = newValue }
+    /// One counter for each case of an enum with small raw values.
+    package struct Counters<Label: RawRepresentable & CaseIterable>
+    where Label.RawValue: BinaryInteger {
+        private var values = [UInt64](
+            repeating: 0,
+            count: Label.allCases.reduce(0) { max($0, Int($1.rawValue) + 1) }
+        )
+
+        mutating func add(_ label: Label) { values[Int(label.rawValue)] += 1 }
+
+        package func series(named name: (Label) -> String) -> [(String, UInt64)] {
+            Label.allCases.map { (name($0), values[Int($0.rawValue)]) }
         }
     }
 
@@ -38,9 +43,8 @@ package struct Metrics {
     /// The most of it so far, in nanoseconds.
     package private(set) var longestReplicaTurn: UInt64 = 0
 
-    package var dispositions = Counters<DispositionLabel>()
-    package var outcomes = Counters<OutcomeLabel>()
-    package var refusals = Counters<RefusalKind>()
+    package private(set) var dispositions = Counters<Disposition>()
+    package private(set) var refusals = Counters<RefusalKind>()
     package var opened: UInt64 = 0
     package var polls: UInt64 = 0
     /// Calls that were told to hold on and ask again.
@@ -53,34 +57,15 @@ package struct Metrics {
     package var electionsStarted: UInt64 = 0
     package var electionsWon: UInt64 = 0
     package var leaderChanges: UInt64 = 0
-    package var proposals: UInt64 = 0
-    package var forwards: UInt64 = 0
-    package var proposedAgain: UInt64 = 0
 
-    package var connectionsAccepted: UInt64 = 0
-    package var connectionsRefused: UInt64 = 0
-    package var httpBytesReceived: UInt64 = 0
-    package var httpBytesSent: UInt64 = 0
     package var stateBytesWritten: UInt64 = 0
     package var journalBytesWritten: UInt64 = 0
     package var journalSyncs: UInt64 = 0
-    package var diskStalls: UInt64 = 0
-    package var timesOutOfRoom: UInt64 = 0
-    package var unstoredEntries: UInt64 = 0
     package var logDamages: UInt64 = 0
     package var intakeDamages: UInt64 = 0
-    package var takenIn: UInt64 = 0
-    package var intakeReplicated: UInt64 = 0
-    package var intakeNotRecorded: UInt64 = 0
-    package var intakeRefused: UInt64 = 0
 
-    /// Peers that were not let in for their data directory.
-    package var refusedPeers: UInt64 = 0
     /// Times that no majority of the nodes had the same digest.
     package var digestDisputes: UInt64 = 0
-
-    package var httpHandshakeFailures: UInt64 = 0
-    package var peerHandshakeFailures: UInt64 = 0
 
     /// What earlier loops of this process counted; the page adds it.
     package var history = MetricsHistory()
@@ -105,18 +90,9 @@ package struct Metrics {
         longestReplicaTurn = max(longestReplicaTurn, nanoseconds)
     }
 
-    package mutating func decided(_ disposition: Disposition) {
-        dispositions[DispositionLabel(disposition)] += 1
-    }
+    package mutating func decided(_ disposition: Disposition) { dispositions.add(disposition) }
 
-    /// Takes the attempts by terminal state as the state machine counts them.
-    package mutating func setOutcomes(_ count: (AttemptState) -> UInt64) {
-        for state in AttemptState.allCases {
-            if let label = OutcomeLabel(state) { outcomes[label] = count(state) }
-        }
-    }
-
-    package mutating func refused(_ refusal: Refusal) { refusals[refusal.kind] += 1 }
+    package mutating func refused(_ refusal: Refusal) { refusals.add(refusal.kind) }
 }
 
 /// Requests by route and status.
@@ -140,7 +116,7 @@ package struct RequestCounters {
     }
 
     /// Calls `body` with every series: `rate()` misses the first event of one that appears with it.
-    func forEach(_ body: (_ route: String, _ status: String, UInt64) -> Void) {
+    package func forEach(_ body: (_ route: String, _ status: String, UInt64) -> Void) {
         for row in 0...RouteKind.allCases.count {
             for column in 0..<RequestCounters.columns {
                 let value = values[row * RequestCounters.columns + column]
@@ -148,37 +124,6 @@ package struct RequestCounters {
                 let isListed = column < RequestCounters.statuses.count
                 body(route, isListed ? String(RequestCounters.statuses[column]) : "other", value)
             }
-        }
-    }
-}
-
-/// `Disposition` as a label.
-package enum DispositionLabel: Int, CaseIterable, Sendable {
-    case accepted, repeated, mismatched, late, contradicted, stale
-    init(_ disposition: Disposition) {
-        switch disposition {
-        case .accepted: self = .accepted
-        case .repeated: self = .repeated
-        case .mismatched: self = .mismatched
-        case .late: self = .late
-        case .contradicted: self = .contradicted
-        case .stale: self = .stale
-        }
-    }
-}
-
-/// A terminal `AttemptState` as a label.
-package enum OutcomeLabel: Int, CaseIterable, Sendable {
-    case verified, rejected, abandoned, unreachable, expired, cancelled
-    init?(_ state: AttemptState) {
-        switch state {
-        case .open: return nil
-        case .verified: self = .verified
-        case .rejected: self = .rejected
-        case .abandoned: self = .abandoned
-        case .unreachable: self = .unreachable
-        case .expired: self = .expired
-        case .cancelled: self = .cancelled
         }
     }
 }

@@ -5,30 +5,88 @@ package struct PrometheusText {
     }
 
     /// How a series continues from its value in an earlier loop of this process.
-    enum Carry {
+    package enum Carry {
         /// Each loop counts from 0; the default for counters and histograms.
         case sum
         /// The source outlives the loop, but may go back, as the state does when it is rebuilt.
         case highest
     }
 
+    package typealias Labels = [(String, String)]
+
     package static let contentType = "text/plain; version=0.0.4; charset=utf-8"
 
     package private(set) var bytes: [UInt8] = []
     /// The earlier value of each cumulative series; with `recordsTotals`, the value written here.
-    private(set) var totals: [[UInt8]: UInt64]
+    package private(set) var totals: [[UInt8]: UInt64]
     private let recordsTotals: Bool
     private var family = ""
     private var carry: Carry?
     private var sampleStart = 0
 
-    init(continuing totals: [[UInt8]: UInt64], recordsTotals: Bool = false) {
+    package init(continuing totals: [[UInt8]: UInt64], recordsTotals: Bool = false) {
         self.totals = totals
         self.recordsTotals = recordsTotals
         bytes.reserveCapacity(192 * 1024)
     }
 
-    /// Begins a family; the samples that follow belong to it.
+    package mutating func gauge(
+        _ name: String,
+        _ help: String,
+        _ value: some MetricValue,
+        carry: Carry? = nil
+    ) {
+        begin(name, .gauge, help: help, carry: carry)
+        value.write([], to: &self)
+    }
+
+    package mutating func counter(
+        _ name: String,
+        _ help: String,
+        _ value: some MetricValue,
+        carry: Carry = .sum
+    ) {
+        begin(name, .counter, help: help, carry: carry)
+        value.write([], to: &self)
+    }
+
+    package mutating func histogram(_ name: String, _ help: String, _ value: Histogram) {
+        begin(name, .histogram, help: help)
+        sample([], value)
+    }
+
+    package mutating func gauge(
+        _ name: String,
+        _ help: String,
+        by label: String,
+        _ series: [(String, some MetricValue)]
+    ) {
+        begin(name, .gauge, help: help)
+        for (key, value) in series { value.write([(label, key)], to: &self) }
+    }
+
+    package mutating func counter(
+        _ name: String,
+        _ help: String,
+        by label: String,
+        _ series: [(String, UInt64)],
+        carry: Carry = .sum
+    ) {
+        begin(name, .counter, help: help, carry: carry)
+        for (key, value) in series { sample([(label, key)], value) }
+    }
+
+    package mutating func histogram(
+        _ name: String,
+        _ help: String,
+        by label: String,
+        _ series: [(String, Histogram)]
+    ) {
+        begin(name, .histogram, help: help)
+        for (key, value) in series { sample([(label, key)], value) }
+    }
+
+    /// Begins a family with several labels; the samples that follow belong to it.
     mutating func begin(_ name: String, _ kind: Kind, help: String, carry: Carry? = nil) {
         family = name
         self.carry = carry ?? (kind == .gauge ? nil : .sum)
@@ -37,29 +95,23 @@ package struct PrometheusText {
         bytes.append(contentsOf: "\n# TYPE \(name) \(kind.rawValue)\n".utf8)
     }
 
-    package mutating func sample(_ value: UInt64) { sample([], value) }
-
-    package mutating func sample(_ labels: [(String, String)], _ value: UInt64) {
+    mutating func sample(_ labels: Labels, _ value: UInt64) {
         beginSample("", labels)
         endSample(value)
     }
 
-    /// A sample in seconds.
-    package mutating func sample(_ labels: [(String, String)], nanoseconds: UInt64) {
+    fileprivate mutating func sample(_ labels: Labels, _ value: Seconds) {
         beginSample("", labels)
-        endSample(nanoseconds: nanoseconds)
-    }
-
-    /// A sample in seconds, which may be less than none.
-    package mutating func sample(_ labels: [(String, String)], milliseconds: Int64) {
-        beginSample("", labels)
-        if milliseconds < 0 { bytes.append(UInt8(ascii: "-")) }
-        appendSeconds(min(milliseconds.magnitude, .max / 1_000_000) * 1_000_000)
-        bytes.append(UInt8(ascii: "\n"))
+        switch value {
+        case .nanoseconds(let count): endSample(nanoseconds: count)
+        case .milliseconds(let count):
+            if count < 0 { bytes.append(UInt8(ascii: "-")) }
+            endSample(nanoseconds: min(count.magnitude, .max / 1_000_000) * 1_000_000)
+        }
     }
 
     /// All samples of one histogram: its buckets, its sum in seconds and its count.
-    package mutating func histogram(_ labels: [(String, String)], _ histogram: Histogram) {
+    private mutating func sample(_ labels: Labels, _ histogram: Histogram) {
         var total: UInt64 = 0
         for bucket in 0..<Histogram.bucketCount {
             total += histogram[bucket]
@@ -100,11 +152,7 @@ package struct PrometheusText {
         return total
     }
 
-    private mutating func beginSample(
-        _ suffix: String,
-        _ labels: [(String, String)],
-        closing: Bool = true
-    ) {
+    private mutating func beginSample(_ suffix: String, _ labels: Labels, closing: Bool = true) {
         sampleStart = bytes.count
         bytes.append(contentsOf: family.utf8)
         bytes.append(contentsOf: suffix.utf8)
@@ -146,5 +194,45 @@ package struct PrometheusText {
             left %= divisor
             divisor /= 10
         }
+    }
+}
+
+/// The value of a gauge or counter.
+package protocol MetricValue {
+    func write(_ labels: PrometheusText.Labels, to text: inout PrometheusText)
+}
+
+/// A time, written in seconds.
+package enum Seconds: MetricValue {
+    case nanoseconds(UInt64)
+    case milliseconds(Int64)
+
+    package func write(_ labels: PrometheusText.Labels, to text: inout PrometheusText) {
+        text.sample(labels, self)
+    }
+}
+
+extension UInt64: MetricValue {
+    package func write(_ labels: PrometheusText.Labels, to text: inout PrometheusText) {
+        text.sample(labels, self)
+    }
+}
+
+extension Int: MetricValue {
+    package func write(_ labels: PrometheusText.Labels, to text: inout PrometheusText) {
+        text.sample(labels, UInt64(clamping: self))
+    }
+}
+
+extension Bool: MetricValue {
+    package func write(_ labels: PrometheusText.Labels, to text: inout PrometheusText) {
+        text.sample(labels, self ? 1 : 0)
+    }
+}
+
+/// An unknown value has no sample, because 0 would look like a measurement.
+extension Optional: MetricValue where Wrapped: MetricValue {
+    package func write(_ labels: PrometheusText.Labels, to text: inout PrometheusText) {
+        self?.write(labels, to: &text)
     }
 }

@@ -137,19 +137,7 @@ final class PeerTransport {
     /// When `connectDueLinks` has work next.
     var deadline: Instant { links.reduce(.distantFuture) { min($0, $1.deadline) } }
 
-    var gauges: [Gauges.Peer] {
-        links.filter { !$0.isProbe }.map { link in
-            Gauges.Peer(
-                node: link.peer.number,
-                isConnected: link.isUp,
-                roundTripNanoseconds: nil,
-                clockOffsetMilliseconds: nil,
-                bytesSent: link.bytesSent,
-                bytesReceived: link.bytesReceived,
-                queuedBytes: UInt64(link.stream?.output.count ?? 0)
-            )
-        }
-    }
+    var memberLinks: [PeerLink] { links.filter { !$0.isProbe } }
 
     /// Poll tokens of the connections that carry peers' messages.
     var inboundTokens: [UInt64] {

@@ -13,13 +13,17 @@ struct Exposition {
     }
     struct Family {
         var kind: String
+        var help: String
         var samples: [Sample] = []
     }
     private(set) var families: [String: Family] = [:]
+    /// The families' names in the page's order.
+    private(set) var names: [String] = []
 
     init(_ text: String) throws(Failure) {
         guard text.hasSuffix("\n") else { throw Failure(line: 0, description: "no last line feed") }
         var helped: String?
+        var help = ""
         var current = ""
         var series: Set<String> = []
         for (number, line) in text.split(separator: "\n").enumerated() {
@@ -28,6 +32,7 @@ struct Exposition {
             }
             if line.hasPrefix("# HELP ") {
                 helped = line.dropFirst(7).split(separator: " ").first.map(String.init)
+                help = String(line.dropFirst(7).drop { $0 != " " }.dropFirst())
                 continue
             }
             if line.hasPrefix("# TYPE ") {
@@ -38,7 +43,8 @@ struct Exposition {
                 guard ["counter", "gauge", "histogram"].contains(words[3]) else {
                     throw fail("kind")
                 }
-                families[current] = Family(kind: String(words[3]))
+                families[current] = Family(kind: String(words[3]), help: help)
+                names.append(current)
                 continue
             }
             guard let sample = Exposition.sample(line) else { throw fail("sample") }
@@ -94,5 +100,35 @@ struct Exposition {
             }
         }
         return nil
+    }
+}
+
+extension LocalCluster {
+    func scrape(_ node: Int) throws -> Exposition {
+        try Exposition(get("/metrics", at: node, token: nil).text)
+    }
+
+    /// Starts the nodes with a webhook and an expiring client, and waits for a page of node 1 on
+    /// which every metric has a sample.
+    func startWithEveryMetric() throws -> Exposition {
+        try add(clients: ["ivr": "scopes: ['report'], expires_at: '2100-01-01T00:00:00Z'"])
+        try edit(secretsFile) {
+            let secret = "whsec_" + String(repeating: "abcd", count: 8)
+            let section = "webhooks: { hook: { secrets: ['\(secret)'] } }, "
+            return $0.replacingFirst("digest_key:", with: section + "digest_key:")
+        }
+        // Deliveries stay within the cluster, and fail.
+        let section = try "webhooks: { hook: { url: 'http://127.0.0.1:\(httpPort(2))/hook' } }, "
+        for node in numbers {
+            try edit(configuration(of: node)) {
+                $0.replacingFirst("journal:", with: section + "journal:")
+            }
+            try start(node)
+        }
+        try awaitReady()
+        return try eventually("every metric has a sample") {
+            let page = try scrape(1)
+            return page.families.values.contains(where: \.samples.isEmpty) ? nil : page
+        }
     }
 }

@@ -1,0 +1,357 @@
+import HTTP
+import Journal
+import Raft
+import Reactor
+import Replica
+import Verification
+
+/// The body of `/metrics`. Each metric is one statement that reads its value from its owner.
+///
+/// `docs/metrics.md` is generated from this page.
+struct MetricsPage {
+    private let node: NodeLoop
+    let metrics: Metrics
+    var text: PrometheusText
+
+    /// With `recordsTotals`, `text.totals` holds the values that the next loop continues from.
+    init(of node: NodeLoop, recordsTotals: Bool = false) {
+        self.node = node
+        metrics = node.metrics
+        text = PrometheusText(continuing: metrics.history.totals, recordsTotals: recordsTotals)
+        writeNode()
+        writeHTTP(node.http)
+        writeDecisions(node.replica)
+        writeFeed(node.replica)
+        writeConsensus(node.replica)
+        writeLoop(node.replica)
+        writeJournal(node.replica, at: node.now)
+        writeState(node.replica)
+        writeScrub(node.replica)
+        writeIntake(node.replica, wall: node.wall)
+        writeIntegrity(node.replica, peers: node.peers)
+        writePeers(node.replica)
+        writeWebhooks(node.webhookStatuses)
+        writeCredentials()
+        writeProcess(.measure())
+    }
+
+    private mutating func writeNode() {
+        let configuration = node.configuration
+        let membership = node.replica.raft.membership
+        text.begin(
+            "verdict_build_info",
+            .gauge,
+            help: "Always 1; labels give version, node and region."
+        )
+        text.sample(
+            [
+                ("version", VerdictVersion.text), ("node", String(configuration.node.number)),
+                ("region", configuration.region),
+            ],
+            1
+        )
+        text.gauge(
+            "verdict_uptime_seconds",
+            "Time since the process started.",
+            metrics.history.uptimeSeconds
+        )
+        text.gauge("verdict_ready", "1 while /readyz returns 200.", node.readiness().status == 200)
+        text.gauge(
+            "verdict_routable",
+            "1 while /routez returns 200.",
+            node.routability().status == 200
+        )
+        text.gauge(
+            "verdict_cluster_nodes",
+            "Members, including this node and learners.",
+            node.peers.memberLinks.count + 1
+        )
+        text.gauge("verdict_cluster_voters", "Members that vote.", membership.voters.count)
+        text.gauge(
+            "verdict_learner",
+            "1 if this node does not vote.",
+            !membership.isVoter(configuration.node)
+        )
+    }
+
+    private mutating func writeHTTP(_ http: HTTPServer) {
+        text.histogram(
+            "verdict_http_request_duration_seconds",
+            "Time from a complete request to its response, by route.",
+            by: "route",
+            RouteKind.allCases.map { ($0.name, metrics.requestTime[$0.rawValue]) }
+        )
+        text.begin(
+            "verdict_http_requests_total",
+            .counter,
+            help: "Requests answered, by route and status; route none matched no route."
+        )
+        let requests = metrics.requests
+        requests.forEach { route, status, count in
+            text.sample([("route", route), ("status", status)], count)
+        }
+        text.counter(
+            "verdict_http_malformed_total",
+            "Malformed HTTP messages refused.",
+            metrics.malformed
+        )
+        text.counter(
+            "verdict_http_unauthenticated_total",
+            "Requests without a valid token or signature.",
+            metrics.unauthenticated
+        )
+        text.gauge("verdict_http_connections", "Open HTTP connections.", http.connectionCount)
+        text.counter(
+            "verdict_http_connections_accepted_total",
+            "HTTP connections accepted.",
+            http.counters.accepted
+        )
+        text.counter(
+            "verdict_http_connections_refused_total",
+            "HTTP connections refused at the connection limit.",
+            http.counters.refused
+        )
+        text.counter(
+            "verdict_http_received_bytes_total",
+            "Bytes received over HTTP.",
+            http.counters.bytesReceived
+        )
+        text.counter(
+            "verdict_http_sent_bytes_total",
+            "Bytes sent over HTTP.",
+            http.counters.bytesSent
+        )
+    }
+
+    private mutating func writeDecisions(_ replica: borrowing ReplicaNode) {
+        let counters = replica.machine.counters
+        let states = AttemptState.allCases
+        text.gauge(
+            "verdict_attempts",
+            "Attempts stored.",
+            states.map(counters.attempts).reduce(0, +)
+        )
+        text.counter(
+            "verdict_attempts_opened_total",
+            "Attempts opened at this node.",
+            metrics.opened
+        )
+        text.counter(
+            "verdict_callbacks_total",
+            "Callbacks answered at this node, by disposition.",
+            by: "disposition",
+            metrics.dispositions.series { "\($0)" }
+        )
+        text.counter("verdict_polls_total", "Polls answered from state.", metrics.polls)
+        text.counter("verdict_holds_total", "Hold responses sent to calls.", metrics.holds)
+        text.counter(
+            "verdict_calls_moved_total",
+            "Calls sent to another node or to their fallback URL.",
+            metrics.movedCalls
+        )
+        text.counter(
+            "verdict_outcomes_total",
+            "Attempts decided in the whole cluster, by state.",
+            by: "state",
+            states.filter { $0 != .open }.map { ("\($0)", counters.attempts(in: $0)) },
+            carry: .highest
+        )
+        text.counter(
+            "verdict_refusals_total",
+            "Commands refused by the state machine, by reason.",
+            by: "reason",
+            metrics.refusals.series(named: \.name)
+        )
+    }
+
+    private mutating func writeFeed(_ replica: borrowing ReplicaNode) {
+        text.gauge(
+            "verdict_feed_items",
+            "Length of the feed at this node, including forgotten items.",
+            replica.machine.feed.count
+        )
+        text.gauge(
+            "verdict_alerts",
+            "Fraud reports and locks in the alert stream at this node, including forgotten ones.",
+            replica.machine.alerts.count
+        )
+        text.gauge(
+            "verdict_waiting_requests",
+            "Requests held by their wait parameter, and open event streams.",
+            node.readers.count
+        )
+        text.gauge(
+            "verdict_waiting_requests_limit",
+            "Waiting requests beyond which new ones get 503.",
+            node.waitingLimit
+        )
+    }
+
+    private mutating func writeLoop(_ replica: borrowing ReplicaNode) {
+        text.histogram(
+            "verdict_commit_duration_seconds",
+            "Time from proposal to commit.",
+            metrics.commitTime
+        )
+        text.histogram(
+            "verdict_apply_duration_seconds",
+            "Time to apply a batch of committed entries.",
+            metrics.applyTime
+        )
+        text.histogram(
+            "verdict_loop_turn_duration_seconds",
+            "Busy time of one event loop iteration.",
+            metrics.turnTime
+        )
+        text.gauge(
+            "verdict_loop_turn_longest_seconds",
+            "Longest event loop iteration since startup.",
+            Seconds.nanoseconds(metrics.longestTurn),
+            carry: .highest
+        )
+        text.histogram(
+            "verdict_replica_turn_duration_seconds",
+            "Time per loop iteration spent on consensus, checkpoints and compaction.",
+            metrics.replicaTime
+        )
+        text.gauge(
+            "verdict_replica_turn_longest_seconds",
+            "Longest time in one loop iteration on consensus, checkpoints and compaction since startup.",
+            Seconds.nanoseconds(metrics.longestReplicaTurn),
+            carry: .highest
+        )
+        text.gauge(
+            "verdict_queue_depth",
+            "Items waiting, by queue.",
+            by: "queue",
+            [
+                ("proposals", replica.forwardedCount), ("reads", replica.pendingReads),
+                ("held", replica.pendingRequests), ("disk", replica.journal.pendingBytes),
+            ]
+        )
+    }
+
+    private mutating func writePeers(_ replica: borrowing ReplicaNode) {
+        let links = node.peers.memberLinks
+        let states = replica.peerStates
+        func each<Value>(_ value: (PeerLink) -> Value) -> [(String, Value)] {
+            links.map { (String($0.peer.number), value($0)) }
+        }
+        text.gauge(
+            "verdict_peer_connected",
+            "1 while the link to the peer is up.",
+            by: "peer",
+            each(\.isUp)
+        )
+        text.gauge(
+            "verdict_peer_round_trip_seconds",
+            "Measured round trip to the peer.",
+            by: "peer",
+            each { link in states.first { $0.node == link.peer }?.roundTrip.map(Seconds.nanoseconds)
+            }
+        )
+        text.gauge(
+            "verdict_peer_clock_offset_seconds",
+            "How far the peer's wall clock is ahead of this node's.",
+            by: "peer",
+            each { link in
+                states.first { $0.node == link.peer }?.clockOffset.map(Seconds.milliseconds)
+            }
+        )
+        text.counter(
+            "verdict_peer_sent_bytes_total",
+            "Bytes sent to the peer.",
+            by: "peer",
+            each(\.bytesSent)
+        )
+        text.counter(
+            "verdict_peer_received_bytes_total",
+            "Bytes received from the peer.",
+            by: "peer",
+            each(\.bytesReceived)
+        )
+        text.gauge(
+            "verdict_peer_queued_bytes",
+            "Bytes queued for the peer.",
+            by: "peer",
+            each { $0.stream?.output.count ?? 0 }
+        )
+    }
+
+    private mutating func writeWebhooks(_ webhooks: [WebhookStatus]) {
+        func gauge(_ name: String, _ help: String, _ value: (WebhookStatus) -> some MetricValue) {
+            text.gauge(name, help, by: "webhook", webhooks.map { ($0.settings.name, value($0)) })
+        }
+        gauge("verdict_webhook_lag", "Feed items that the endpoint's cursor has not passed.", \.lag)
+        gauge("verdict_webhook_retries", "Failed deliveries that will be tried again.") {
+            $0.state?.retries.count ?? 0
+        }
+        gauge("verdict_webhook_dead_letters", "Deliveries that failed their last retry.") {
+            $0.state?.deadLetters.count ?? 0
+        }
+        gauge("verdict_webhook_skipped", "Feed items that were forgotten before their delivery.") {
+            $0.state?.skipped ?? 0
+        }
+        gauge("verdict_webhook_paused", "1 while the endpoint is paused.") {
+            $0.state?.isPaused == true
+        }
+        text.begin(
+            "verdict_webhook_deliveries_total",
+            .counter,
+            help: "Tries that this node made as the leader, by result."
+        )
+        for webhook in webhooks {
+            let name = ("webhook", webhook.settings.name)
+            text.sample([name, ("result", "delivered")], webhook.delivered)
+            text.sample([name, ("result", "failed")], webhook.failed)
+        }
+    }
+
+    private mutating func writeCredentials() {
+        text.gauge(
+            "verdict_certificate_expiry_timestamp_seconds",
+            "Unix time at which a certificate in use expires.",
+            by: "use",
+            node.tls.expiries.map { ($0.use, UInt64(clamping: $0.seconds)) }
+        )
+        text.gauge(
+            "verdict_client_expiry_timestamp_seconds",
+            "Unix time at which a client's tokens expire.",
+            by: "client",
+            node.secrets.clients.map { ($0.name, $0.expiresAt.map { $0.milliseconds / 1000 }) }
+        )
+        text.counter(
+            "verdict_tls_handshake_failures_total",
+            "TLS handshakes that failed or timed out, by port.",
+            by: "port",
+            [
+                ("http", node.http.counters.handshakeFailures),
+                ("peer", node.peers.handshakeFailures),
+            ]
+        )
+        text.gauge(
+            "verdict_last_reload_successful",
+            "0 if the last reload left old secrets or certificates in use.",
+            metrics.history.lastReloadSucceeded && !node.tls.watch.hasFailed
+        )
+    }
+
+    /// The metrics that Prometheus client libraries export for every process.
+    private mutating func writeProcess(_ usage: ProcessUsage) {
+        text.counter(
+            "process_cpu_seconds_total",
+            "User and system CPU time.",
+            usage.cpuNanoseconds.map(Seconds.nanoseconds),
+            carry: .highest
+        )
+        text.gauge("process_resident_memory_bytes", "Resident memory.", usage.residentBytes)
+        text.gauge("process_virtual_memory_bytes", "Virtual memory.", usage.virtualBytes)
+        text.gauge("process_open_fds", "Open file descriptors.", usage.openDescriptors)
+        text.gauge("process_max_fds", "Limit of open file descriptors.", usage.maxDescriptors)
+        text.gauge(
+            "process_start_time_seconds",
+            "Unix time of the process's start.",
+            Seconds.milliseconds(Int64(clamping: metrics.history.startMilliseconds))
+        )
+    }
+}
