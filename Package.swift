@@ -11,13 +11,23 @@ let strict: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("InternalImportsByDefault"),
     .enableUpcomingFeature("MemberImportVisibility"),
-    .unsafeFlags(["-cross-module-optimization"], .when(configuration: .release)),
+]
+
+/// For modules whose functions lie on other modules' hot paths.
+let inlinable: [SwiftSetting] = [
+    .unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))
 ]
 
 /// For code whose speed does not matter: optimisation is most of a build's time.
 let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
-func room(_ name: String, _ dependencies: [Target.Dependency] = [], flags: [SwiftSetting] = []) -> Target {
+func room(
+    _ name: String,
+    _ dependencies: [Target.Dependency] = [],
+    flags: [SwiftSetting] = inlinable
+)
+    -> Target
+{
     .target(name: name, dependencies: dependencies, swiftSettings: strict + flags)
 }
 
@@ -53,8 +63,8 @@ let package = Package(
         room("Verification", ["Digest"]),
         room("HTTP"),
         room("Providers", ["Verification", "HTTP", "Digest"]),
-        room("Chaos"),
-        room("Explorer", ["Providers", "Verification", "HTTP", "Digest"]),
+        room("Chaos", flags: []),
+        room("Explorer", ["Providers", "Verification", "HTTP", "Digest"], flags: []),
 
         // Wiring: still sans-I/O.
         room("Journal", ["Raft", "Digest"]),
@@ -109,14 +119,19 @@ let package = Package(
         room("Reactor", ["CLinux", "Journal", "TLS"]),
         room(
             "Configuration",
-            ["Raft", "Verification", "Replica", "Requests", "Digest", "HTTP", "Providers", "Reactor", "TLS"]
+            [
+                "Raft", "Verification", "Replica", "Requests", "Digest", "HTTP", "Providers",
+                "Reactor", "TLS",
+            ]
         ),
         room(
             "Server",
             [
-                "Configuration", "Raft", "Verification", "Journal", "Store", "Replica", "Digest", "HTTP",
+                "Configuration", "Raft", "Verification", "Journal", "Store", "Replica", "Digest",
+                "HTTP",
                 "Providers", "Reactor", "Requests", "TLS", "Console",
-            ]
+            ],
+            flags: []
         ),
 
         // The command line.
@@ -127,12 +142,20 @@ let package = Package(
         ),
         room(
             "CLI",
-            ["Client", "Configuration", "Backup", "Raft", "Verification", "Journal", "Store", "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux"],
+            [
+                "Client", "Configuration", "Backup", "Raft", "Verification", "Journal", "Store",
+                "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux",
+            ],
             flags: unoptimized
         ),
         room(
             "Harness",
-            ["CLI", "Client", "Configuration", "Chaos", "Simulator", "Explorer", "Backup", "Replica", "Raft", "Verification", "Journal", "Store", "Digest", "HTTP", "Providers", "Reactor", "TLS"]
+            [
+                "CLI", "Client", "Configuration", "Chaos", "Simulator", "Explorer", "Backup",
+                "Replica", "Raft", "Verification", "Journal", "Store", "Digest", "HTTP",
+                "Providers", "Reactor", "TLS",
+            ],
+            flags: []
         ),
         .executableTarget(
             name: "verdict",
@@ -169,13 +192,17 @@ let package = Package(
         tests(of: "Chaos", ["Chaos"]),
         tests(of: "TLS", ["TLS"]),
         tests(of: "Reactor", ["Reactor", "CLinux", "Journal", "Raft"]),
-        tests(of: "Server", ["Server", "Configuration", "HTTP", "Providers", "Raft", "Verification"]),
+        tests(
+            of: "Server",
+            ["Server", "Configuration", "HTTP", "Providers", "Raft", "Verification"]
+        ),
 
         // Real processes of the command, whole clusters of them.
         tests(
             of: "Cluster",
             [
-                "verdict", "Server", "Configuration", "HTTP", "Providers", "Digest", "Reactor", "TLS", "Raft",
+                "verdict", "Server", "Configuration", "HTTP", "Providers", "Digest", "Reactor",
+                "TLS", "Raft",
                 "Replica",
             ],
             resources: [.copy("Fixtures")]
@@ -186,7 +213,8 @@ let package = Package(
         tests(
             of: "Command",
             [
-                "verdict", "CLI", "Client", "Harness", "Server", "Configuration", "HTTP", "Providers", "Verification", "Replica", "Simulator",
+                "verdict", "CLI", "Client", "Harness", "Server", "Configuration", "HTTP",
+                "Providers", "Verification", "Replica", "Simulator",
                 "TLS",
             ]
         ),

@@ -35,7 +35,8 @@ package final class ClusterClient {
     }
 
     /// Asks one node, and returns its response even if that is a server error.
-    package func send<Body>(_ endpoint: Endpoint<Body>, to node: ClusterFile.Node) throws(CommandFailure)
+    package func send<Body>(_ endpoint: Endpoint<Body>, to node: ClusterFile.Node)
+        throws(CommandFailure)
         -> Reply<Body>
     {
         let request = try endpoint.request(file.tokens)
@@ -65,7 +66,8 @@ extension ClusterFile {
         return Reply(try exchange(request, with: node, within: timeout))
     }
 
-    package func exchange(_ request: Request, with node: Node, within timeout: Duration) throws(HTTPClient
+    package func exchange(_ request: Request, with node: Node, within timeout: Duration)
+        throws(HTTPClient
         .Failure) -> Response
     {
         guard let origin = node.origin else {

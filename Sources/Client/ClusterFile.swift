@@ -36,13 +36,15 @@ package struct ClusterFile: Codable, Sendable {
             self.data = data
         }
     }
-    enum Role: String, Sendable { case ingest, read, operate }
+    package enum Role: String, Sendable { case ingest, read, operate }
     /// Each is optional, so that a person holds only the tokens that they need.
     package struct Tokens: Codable, Sendable {
         private var byRole: [String: String]
 
         package init(_ byRole: [String: String]) { self.byRole = byRole }
-        package init(from decoder: any Decoder) throws { byRole = try [String: String](from: decoder) }
+        package init(from decoder: any Decoder) throws {
+            byRole = try [String: String](from: decoder)
+        }
         package func encode(to encoder: any Encoder) throws { try byRole.encode(to: encoder) }
 
         package var ingest: String { get throws(CommandFailure) { try token(.ingest) } }
@@ -75,15 +77,18 @@ package struct ClusterFile: Codable, Sendable {
     /// Made from `ca` by `load`.
     package var trust: TLSContext?
 
-package init(nodes: [Node], tokens: Tokens, providers: PlatformCredentials? = nil, ca: String?) {
-(self.nodes, self.tokens, self.providers, self.ca) = (nodes, tokens, providers, ca)
-}
+    package init(nodes: [Node], tokens: Tokens, providers: PlatformCredentials? = nil, ca: String?)
+    {
+        (self.nodes, self.tokens, self.providers, self.ca) = (nodes, tokens, providers, ca)
+    }
 
     private enum CodingKeys: CodingKey { case nodes, joining, tokens, providers, ca }
 
     package static let defaultPath = ".verdict/cluster.json"
 
-    package static func access(_ path: String) -> Bool { FileManager.default.fileExists(atPath: path) }
+    package static func access(_ path: String) -> Bool {
+        FileManager.default.fileExists(atPath: path)
+    }
 
     package static func load(_ path: String) throws(CommandFailure) -> ClusterFile {
         let source: ConfigurationFile

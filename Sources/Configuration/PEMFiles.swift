@@ -35,7 +35,9 @@ package enum PEMFiles {
         }
     }
 
-    package static func identity(_ files: TLSSettings.KeyPair) throws(ConfigurationError) -> TLSIdentity {
+    package static func identity(_ files: TLSSettings.KeyPair) throws(ConfigurationError)
+        -> TLSIdentity
+    {
         try identity(certificate: files.certificate, key: files.key)
     }
 

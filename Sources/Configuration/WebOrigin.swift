@@ -55,6 +55,7 @@ package struct WebOrigin: Hashable, Sendable, CustomStringConvertible {
 
 extension WebOrigin {
     package var isLoopback: Bool {
-        host == "localhost" || host == "::1" || host.hasPrefix("127.") && SocketAddress(host: host, port: 0).isNumeric
+        host == "localhost" || host == "::1"
+            || host.hasPrefix("127.") && SocketAddress(host: host, port: 0).isNumeric
     }
 }

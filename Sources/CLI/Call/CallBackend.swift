@@ -13,9 +13,9 @@ package struct CallBackend {
         /// URLs by the name of an outcome.
         package var targets: [String: String] = [:]
 
-package init(flow: String, language: String? = nil) {
-(self.flow, self.language) = (flow, language)
-}
+        package init(flow: String, language: String? = nil) {
+            (self.flow, self.language) = (flow, language)
+        }
     }
 
     package struct Opened {
@@ -30,9 +30,9 @@ package init(flow: String, language: String? = nil) {
     /// Limits how long a node holds a write while it has no majority.
     package var maxHoldSeconds: Int?
 
-package init(transport: CallTransport, maxHoldSeconds: Int? = nil) {
-(self.transport, self.maxHoldSeconds) = (transport, maxHoldSeconds)
-}
+    package init(transport: CallTransport, maxHoldSeconds: Int? = nil) {
+        (self.transport, self.maxHoldSeconds) = (transport, maxHoldSeconds)
+    }
 
     /// The API does not describe flows, so its refusals tell whether a flow has a code and which variables it needs.
     package func open(_ attempt: String, _ plan: inout Plan) throws(CommandFailure) -> Opened {

@@ -15,9 +15,9 @@ package struct CallPlayer {
         /// The caller hangs up after waiting this long without being asked for keys.
         var maxWait: Duration
 
-package init(isLate: Bool, reorders: Bool, maxWait: Duration = .seconds(120)) {
-(self.isLate, self.reorders, self.maxWait) = (isLate, reorders, maxWait)
-}
+        package init(isLate: Bool, reorders: Bool, maxWait: Duration = .seconds(120)) {
+            (self.isLate, self.reorders, self.maxWait) = (isLate, reorders, maxWait)
+        }
     }
 
     /// A point at which a real call takes time.
@@ -45,10 +45,20 @@ package init(isLate: Bool, reorders: Bool, maxWait: Duration = .seconds(120)) {
     private let options: Options
     private let delay: (Delay) -> Void
 
-package init(platform: any PlatformClient, attempt: String, urlToken: String, call: String, transport: CallTransport, options: Options, delay: @escaping (Delay) -> Void = { _ in }) {
-(self.platform, self.attempt, self.urlToken, self.call) = (platform, attempt, urlToken, call)
-(self.transport, self.options, self.delay) = (transport, options, delay)
-}
+    package init(
+        platform: any PlatformClient,
+        attempt: String,
+        urlToken: String,
+        call: String,
+        transport: CallTransport,
+        options: Options,
+        delay: @escaping (Delay) -> Void = { _ in }
+    ) {
+        (self.platform, self.attempt, self.urlToken, self.call) = (
+            platform, attempt, urlToken, call
+        )
+        (self.transport, self.options, self.delay) = (transport, options, delay)
+    }
 
     /// Plays a call to a busy line.
     package func playBusy() throws(CommandFailure) {

@@ -12,9 +12,9 @@ package final class CallTransport {
         /// Longer than a node holds a request.
         var timeout = Duration.seconds(15)
 
-package init(retries: Bool = false, alternates: Bool = false) {
-(self.retries, self.alternates) = (retries, alternates)
-}
+        package init(retries: Bool = false, alternates: Bool = false) {
+            (self.retries, self.alternates) = (retries, alternates)
+        }
     }
 
     struct Delivery {
@@ -43,7 +43,11 @@ package init(retries: Bool = false, alternates: Bool = false) {
     /// How often all nodes are asked while some respond with a server error.
     private static let maxRounds = 3
 
-    package init(_ file: ClusterFile, options: Options = Options(), note: @escaping (CallNote) -> Void) {
+    package init(
+        _ file: ClusterFile,
+        options: Options = Options(),
+        note: @escaping (CallNote) -> Void
+    ) {
         self.file = file
         self.options = options
         self.note = note

@@ -92,7 +92,8 @@ package struct Arguments: Sendable {
         return given.hasPrefix("/") ? given : "\(currentDirectory())/\(given)"
     }
     /// The option's value as a comma-separated list of an enum's cases.
-    package func cases<Case: CaseIterable & RawRepresentable<String>>(_ name: String) throws(CommandFailure)
+    package func cases<Case: CaseIterable & RawRepresentable<String>>(_ name: String)
+        throws(CommandFailure)
         -> [Case]?
     {
         try value(name)?.split(separator: ",").map { word throws(CommandFailure) in

@@ -27,7 +27,11 @@ package struct Command: Sendable {
             value: "FILE",
             help: "the cluster file (default .verdict/cluster.json)"
         )
-        package static let report = Option(name: "--report", value: "FILE", help: "write an HTML report")
+        package static let report = Option(
+            name: "--report",
+            value: "FILE",
+            help: "write an HTML report"
+        )
         static let timeout = Option(
             name: "--timeout",
             value: "SECONDS",

@@ -5,7 +5,7 @@ package final class ProgressLine {
     private let isTerminal = isatty(STDERR_FILENO) == 1
     private var told = 0
 
-package init() {}
+    package init() {}
 
     package func tell(_ text: String) {
         told += 1

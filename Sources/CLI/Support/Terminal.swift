@@ -30,7 +30,9 @@ package enum Terminal {
     }
 
     /// Rows under their headings, columns aligned; numeric columns to the right.
-    package static func table(_ headings: [String], _ rows: [[String]], right: Set<Int> = []) -> String {
+    package static func table(_ headings: [String], _ rows: [[String]], right: Set<Int> = [])
+        -> String
+    {
         let rows = rows.map { $0.map { $0.escapingControls() } }
         var text = ""
         let widths = headings.indices.map { column in

@@ -5,9 +5,9 @@ package struct OpenRequest: Encodable, Sendable {
         package var generate: Bool?
         package var max_tries: Int?
 
-package init(digits: String? = nil, generate: Bool? = nil, max_tries: Int? = nil) {
-(self.digits, self.generate, self.max_tries) = (digits, generate, max_tries)
-}
+        package init(digits: String? = nil, generate: Bool? = nil, max_tries: Int? = nil) {
+            (self.digits, self.generate, self.max_tries) = (digits, generate, max_tries)
+        }
     }
     package var flow: String?
     package var subject: String?
@@ -18,10 +18,23 @@ package init(digits: String? = nil, generate: Bool? = nil, max_tries: Int? = nil
     package var language: String?
     package var variables: [String: String]?
 
-package init(flow: String?, subject: String? = nil, expires_in: Int? = nil, challenge: Challenge? = nil, targets: [String: String]? = nil, call: String? = nil, language: String? = nil, variables: [String: String]? = nil) {
-(self.flow, self.subject, self.expires_in, self.challenge) = (flow, subject, expires_in, challenge)
-(self.targets, self.call, self.language, self.variables) = (targets, call, language, variables)
-}
+    package init(
+        flow: String?,
+        subject: String? = nil,
+        expires_in: Int? = nil,
+        challenge: Challenge? = nil,
+        targets: [String: String]? = nil,
+        call: String? = nil,
+        language: String? = nil,
+        variables: [String: String]? = nil
+    ) {
+        (self.flow, self.subject, self.expires_in, self.challenge) = (
+            flow, subject, expires_in, challenge
+        )
+        (self.targets, self.call, self.language, self.variables) = (
+            targets, call, language, variables
+        )
+    }
 }
 
 /// An attempt as the API shows it.

@@ -58,10 +58,16 @@ package struct MemberList: Codable {
 
         package var isVoter: Bool { role == "voter" }
 
-package init(node: Int, region: String, peer: String, http: String, public origin: String? = nil) {
-(self.node, self.region, self.peer, self.http) = (node, region, peer, http)
-(self.public) = (origin)
-}
+        package init(
+            node: Int,
+            region: String,
+            peer: String,
+            http: String,
+            public origin: String? = nil
+        ) {
+            (self.node, self.region, self.peer, self.http) = (node, region, peer, http)
+            (self.public) = (origin)
+        }
     }
 
     package var index: UInt64

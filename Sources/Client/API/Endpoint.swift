@@ -7,7 +7,7 @@ package struct Endpoint<Body>: Sendable {
     package let method: Request.Method
     package let target: String
     /// Whose token it needs.
-    let role: ClusterFile.Role?
+    package let role: ClusterFile.Role?
     private(set) var headers: [(String, String)] = []
     private(set) var body: [UInt8] = []
     /// How long the node may hold it for news.

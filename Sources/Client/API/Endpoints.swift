@@ -5,7 +5,9 @@ package enum APIPath {
     package static func attempt(_ id: String) -> String { "/v1/attempts/\(id)" }
 
     /// Where a platform posts; `isAlias` gives the short form, which documents use.
-    package static func callback(_ provider: String, _ attempt: String, isAlias: Bool = false) -> String {
+    package static func callback(_ provider: String, _ attempt: String, isAlias: Bool = false)
+        -> String
+    {
         "/v1\(isAlias ? "" : "/callbacks")/\(provider)/\(attempt)"
     }
 
@@ -44,7 +46,8 @@ extension Endpoint {
         Self(.get, APIPath.attempt(id) + (isLocal ? "?consistency=local" : ""), as: .read)
     }
 
-    package static func timeline(_ id: String, isLocal: Bool = false) -> Self where Body == Timeline {
+    package static func timeline(_ id: String, isLocal: Bool = false) -> Self
+    where Body == Timeline {
         Self(
             .get,
             APIPath.attempt(id) + "/timeline" + (isLocal ? "?consistency=local" : ""),
@@ -53,7 +56,8 @@ extension Endpoint {
     }
 
     /// Without a subject and a call, it lists the open attempts.
-    package static func search(subject: String?, call: String?, limit: Int?, cursor: String?) -> Self
+    package static func search(subject: String?, call: String?, limit: Int?, cursor: String?)
+        -> Self
     where Body == AttemptPage {
         let state = subject ?? call == nil ? "open" : nil
         let query = APIPath.query([
@@ -95,13 +99,16 @@ extension Endpoint {
         Self(.get, APIPath.attempt(id) + "/evidence", as: .read)
     }
 
-    package static func checkpoint() -> Self where Body == Void { Self(.get, "/v1/checkpoint", as: .read) }
+    package static func checkpoint() -> Self where Body == Void {
+        Self(.get, "/v1/checkpoint", as: .read)
+    }
 
     package static func evidenceKeys() -> Self where Body == Void {
         Self(.get, "/v1/checkpoint/keys", as: .read)
     }
 
-    package static func consistency(from: UInt64, to: UInt64) -> Self where Body == ConsistencyProof {
+    package static func consistency(from: UInt64, to: UInt64) -> Self
+    where Body == ConsistencyProof {
         Self(.get, "/v1/checkpoint/consistency?from=\(from)&to=\(to)", as: .read)
     }
 
@@ -123,7 +130,9 @@ extension Endpoint {
 
     package static func readiness() -> Self where Body == Void { Self(.get, "/readyz", as: nil) }
 
-    package static func cluster() -> Self where Body == ClusterView { Self(.get, "/v1/cluster", as: .read) }
+    package static func cluster() -> Self where Body == ClusterView {
+        Self(.get, "/v1/cluster", as: .read)
+    }
 
     package static func lead(_ node: Int) -> Self where Body == Leadership {
         Self(.post, "/v1/cluster/leader", as: .operate).with(["node": node])
@@ -173,7 +182,8 @@ extension Endpoint {
         Self(.get, "/v1/backups/\(name)", as: .operate)
     }
 
-    package static func backupFile(_ name: String, file: String, offset: Int) -> Self where Body == Void {
+    package static func backupFile(_ name: String, file: String, offset: Int) -> Self
+    where Body == Void {
         Self(.get, "/v1/backups/\(name)/files/\(file)?offset=\(offset)", as: .operate)
     }
 

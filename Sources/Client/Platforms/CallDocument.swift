@@ -65,9 +65,9 @@ package struct CallURL: Hashable, Sendable {
     /// The path and the query.
     package var target: String
 
-package init(origin: String, target: String) {
-(self.origin, self.target) = (origin, target)
-}
+    package init(origin: String, target: String) {
+        (self.origin, self.target) = (origin, target)
+    }
 
     package var text: String { origin + target }
     package var path: Substring { target.prefix { $0 != "?" } }

@@ -77,9 +77,9 @@ package struct CallEvent: Sendable {
     /// For a request to the fallback URL: the URL that failed.
     package var failedURL: CallURL?
 
-package init(kind: Kind, call: String, time: UInt64, failedURL: CallURL? = nil) {
-(self.kind, self.call, self.time, self.failedURL) = (kind, call, time, failedURL)
-}
+    package init(kind: Kind, call: String, time: UInt64, failedURL: CallURL? = nil) {
+        (self.kind, self.call, self.time, self.failedURL) = (kind, call, time, failedURL)
+    }
 
     var digits: String? { if case .gathered(let digits) = kind { digits } else { nil } }
     package var status: CallStatus? { if case .status(let status) = kind { status } else { nil } }

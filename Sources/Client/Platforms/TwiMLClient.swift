@@ -75,7 +75,8 @@ package struct TwiMLClient: PlatformClient {
         return form
     }
 
-    package func document(_ body: [UInt8], from url: CallURL) throws(DocumentError) -> CallDocument {
+    package func document(_ body: [UInt8], from url: CallURL) throws(DocumentError) -> CallDocument
+    {
         func speech(_ say: XMLElement) -> CallDocument.Speech {
             CallDocument.Speech(text: say.text, language: say["language"])
         }

@@ -1,3 +1,4 @@
+import Configuration
 import HTTP
 import Journal
 import Raft
@@ -5,7 +6,7 @@ import Reactor
 import Replica
 import Verification
 
-/// The body of `/metrics`. Each metric is one statement that reads its value from its owner.
+/// The body of `/metrics`, in which each metric is one statement that reads its value from its owner.
 ///
 /// `docs/metrics.md` is generated from this page.
 struct MetricsPage {

@@ -2,7 +2,7 @@ import Server
 import Testing
 import Verification
 
-/// Counting and formatting. The cluster tests check the page that a node serves.
+/// Counting and formatting; the cluster tests check the page that a node serves.
 @Suite("Metrics")
 struct MetricsTests {
     private func busy() -> Metrics {
