@@ -8,6 +8,8 @@ package struct CallScript: Sendable {
         var timeout: UInt8?
         /// The code has `*` or `#`, so no key may end the entry.
         var takesSymbols: Bool
+        /// A single key that is a whole entry too, however many digits are asked for.
+        var agentKey: String?
         /// A key cuts it short; `nil` if the verbs before the gather must be heard to their end.
         var prompt: Speech?
         /// Where the digits go.
@@ -27,6 +29,8 @@ package struct CallScript: Sendable {
     }
 
     var verbs: [Verb] = []
+    /// The attempt's; a document of an older level keeps the bytes that its release gave it.
+    var level = FeatureLevel.newest
     var call = ""
     var attempt: AttemptID?
     /// What became of this call, for a platform that returns it: the attempt's state, `turned_away` or `error`.
@@ -37,4 +41,10 @@ package struct CallScript: Sendable {
     var statusURL = ""
     /// For a platform that takes its credentials for Verdict's URLs from the document.
     var password = ""
+    /// The URL at another node for each of Verdict's URLs, for a platform that takes its fallback from the document.
+    var fallbackURLs: [String: String] = [:]
+    /// The flow names no language, so a platform may speak as its application is set up.
+    var inheritsLanguage = false
+    /// The label of the platform's speech credential; empty for none.
+    var speechLabel = ""
 }

@@ -160,6 +160,7 @@ package struct Dialogue {
     ) -> Response {
         var script = CallScript(
             verbs: verbs,
+            level: flow.level,
             call: received.call,
             attempt: links.attempt,
             result: result,

@@ -44,6 +44,8 @@ package struct ProviderTraits: Sendable {
     package var needsAbsoluteURLs = false
     /// After an error status the platform asks a fallback URL; otherwise the call would end.
     package var hasFallbackURL = false
+    /// A document can name a fallback URL for each of its requests.
+    package var takesFallbackURLs = false
     /// It reads retry settings from a URL's fragment.
     package var takesConnectionOverrides = false
     /// A gather requests its action even if no key was pressed.

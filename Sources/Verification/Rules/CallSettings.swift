@@ -33,6 +33,8 @@ package struct Speech: Hashable, Sendable {
     package var language: String
     /// The platform's name of a voice; empty for its default.
     package var voice: String
+    /// The URL of a recording that is played instead of the text; empty for none, and below level 3.
+    package var audio = ""
 
     package init(_ text: String, language: String = "en-US", voice: String = "") {
         self.text = text
