@@ -1,11 +1,11 @@
-package import CLinux
+import CLinux
 package import Client
 import Glibc
 import Reactor
 
 /// A process that a run has started; nothing of it is left when this value goes or this process dies.
 package final class SupervisedProcess {
-    package let pid: pid_t
+    package let pid: Int32
     /// How it ended: its exit status, or 128 and the signal; `nil` while it runs.
     package private(set) var status: Int32?
 
