@@ -121,9 +121,9 @@ final class FieldReader {
     func isObject(_ name: String) -> Bool {
         if case .object? = fields[name] { true } else { false }
     }
-    /// A string as it stands; empty if there is none.
+    /// A string as it stands, or a canonical form of another value; empty if there is none.
     func text(_ name: String) -> String {
-        if case .string(let text)? = fields[name] { text } else { "" }
+        if case .string(let text)? = fields[name] { text } else { fields[name]?.canonical ?? "" }
     }
 
     private func node(_ name: String, isRequired: Bool) -> JSONNode? {

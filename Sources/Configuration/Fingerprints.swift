@@ -33,10 +33,11 @@ extension NodeConfiguration {
             Hex.string(flow.reduced(to: .two).canonicalBytes)
         }
         for flow in flows {
+            let older = flow.levelTwoDefinitions
             values["flows.\(flow.name)"] =
-                [levelTwo(flow.definition), "\(flow.hasProof)"]
+                [levelTwo(older.first ?? flow.definition), "\(flow.hasProof)"]
                 + flow.targets.map { "\($0.state.rawValue) \($0.url)" }
-                + flow.translations.map(levelTwo) + flow.newerSettings + flow.protections.canonical
+                + older.dropFirst().map(levelTwo) + flow.newerSettings + flow.protections.canonical
         }
         for webhook in webhooks {
             values["webhooks.\(webhook.name)"] =

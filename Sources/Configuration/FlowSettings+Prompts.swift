@@ -5,59 +5,101 @@ import Verification
 extension FlowSettings {
     /// Reads the voice and the prompts for `language` from a flow, or from an entry of its `languages`.
     mutating func readPrompts(_ fields: FieldReader) {
-        var standard = FlowSettings(name: name, kind: kind)
-        if call?.speakHasFraudKey == true {
-            standard.prompt += " Press {fraud_key} if you did not ask for it."
-            standard.retryPrompt = standard.prompt
-            newerSettings.append("fraud_key")
-        }
-        if fields.has(Prompt.lateFraud.setting) {
-            newerSettings.append(fields.text(Prompt.lateFraud.setting))
-        }
-        prompt = fields.string("prompt", default: standard.prompt, problem: problem(in: .first))
-        retryPrompt = fields.string(
-            "retry_prompt",
-            default: standard.retryPrompt,
-            problem: problem(in: .retry)
-        )
-        var settings = call ?? CallSettings(level: .newest, speech: levelOneDefinition.speech)
+        guard var settings = call else { return }
         let (voice, voices) = FlowSettings.readVoices(fields)
         settings.voices = voices
+        settings.speechLabel = fields.string("speech_label", default: settings.speechLabel) {
+            Token.isValid($0.utf8) ? nil : "must be 1–128 of A-Z a-z 0-9 . _ : -"
+        }
+        call = settings
+        if settings.speakHasFraudKey { newerSettings.append("fraud_key") }
+        if fields.has("speech_label") { newerSettings.append(fields.text("speech_label")) }
+        var given: [Prompt: Speech] = [:]
         for occasion in Prompt.allCases {
-            settings[occasion] = speech(occasion, voice: voice, fields)
+            guard var speech = read(occasion, fields) else { continue }
+            (speech.language, speech.voice) = (language, voice)
+            given[occasion] = speech
+            if occasion.level > .two || !speech.audio.isEmpty {
+                newerSettings.append(fields.text(occasion.setting))
+            }
+        }
+        let builtIn = BuiltInPrompts(language: language)
+        // Release 0.2.0 had only English defaults.
+        var older = self
+        older.setPrompts(
+            given,
+            else: LanguageTag.primary(language) == "en" ? builtIn : nil,
+            voice: voice
+        )
+        levelTwoDefinitions.append(older.definition)
+        setPrompts(given, else: builtIn, voice: voice)
+        if builtIn == nil { warnOfMissingTranslations(given, fields) }
+    }
+
+    /// Reads a text, or a recording with its text; `nil` if the setting is absent.
+    private func read(_ occasion: Prompt, _ fields: FieldReader) -> Speech? {
+        guard fields.isObject(occasion.setting) else {
+            let text = fields.string(occasion.setting, default: "", problem: problem(in: occasion))
+            return text.isEmpty ? nil : Speech(text)
+        }
+        let recording = fields.object(occasion.setting)
+        defer { recording.close() }
+        var speech = Speech(
+            recording.string("text") { [definition] text in
+                if let problem = problem(in: occasion)(text) { return problem }
+                return PromptTemplate.names(in: text).first { definition.key(named: $0) == nil }
+                    .map { "must not contain {\($0)}: a recording cannot speak variables" }
+            }
+        )
+        speech.audio = recording.string("audio") {
+            TargetURL($0) == nil ? "is not a plain http or https URL" : nil
+        }
+        return speech
+    }
+
+    /// Without `builtIn`, what is not given is spoken in English.
+    private mutating func setPrompts(
+        _ given: [Prompt: Speech],
+        else builtIn: BuiltInPrompts?,
+        voice: String
+    ) {
+        guard var settings = call else { return }
+        func standard(_ occasion: Prompt) -> String {
+            (builtIn ?? .english).text(
+                occasion,
+                in: kind,
+                offersFraudKey: settings.speakHasFraudKey
+            )
+        }
+        let first = given[.first] ?? Speech(standard(.first), language: language, voice: voice)
+        (prompt, retryPrompt) = (first.text, given[.retry]?.text ?? standard(.retry))
+        for occasion in Prompt.allCases {
+            let own = given[occasion] ?? (occasion == .approved ? given[.verified] : nil)
+            // A caller who has pressed another key hears the request again. Asking again in the caller's language
+            // is also better than explaining in English.
+            let repeats = kind == .approve || builtIn == nil && given[.first] != nil
+            let text = standard(occasion)
+            settings[occasion] =
+                own
+                ?? (occasion.asksAgain && repeats
+                    ? first
+                    : builtIn == nil
+                        ? Speech(text) : Speech(text, language: language, voice: voice))
         }
         call = settings
     }
 
-    private func speech(_ occasion: Prompt, voice: String, _ fields: FieldReader) -> Speech {
-        func own(_ text: String) -> Speech { Speech(text, language: language, voice: voice) }
-        // These two were checked before.
-        let isChecked = occasion == .first || occasion == .retry
-        let text = fields.string(occasion.setting, default: "") {
-            isChecked ? nil : problem(in: occasion)($0)
-        }
-        guard text.isEmpty else { return own(text) }
-        let asksAgain = occasion == .retry || occasion == .incomplete
-        // A caller who has pressed another key hears the request again.
-        if asksAgain, kind == .approve { return own(prompt) }
-        // In a `speak` flow the call is not what is verified.
-        let standard =
-            kind == .speak && occasion == .otherCall
-            ? "Thank you. Goodbye." : levelOneDefinition.speech(occasion).text
-        guard LanguageTag.primary(language) != "en" else { return own(standard) }
-        // Asking again in the caller's language is better than explaining in English.
-        let repeatsPrompt = asksAgain && fields.has("prompt")
-        if occasion.isHeard(
-            in: kind,
-            hasFraudKey: kind == .approve || call?.speakHasFraudKey == true
-        ) {
+    private func warnOfMissingTranslations(_ given: [Prompt: Speech], _ fields: FieldReader) {
+        let flow = definition
+        for occasion in Prompt.allCases where given[occasion] == nil && occasion.isHeard(in: flow) {
+            if occasion == .approved, given[.verified] != nil { continue }
+            let repeats = occasion.asksAgain && given[.first] != nil
             fields.document.warn(
                 fields.path.appending(occasion.setting),
                 "has no translation for \(language); callers hear "
-                    + (repeatsPrompt ? "prompt instead" : "the English default")
+                    + (repeats ? "prompt instead" : "the English default")
             )
         }
-        return repeatsPrompt ? own(prompt) : Speech(standard)
     }
 
     /// Reads one voice for all platforms, or an object of voices by platform.
@@ -114,17 +156,27 @@ extension Prompt {
         case .approved: "approved_prompt"
         case .fraud: "fraud_prompt"
         case .lateFraud: "late_fraud_prompt"
+        case .verified: "verified_prompt"
+        case .rejected: "rejected_prompt"
+        case .expired: "expired_prompt"
+        case .goodbye: "goodbye_prompt"
+        case .agent: "agent_prompt"
         }
     }
 
-    fileprivate func isHeard(in kind: FlowKind, hasFraudKey: Bool) -> Bool {
+    fileprivate var asksAgain: Bool { self == .retry || self == .incomplete }
+
+    fileprivate func isHeard(in flow: FlowDefinition) -> Bool {
         switch self {
-        case .first, .hold, .otherCall, .error: true
-        case .retry: kind != .speak
-        case .incomplete: kind == .code
-        case .code: kind == .speak
-        case .approved: kind == .approve
-        case .fraud, .lateFraud: hasFraudKey
+        case .first, .hold, .otherCall, .error, .rejected, .expired: true
+        case .retry: flow.kind == .code || flow.kind == .confirm
+        case .incomplete: flow.kind == .code
+        case .code: flow.kind == .speak
+        case .approved: flow.kind == .approve
+        case .verified: flow.kind != .approve
+        case .fraud, .lateFraud: flow.fraudKey != nil
+        case .goodbye: flow.kind != .confirm
+        case .agent: flow.agentURL != nil
         }
     }
 }

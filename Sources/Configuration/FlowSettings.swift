@@ -34,31 +34,30 @@ package struct FlowSettings: Hashable, Sendable {
     package var protections = FlowProtections()
     /// The settings of level 3 that the definitions hold and the configuration sets, for fingerprints.
     var newerSettings: [String] = []
+    /// The definition and its translations as release 0.2.0 reads them, for fingerprints; empty if they are the same.
+    var levelTwoDefinitions: [FlowDefinition] = []
 
     package init(name: String, kind: FlowKind) {
         self.name = name
         self.kind = kind
-        switch kind {
-        case .code:
-            prompt = "Please enter your code."
-            retryPrompt = "That code is not right. Please enter it again."
-        case .confirm:
-            prompt = "Please confirm the request on your device."
-            retryPrompt = "We are still waiting for your confirmation."
-        case .speak:
-            prompt = "This is a verification call. Press 1 to hear your code."
-            retryPrompt = prompt
-        case .approve:
-            prompt = "Press {approve_key} to approve your request, or {fraud_key} to report fraud."
-            retryPrompt = prompt
-        }
+        prompt = BuiltInPrompts.english.text(.first, in: kind)
+        retryPrompt = BuiltInPrompts.english.text(.retry, in: kind)
     }
 
     /// What goes into the log; its digest is still to be set.
     package var definition: FlowDefinition {
         var definition = levelOneDefinition
-        definition.call = call ?? CallSettings(level: .newest, speech: definition.speech)
+        definition.call = call ?? defaultCallSettings
         return definition
+    }
+
+    private var defaultCallSettings: CallSettings {
+        var call = CallSettings(level: .newest) {
+            $0.level == .two
+                ? levelOneDefinition.speech($0) : Speech(BuiltInPrompts.english.text($0, in: kind))
+        }
+        call.inheritsLanguage = true
+        return call
     }
 
     var levelOneDefinition: FlowDefinition {
@@ -117,8 +116,9 @@ extension FlowSettings {
         flow.wait = fields.integer("wait", 1...60, default: flow.wait)
         flow.hasProof = fields.flag("proof", default: false)
         flow.call = readCallSettings(fields, kind: flow.kind)
+        flow.readAgent(fields, allowing: allowed)
         flow.readPrompts(fields)
-        flow.readTranslations(fields.object("languages"))
+        flow.readTranslations(fields.object("languages"), needPrompt: fields.has("prompt"))
         flow.protections = FlowProtections(reading: fields, shared: guessLimit)
         if flow.protections.limits.fraudLockSeconds > 0, flow.definition.fraudKey == nil {
             fields.document.warn(
@@ -141,11 +141,14 @@ extension FlowSettings {
             flow.targets.append(Target(state: state, url: url))
         }
         flow.targets.sort { $0.state.rawValue < $1.state.rawValue }
+        if let problem = flow.definition.agentProblem(with: flow.targets) {
+            targets.report(AttemptState.verified.name, problem)
+        }
         fields.close()
         return flow
     }
 
-    private mutating func readTranslations(_ languages: FieldReader) {
+    private mutating func readTranslations(_ languages: FieldReader, needPrompt: Bool) {
         var known = [language.lowercased()]
         for language in languages.names {
             if let problem = Self.languageProblem(language) { languages.report(language, problem) }
@@ -156,7 +159,10 @@ extension FlowSettings {
             var translated = self
             translated.language = language
             let prompts = languages.object(language)
-            if !prompts.has("prompt") { prompts.report("prompt", "is required") }
+            if !prompts.has("prompt"), needPrompt || BuiltInPrompts(language: language) == nil {
+                prompts.report("prompt", "is required")
+            }
+            translated.call?.inheritsLanguage = false
             translated.readPrompts(prompts)
             prompts.close()
             if let problem = variablesProblem(of: translated.definition) {
@@ -164,6 +170,7 @@ extension FlowSettings {
             }
             translations.append(translated.definition)
             newerSettings = translated.newerSettings
+            levelTwoDefinitions = translated.levelTwoDefinitions
         }
     }
 
@@ -211,6 +218,7 @@ extension FlowSettings {
             default: "",
             problem: overridesProblem
         )
+        call.inheritsLanguage = !fields.has("language")
         call.proofSeconds = UInt32(
             fields.integer("proof_expires_in", 10...86_400, default: Int(call.proofSeconds))
         )

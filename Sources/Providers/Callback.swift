@@ -46,6 +46,8 @@ package struct NormalizedCallback: Sendable {
     package var signer: String?
     /// The origin that the platform has called, if the response needs absolute URLs.
     package var publicOrigin: PublicOrigin?
+    /// Another node's origin, if the response can name a fallback.
+    package var fallbackOrigin: PublicOrigin?
     /// False at the fixed URL while the attempt that its only credential is bound to is unknown.
     package var isAuthentic = true
 
@@ -108,8 +110,13 @@ package struct NormalizedCallback: Sendable {
         callback.answeredBy = answeredBy
         callback.isFallback = isFallback
         callback.isNotification = !wantsDocument
-        callback.publicOrigin = publicOrigin?.text
+        callback.publicOrigin = origins
         return callback
+    }
+
+    /// Both origins as the log records them.
+    var origins: String? {
+        publicOrigin.map { own in fallbackOrigin.map { "\(own.text) \($0.text)" } ?? own.text }
     }
 }
 

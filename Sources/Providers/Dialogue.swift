@@ -44,14 +44,16 @@ package struct Dialogue {
         guard received.wantsDocument else { return provider.acknowledgement(at: flow.level) }
         // After a fallback or a hold, the call may have left the first delivery's node for good reason.
         let recorded = received.isLastResort || received.hold != nil ? nil : answer.publicOrigin
-        let links = Links(attempt: answer.attempt, origin: recorded ?? received.publicOrigin?.text)
+        let links = Links(attempt: answer.attempt, origins: recorded ?? received.origins)
         let poll = received.pollNumber
         let nextPoll = "\(poll == .max ? poll : poll + 1)"
         var again: CallScript.Verb { .next(url(links, [("poll", nextPoll)])) }
         var verbs: [CallScript.Verb] = []
         switch answer.next {
         case .none: break
-        case .hangup: verbs = (answer.prompt.map { say($0) } ?? []) + [.hangup]
+        case .hangup:
+            verbs =
+                ((answer.prompt ?? closingPrompt(answer.state)).map { say($0) } ?? []) + [.hangup]
         case .redirect(let url): verbs = (answer.prompt.map { say($0) } ?? []) + [.leave(url)]
         case .wait(let seconds) where flow.level == .one:
             // Said once, not before each pause.
@@ -65,30 +67,38 @@ package struct Dialogue {
             }
             if received.event == .poll, !wasHeld { verbs.append(.pause(seconds: interval)) }
             verbs.append(again)
-        case .gather where countsSilence && poll > Self.maxSilentPolls: verbs = [.hangup]
+        case .gather
+        where answer.offersAgent && poll >= Self.maxSilentPolls && received.event != .agent:
+            // A poll is only a read, and the transfer has to be in the timeline.
+            verbs = [.next(url(links, [(StepQuery.agent, "1")]))]
+        case .gather where countsSilence && poll > Self.maxSilentPolls:
+            verbs = say(.goodbye) + [.hangup]
         case .gather(let length, _, let step):
             let digits = flow.kind == .speak ? 1 : length
             guard digits <= traits.maxDigits else { return apology() }
             let silence =
                 traits.postsSilence || countsSilence && poll > 0 ? [("silent", nextPoll)] : []
-            let prompt = speech(
-                answer.prompt ?? (step > 1 ? .retry : .first),
-                code: answer.spokenCode.map { keys.digits(of: $0, answer.attempt) }
-            )
+            let code = answer.spokenCode.map { keys.digits(of: $0, answer.attempt) }
+            let prompt = speech(answer.prompt ?? (step > 1 ? .retry : .first), code: code)
             let gather = CallScript.Gather(
                 digits: digits,
                 timeout: flow.call?.timeoutSeconds,
                 takesSymbols: answer.gathersSymbols,
+                agentKey: flow.agentKey,
                 prompt: flow.needsPromptBeforeKey ? nil : prompt,
                 action: url(links, [("step", "\(step)")] + silence)
             )
-            if flow.needsPromptBeforeKey { verbs = [.say(prompt)] }
-            verbs += [.gather(gather), poll < Self.maxSilentPolls ? again : .hangup]
+            if flow.needsPromptBeforeKey {
+                verbs = code.map { readOut($0, as: prompt) } ?? [.say(prompt)]
+            }
+            let goesOn = poll < Self.maxSilentPolls || flow.level >= .three
+            verbs += [.gather(gather), goesOn ? again : .hangup]
         }
         let result =
             switch answer.prompt {
             case .otherCall, .lateFraud: "turned_away"
             case .error: "error"
+            case .agent: "agent"
             default: answer.state.name
             }
         return render(
@@ -124,6 +134,7 @@ package struct Dialogue {
         if received.event == .poll || callback == nil && received.sequence != nil {
             query.append(("poll", "\(received.pollNumber)"))
         }
+        if received.event == .agent { query.append((StepQuery.agent, "1")) }
         if let digits = callback?.digits {
             if let step = received.sequence { query.append(("step", "\(step)")) }
             query.append(("digest", Hex.string(digits)))
@@ -142,7 +153,7 @@ package struct Dialogue {
         query.append(("held", history.text))
         let links = Links(
             attempt: callback?.attempt,
-            origin: (destination ?? received.publicOrigin)?.text
+            origins: destination?.text ?? received.origins
         )
         var verbs = before % 2 == 0 ? say(.hold) : []
         if destination == nil { verbs.append(.pause(seconds: Self.holdSeconds)) }
@@ -171,7 +182,18 @@ package struct Dialogue {
         case .credentialsAndToken: script.password = keys.password(of: links.attempt)
         case .tokenOnly: script.statusURL = url(links, [])
         }
-        return provider.render(script)
+        script.inheritsLanguage = flow.call?.inheritsLanguage == true
+        script.speechLabel = flow.call?.speechLabel ?? ""
+        script.fallbackURLs = links.fallbackURLs(of: verbs)
+        var response = provider.render(script)
+        // Documents have no place for a recording's words, which tools that play a call want to show.
+        for speech in verbs.compactMap(\.speech) where !speech.audio.isEmpty {
+            response.headers.append(
+                "Verdict-Recording",
+                "\(speech.audio) \(PercentEncoding.encode(speech.text.utf8))"
+            )
+        }
+        return response
     }
 
     // MARK: Prompts
@@ -179,6 +201,32 @@ package struct Dialogue {
     private func say(_ prompt: Prompt) -> [CallScript.Verb] {
         let speech = speech(prompt)
         return speech.text.isEmpty ? [] : [.say(speech)]
+    }
+
+    /// What a call hears whose outcome has no target; older levels have no such words.
+    private func closingPrompt(_ state: AttemptState) -> Prompt? {
+        switch state {
+        case .open: nil
+        case .verified: .verified
+        case .rejected: .rejected
+        case .abandoned, .unreachable, .expired, .cancelled: .expired
+        }
+    }
+
+    /// Puts a pause between the digits, since voices differ in what they make of commas.
+    private func readOut(_ code: String, as prompt: Speech) -> [CallScript.Verb] {
+        var parts = flow.wordsAroundCode(variables: variables)[...]
+        var (verbs, speech) = ([CallScript.Verb](), prompt)
+        speech.text = parts.popFirst() ?? ""
+        for part in parts {
+            for digit in code.dropLast() {
+                speech.text += "\(digit),"
+                verbs += [.say(speech), .pause(seconds: 1)]
+                speech.text = ""
+            }
+            speech.text += "\(code.suffix(1))\(part)"
+        }
+        return verbs + [.say(speech)]
     }
 
     private func speech(_ prompt: Prompt, code: String? = nil) -> Speech {
@@ -196,12 +244,6 @@ package struct Dialogue {
     }
 
     // MARK: URLs
-
-    /// Where a document's URLs lead: without an attempt to the fixed URL, and without an origin to the same node.
-    private struct Links {
-        var attempt: AttemptID?
-        var origin: String?
-    }
 
     /// An attempt ID needs no escaping in a path.
     private func url(_ links: Links, _ step: [(String, String)]) -> String {
@@ -231,6 +273,46 @@ package struct Dialogue {
         let overrides = traits.takesConnectionOverrides ? flow.call?.connectionOverrides ?? "" : ""
         return "\(base)/\(path)?\(pairs.joined(separator: "&"))"
             + (overrides.isEmpty ? "" : "#\(overrides)")
+    }
+}
+
+/// Where a document's URLs lead: without an attempt to the fixed URL, and without an origin to the same node.
+private struct Links {
+    let attempt: AttemptID?
+    let origin: String?
+    private let fallbackOrigin: String?
+
+    /// `origins` is in the form of `Callback.publicOrigin`.
+    init(attempt: AttemptID? = nil, origins: String? = nil) {
+        let parts = origins?.split(separator: " ").map(String.init) ?? []
+        (self.attempt, origin, fallbackOrigin) = (attempt, parts.first, parts.dropFirst().first)
+    }
+
+    func fallbackURLs(of verbs: [CallScript.Verb]) -> [String: String] {
+        guard let origin, let fallbackOrigin else { return [:] }
+        var urls: [String: String] = [:]
+        for url in verbs.compactMap(\.ownURL) {
+            urls[url] = "\(fallbackOrigin)\(url.dropFirst(origin.count))&fallback=1"
+        }
+        return urls
+    }
+}
+
+extension CallScript.Verb {
+    fileprivate var speech: Speech? {
+        switch self {
+        case .say(let speech): speech
+        case .gather(let gather): gather.prompt
+        default: nil
+        }
+    }
+
+    fileprivate var ownURL: String? {
+        switch self {
+        case .next(let url): url
+        case .gather(let gather): gather.action
+        default: nil
+        }
     }
 }
 

@@ -134,7 +134,11 @@ private struct CallbackReader {
     private func continueUnreadable(_ callback: inout NormalizedCallback) {
         let query = try? ownQuery()
         let count = (try? query?.number("poll")) ?? (try? query?.number("silent"))
-        if let query, ["step", "poll", "silent", "digest"].allSatisfy({ query.count($0) == 0 }) {
+        if let query,
+            ["step", "poll", "silent", "digest", StepQuery.agent].allSatisfy({
+                query.count($0) == 0
+            })
+        {
             callback.event = .answered
         } else {
             callback.pollNumber = UInt32(clamping: count ?? 1)
@@ -194,7 +198,7 @@ private struct CallbackReader {
     private func ownQuery() throws(CallbackError) -> Form? {
         let own = try StepQuery.parse(request.query)
         guard let (path, query) = failedURL,
-            !["step", "poll", "digest"].contains(where: { own.count($0) > 0 })
+            !["step", "poll", "digest", StepQuery.agent].contains(where: { own.count($0) > 0 })
         else { return own }
         guard ownPaths.contains(where: path.ends) else { return nil }
         do throws(FormError) { return try Form(query) } catch {
@@ -224,6 +228,11 @@ private struct CallbackReader {
             wantsDocument: true
         )
         callback.hold = query.first("held").flatMap(HoldHistory.init)
+        if query.count(StepQuery.agent) > 0, context.level >= .three {
+            // If it cannot be recorded or granted, the call ends as after its last silence.
+            (callback.event, callback.pollNumber) = (.agent, Dialogue.maxSilentPolls + 1)
+            return callback
+        }
         if let digest = try query.single("digest") {
             // A call that was held asks again: the digits are those of its first request.
             guard digest.count == 2 * SHA256.byteCount, poll == nil, let bytes = Hex.decode(digest)

@@ -7,7 +7,11 @@ enum StepQuery {
     static let token = "t"
     /// For a held request to the fallback URL: the start of the hash of the URL that failed.
     static let failed = "failed"
-    private static let names = ["step", "silent", "poll", "digest", "shape", "held", failed, call]
+    /// The caller has been silent too often, and the flow has an agent.
+    static let agent = "agent"
+    private static let names = [
+        "step", "silent", "poll", "digest", "shape", "held", failed, call, agent,
+    ]
 
     static func parse(_ query: Substring?) throws(CallbackError) -> Form {
         do throws(FormError) { return try Form(query: query) } catch {

@@ -1,4 +1,5 @@
 package import HTTP
+import Providers
 package import Verification
 
 /// The body that answers a callback in Verdict's own form.
@@ -7,7 +8,9 @@ package import Verification
 /// have a fixed order, nothing is spaced, and nothing in it comes from a clock or a configuration.
 /// Changing a byte here breaks the promise to callers who were answered before.
 package enum AnswerBody {
-    package static func bytes(_ answer: Answer, proof: String? = nil) -> [UInt8] {
+    package static func bytes(_ answer: Answer, proof: String? = nil, code: String? = nil)
+        -> [UInt8]
+    {
         var json = JSONText()
         json.beginObject()
         json.member("attempt", answer.attempt.text)
@@ -15,16 +18,22 @@ package enum AnswerBody {
         json.member("terminal", answer.state.isTerminal)
         json.member("index", answer.index.number)
         json.key("next")
-        write(answer.next, proof: proof, to: &json)
+        write(answer.next, proof: proof, code: code, to: &json)
         if answer.isFraud { json.member("reason", DigitsCheck.fraud.name) }
         if answer.acknowledgesFraud { json.member("fraud_reported", true) }
+        if answer.prompt == .agent { json.member("agent", true) }
         // The Asterisk recipe expects it last.
         if let isVerified = answer.isCallVerified { json.member("call_verified", isVerified) }
         json.endObject()
         return json.bytes
     }
 
-    static func write(_ next: NextStep, proof: String?, to json: inout JSONText) {
+    static func write(
+        _ next: NextStep,
+        proof: String?,
+        code: String? = nil,
+        to json: inout JSONText
+    ) {
         json.beginObject()
         switch next {
         case .redirect(let url):
@@ -38,6 +47,7 @@ package enum AnswerBody {
             json.member("digits", digits)
             json.member("tries_left", triesLeft)
             json.member("step", step)
+            if let code { json.member("code", code) }
         case .wait(let seconds):
             json.member("action", "wait")
             json.member("seconds", seconds)
@@ -48,7 +58,9 @@ package enum AnswerBody {
     }
 
     /// The whole answer to a callback: 200 with the disposition, or 422 when the key was mismatched.
-    package static func response(_ decision: Decision, proof: String? = nil) -> Response {
+    package static func response(_ decision: Decision, proof: String? = nil, code: String? = nil)
+        -> Response
+    {
         guard decision.disposition != .mismatched else {
             var response = Problem.mismatched(differs: decision.differs).response
             response.headers.append(dispositionHeader, decision.disposition.name)
@@ -58,9 +70,24 @@ package enum AnswerBody {
             status: 200,
             contentType: JSONBody.contentType,
             headers: Headers([(dispositionHeader, decision.disposition.name)]),
-            body: bytes(decision.answer, proof: proof)
+            body: bytes(decision.answer, proof: proof, code: code)
         )
     }
 
     package static let dispositionHeader = "Verdict-Disposition"
+}
+
+extension Answer {
+    /// Adapts the answer for an IVR that plays a `speak` flow itself: its call is asked for one key, not for the code.
+    ///
+    /// - Returns: the code, if the call is to read it out.
+    mutating func prepare(forCall call: String?, of flow: FlowDefinition?, keys: AttemptKeys)
+        -> String?
+    {
+        guard call != nil, let flow, flow.kind == .speak, flow.level >= .three, prompt != .retry,
+            case .gather(_, let triesLeft, let step) = next
+        else { return nil }
+        next = .gather(digits: 1, triesLeft: triesLeft, step: step)
+        return spokenCode.map { keys.digits(of: $0, attempt) }
+    }
 }

@@ -119,6 +119,9 @@ package struct BodyReader {
             stated: stated,
             origin: origin
         )
+        if let problem = definition.agentProblem(with: open.targets) {
+            throw .invalid(field: "targets.verified", problem)
+        }
         open.level = definition.level
         if open.level > .one {
             open.call = body.call
@@ -128,6 +131,7 @@ package struct BodyReader {
             open.language = body.language
             open.variables = body.variables
             open.fraudKey = definition.fraudKey.map { keys.digest(Array($0.utf8), of: attempt) }
+            open.agentKey = definition.agentKey.map { keys.digest(Array($0.utf8), of: attempt) }
             open.flowLimits = configured.protections.limits
         } else {
             open.origin.client = nil
@@ -201,7 +205,7 @@ package struct BodyReader {
         let body = try CallbackBody(FormBody.parse(request))
         let chosen = try BodyReader.idempotencyKey(request.headers)
         try body.check(hasKey: chosen != nil)
-        return Callback(
+        var callback = Callback(
             attempt: attempt,
             key: chosen ?? BodyReader.derivedKey(body),
             provider: BodyReader.provider,
@@ -215,6 +219,11 @@ package struct BodyReader {
             occurredAt: body.occurredAt,
             origin: origin
         )
+        // Only this tells a key in a `speak` flow from the typed code.
+        if let digits = body.digits?.utf8, digits.count == 1 {
+            callback.shape = DigitsShape(of: digits)
+        }
+        return callback
     }
 
     /// The provider's name of callbacks in Verdict's own form.

@@ -6,7 +6,7 @@ package import Verification
 ///
 /// | event | must have | may have |
 /// |---|---|---|
-/// | `initiated`, `ringing`, `answered` | `call` | |
+/// | `initiated`, `ringing`, `answered`, `agent` | `call` | |
 /// | `ended` | `call` | `status` (`completed`) |
 /// | `digits` | `digits`, and a key or `call` and `sequence` | `call`, `sequence` |
 /// | `outcome` | `outcome` | `call` |
@@ -77,7 +77,7 @@ struct CallbackBody {
 
     private func checkCall(hasKey: Bool) throws(Problem) {
         switch event {
-        case .initiated, .ringing, .answered, .ended:
+        case .initiated, .ringing, .answered, .ended, .agent:
             guard call != nil else {
                 throw .invalid(field: "call", "is required for call progress events")
             }

@@ -36,9 +36,10 @@ package struct ConfiguredFlow: Sendable {
         return nearest.level <= level ? nearest : nearest.reduced(to: level).withDigest
     }
 
-    /// Whether it has a protection that an attempt of level 2 would silently go without.
+    /// Whether it has a protection or an exit that an attempt of level 2 would silently go without.
     var needsLevelThree: Bool {
         protections.limits != FlowLimits() || definition.call?.speakHasFraudKey == true
+            || definition.agentURL != nil
     }
 
     private func definition(in language: String?) -> FlowDefinition {

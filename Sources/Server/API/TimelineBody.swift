@@ -44,6 +44,7 @@ package enum TimelineBody {
         if entry.check == .fraud { json.member("reason", DigitsCheck.fraud.name) }
         if let answeredBy = entry.answeredBy { json.member("answered_by", answeredBy.name) }
         if entry.isTurnedAway { json.member("turned_away", true) }
+        if entry.isTransferred { json.member("transferred", true) }
         if entry.wasReceivedInTime { json.member("received_in_time", true) }
         if let disposition = entry.disposition { json.member("disposition", disposition.name) }
         if !entry.differs.isEmpty {

@@ -73,6 +73,14 @@ struct CallFailover {
             }
     }
 
+    /// The public origin of the next member after `node` that has another one than `origin`.
+    func standby(after node: NodeID, besides origin: PublicOrigin?) -> PublicOrigin? {
+        let others = peers.map(\.settings).filter {
+            $0.publicOrigin != nil && $0.publicOrigin != origin
+        }
+        return (others.first { $0.node.number > node.number } ?? others.first)?.publicOrigin
+    }
+
     var destination: Destination {
         let ready = peers.filter { $0.health == .ready }
         if let origin = ready.compactMap(\.settings.publicOrigin).first { return .node(origin) }

@@ -137,7 +137,13 @@ extension NodeLoop {
                 attempt: exchange.platformAttempt,
                 isAtFixedURL: exchange.route?.kind == .inboundCallback
             )
-            let received = try provider.receive(request, in: context)
+            var received = try provider.receive(request, in: context)
+            if provider.traits.takesFallbackURLs, level >= .three, received.wantsDocument {
+                received.fallbackOrigin = failover.standby(
+                    after: configuration.node,
+                    besides: received.publicOrigin
+                )
+            }
             if received.wantsDocument, received.isAuthentic { failover.noteCall(at: now) }
             return received
         } catch {

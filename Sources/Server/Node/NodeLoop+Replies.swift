@@ -68,10 +68,10 @@ extension NodeLoop {
     }
 
     private func response(_ decision: Decision, _ exchange: Exchange) -> Response {
-        guard let event = exchange.handler?.callback?.event else {
+        guard let callback = exchange.handler?.callback else {
             fatalError("invariant broken: a decision without a callback")
         }
-        var disclosed = decision.disclosed(to: event)
+        var disclosed = decision.disclosed(to: callback.event)
         metrics.decided(disclosed.disposition)
         guard exchange.platform == nil else {
             var response = response(decision.answer, exchange)
@@ -80,7 +80,9 @@ extension NodeLoop {
         }
         do {
             let proof = try signer.sign(&disclosed.answer)
-            return AnswerBody.response(disclosed, proof: proof)
+            let flow = replica.machine.flow(disclosed.answer.flow)
+            let code = disclosed.answer.prepare(forCall: callback.call, of: flow, keys: bodies.keys)
+            return AnswerBody.response(disclosed, proof: proof, code: code)
         } catch {
             return error.response
         }
@@ -93,11 +95,13 @@ extension NodeLoop {
         if answer.proof != nil, exchange.acknowledgement == nil {
             do { proof = try signer.sign(&answer) } catch { return error.response }
         }
-        guard let (provider, received) = exchange.platform else {
-            return json(AnswerBody.bytes(answer, proof: proof))
-        }
         guard let flow = replica.machine.flow(answer.flow) else {
             fatalError("invariant broken: an attempt's flow \(answer.flow) is not known")
+        }
+        guard let (provider, received) = exchange.platform else {
+            let call = exchange.handler?.callback?.call
+            let code = answer.prepare(forCall: call, of: flow, keys: bodies.keys)
+            return json(AnswerBody.bytes(answer, proof: proof, code: code))
         }
         return Dialogue(
             provider,

@@ -57,6 +57,12 @@ extension NodeLoop {
                     let origin = makeOrigin()
                     var callback = try bodies.callback(route.attempt, request, origin: origin)
                     try authorize(callback.event, exchange)
+                    if callback.event == .agent, replica.machine.level < .three {
+                        guard exchange.handler?.hasCheckedLevel == true else {
+                            return .checkLevel()
+                        }
+                        throw .upgradeNotFinished(.three, field: "event")
+                    }
                     callback.origin.client = exchange.client?.name
                     return .callback(callback, .init())
                 }

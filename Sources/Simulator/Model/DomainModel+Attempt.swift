@@ -245,7 +245,8 @@ extension DomainModel.Attempt {
                 graceEnds = time + UInt64(flow.graceSeconds) * 1000
             }
             return (.accepted, NextStep.none)
-        case .poll:
+        // No flow of the workload has an agent; the explorer checks those.
+        case .poll, .agent:
             return (.stale, NextStep.none)
         }
     }

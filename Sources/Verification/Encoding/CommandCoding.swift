@@ -229,6 +229,7 @@ extension OpenAttempt {
         guard level >= .three else { return }
         flowLimits.encode(into: &bytes)
         bytes.append(isClientLimited ? 1 : 0)
+        bytes.append(counted: agentKey ?? [])
     }
 
     /// Skips through `encode`'s fields.
@@ -284,6 +285,7 @@ extension OpenAttempt {
         guard level >= .three else { return }
         flowLimits = try FlowLimits(from: &reader)
         isClientLimited = try reader.flag("limited client")
+        agentKey = try reader.bytesOrEmpty()
     }
 }
 

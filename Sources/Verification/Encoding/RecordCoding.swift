@@ -52,6 +52,7 @@ extension AttemptRecord {
         guard level >= .three else { return }
         bytes.append(optional: firstFraudReport) { $0.append(fixed: $1.milliseconds) }
         bytes.append(varint: UInt64(fraudLockSeconds))
+        bytes.append(counted: agentKey ?? [])
         for at in callbacks.indices { bytes.append(callbacks[at].gavePrompt ? 1 : 0) }
     }
 
@@ -163,6 +164,7 @@ extension AttemptRecord {
                 firstFraudReport = LogTime(milliseconds: try reader.fixed())
             }
             fraudLockSeconds = try reader.number("fraud lock")
+            agentKey = try reader.bytesOrEmpty()
             for at in callbacks.indices { callbacks[at].gavePrompt = try reader.flag("prompt") }
         }
         guard reader.remaining == 0 else { throw .trailingBytes(reader.remaining) }

@@ -28,13 +28,19 @@ extension AttemptRecord {
 
     /// Keys in a call that reads the code out only ask for it: the code has to come back by another channel.
     func isKeyPress(_ callback: Callback) -> Bool {
-        flow.definition.kind == .speak && callback.event == .digits && callback.isFromPlatform
+        flow.definition.kind == .speak && callback.event == .digits && isFromKeypad(callback)
+    }
+
+    /// On the JSON API, only a single key from a call that got its prompt there; longer digits are the typed code.
+    private func isFromKeypad(_ callback: Callback) -> Bool {
+        callback.isFromPlatform
+            || callback.shape?.length == 1 && callback.channel == "voice" && answersPrompt(callback)
     }
 
     /// Whether digits are a key that needs a prompt, as opposed to a code.
     func isKey(_ callback: Callback) -> Bool {
         needsPromptBeforeKey && callback.event == .digits
-            && (flow.definition.kind == .approve || callback.isFromPlatform)
+            && (flow.definition.kind == .approve || isFromKeypad(callback))
     }
 
     /// Whether a key means nothing: its call was not asked, or is being ended.
@@ -82,7 +88,7 @@ extension AttemptRecord {
         needsPromptBeforeKey && readings(to: call) >= Self.maxCodeReadings
     }
 
-    private func readings(to call: String?) -> Int {
+    func readings(to call: String?) -> Int {
         callbacks.count { $0.reply == .speak && $0.call == call && $0.disposition == .accepted }
     }
 

@@ -29,7 +29,9 @@ extension AttemptRecord {
         }
         var check = check(callback)
         var claim = claim(of: callback, check)
-        let isFree = check == nil || check == .duplicate || check == .keyPress || check == .ignored
+        let isFree =
+            check == nil || check == .duplicate || check == .keyPress || check == .ignored
+            || check == .agentKey
         if isSubjectLocked, !isFree, check != .fraud {
             (check, claim) = (.locked, .rejected)
         }
@@ -94,7 +96,7 @@ extension AttemptRecord {
         guard !isEntitled(callback.call), callback.event != .digits || isKey(callback) else {
             return nil
         }
-        return callback.event == .answered || callback.event == .digits ? .turnedAway : .nothing
+        return [.answered, .digits, .agent].contains(callback.event) ? .turnedAway : .nothing
     }
 
     private func lateReply(to callback: Callback, _ check: DigitsCheck?) -> Reply {
@@ -240,6 +242,9 @@ extension AttemptRecord {
         case .end:
             end(call ?? addCall(callback.call), callback, at: moment)
             return (.accepted, .nothing)
+        case .transfer:
+            advance(call ?? addCall(callback.call), to: .answered)
+            return (.accepted, transfer(callback) ?? step(after: callback))
         case .decide:
             // An outcome that names none claims nothing; it is recorded like any other callback.
             guard let claim else { return (.accepted, .nothing) }
@@ -261,7 +266,7 @@ extension AttemptRecord {
                 return false
             }
             return sequence < highest
-        case .digits, .ended, .outcome, .cancel, .poll: return false
+        case .digits, .ended, .outcome, .cancel, .poll, .agent: return false
         }
     }
 
@@ -297,6 +302,9 @@ extension AttemptRecord {
         }
         let hasHungUp = callback.status != nil
         if check == .ignored { return hasHungUp ? .nothing : step(after: callback) }
+        if check == .agentKey {
+            return hasHungUp ? .nothing : transfer(callback) ?? step(after: callback)
+        }
         if check == .keyPress {
             guard !hasHungUp else { return .nothing }
             graceEnds = nil
@@ -319,19 +327,24 @@ extension AttemptRecord {
         calls[call].status = callback.status
         note(callback.sequence, of: call)
         lastEnded = call
-        guard !calls.contains(where: { $0.progress.isLive }), !hasSpokenCode else { return }
+        guard !calls.contains(where: { $0.progress.isLive }), !hasSpokenCode, !awaitsAgent else {
+            return
+        }
         graceEnds = moment.time.advanced(bySeconds: flow.definition.graceSeconds)
     }
 
     /// The step of a call that has been answered; the callback is not recorded yet.
     private func step(after callback: Callback) -> Reply {
-        hangsUp(after: callback) ? .hangup : currentStep(of: callback.call)
+        // The agent's URL has failed, and asking again would only lead back there.
+        if callback.isFallback, wasTransferred(callback.call) { return .failed }
+        return hangsUp(after: callback) ? .hangup : currentStep(of: callback.call)
     }
 
     /// What a live call of the open attempt does next.
     func currentStep(of call: String?) -> Reply {
         guard isEntitled(call) else { return .turnedAway }
-        if hangsUp(on: call) || hasUsedUpReadings(call) { return .hangup }
+        if hangsUp(on: call) { return .hangup }
+        if hasUsedUpReadings(call) { return .goodbye }
         return switch flow.definition.kind {
         case .code, .speak, .approve: holdsUnjudgedDigits ? .wait : .gather
         case .confirm: .wait
@@ -369,7 +382,7 @@ extension EventKind {
     /// Whether the event is about the progress of a call.
     var isOfCall: Bool {
         switch self {
-        case .initiated, .ringing, .answered, .digits, .ended: true
+        case .initiated, .ringing, .answered, .digits, .ended, .agent: true
         case .poll, .outcome, .cancel: false
         }
     }

@@ -7,7 +7,7 @@ extension AttemptRecord {
         }
         let prompt: Prompt =
             switch lines[position].check {
-            case nil, .right, .locked, .keyPress, .fraud, .ignored: .first
+            case nil, .right, .locked, .keyPress, .fraud, .ignored, .agentKey: .first
             case .wrong, .duplicate: .retry
             case .incomplete: .incomplete
             }
@@ -43,13 +43,15 @@ extension AttemptRecord {
         var reply = currentStep(of: call)
         // The prompt could not be recorded, so no key would ever count.
         if isFull, reply == .gather, needsPromptBeforeKey, !hasPrompted(call) { reply = .failed }
-        return openAnswer(
+        var answer = openAnswer(
             reply,
             prompt: flow.definition.kind == .confirm ? .retry : .first,
             index: movedIndex,
             triesUsed: triesUsed,
             lines: callbacks.count
         )
+        answer.offersAgent = offersAgent(to: call)
+        return answer
     }
 
     /// The answer of an attempt that was open; `lines` and `triesUsed` are the counts at the time of the answer.
@@ -75,6 +77,10 @@ extension AttemptRecord {
             (answer.next, answer.prompt, answer.isCallVerified) = (.hangup, .otherCall, false)
         case .failed: (answer.next, answer.prompt) = (.hangup, .error)
         case .hangup: answer.next = .hangup
+        case .goodbye: (answer.next, answer.prompt) = (.hangup, .goodbye)
+        case .agent:
+            answer.next = .redirect(url: rules.agentURL ?? "")
+            (answer.prompt, answer.isCallVerified) = (.agent, false)
         case .gather, .speak:
             answer.next = .gather(
                 digits: codeShape?.length ?? rules.digits,
@@ -268,6 +274,7 @@ extension AttemptRecord {
         line.check = record.check
         line.answeredBy = record.answeredBy
         line.isTurnedAway = record.reply == .turnedAway && record.disposition != .mismatched
+        line.isTransferred = record.reply == .agent && record.disposition != .mismatched
         line.wasReceivedInTime =
             record.check != nil && line.stateBefore == .expired
             && record.origin.receivedAt.milliseconds < expiresAt.milliseconds

@@ -79,6 +79,7 @@ struct AttemptRecord: Sendable {
     /// Links a subject's attempts, newest first.
     var previousOfSubject: AttemptID?
     var fraudKey: [UInt8]?
+    var agentKey: [UInt8]?
     /// The key that reports fraud has rejected it; outlasts the retention time.
     var isFraud = false
     var language: String?
@@ -112,6 +113,7 @@ struct AttemptRecord: Sendable {
         proofKey = open.proofKey
         salt = open.salt
         fraudKey = open.fraudKey
+        agentKey = open.agentKey
         language = open.language
         variables = open.variables
         fraudLockSeconds = open.flowLimits.fraudLockSeconds
@@ -167,6 +169,7 @@ struct AttemptRecord: Sendable {
         salt = .zero
         previousOfSubject = nil
         fraudKey = nil
+        agentKey = nil
         fraudLockSeconds = 0
         language = nil
         variables = []
@@ -244,7 +247,8 @@ extension OpenAttempt {
     var variableBytes: Int {
         attempt.text.utf8.count + subject.utf8.count + (challenge?.count ?? 0)
             + origin.region.utf8.count + targets.reduce(0) { $0 + $1.url.utf8.count }
-            + (call?.utf8.count ?? 0) + (fraudKey?.count ?? 0) + (language?.utf8.count ?? 0)
+            + (call?.utf8.count ?? 0) + (fraudKey?.count ?? 0) + (agentKey?.count ?? 0)
+            + (language?.utf8.count ?? 0)
             + variables.reduce(0) { $0 + $1.name.utf8.count + $1.value.utf8.count }
     }
 }

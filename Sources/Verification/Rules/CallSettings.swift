@@ -20,9 +20,19 @@ package enum Prompt: UInt8, Hashable, Sendable, CaseIterable {
     case fraud = 8
     /// The caller has reported fraud, but the attempt was verified before.
     case lateFraud = 9
+    /// These three end a call whose outcome has no target; the last serves for every other outcome.
+    case verified = 10
+    case rejected = 11
+    case expired = 12
+    /// The call ends while its attempt is open, such as after three silences.
+    case goodbye = 13
+    /// The call is sent to an agent.
+    case agent = 14
+
+    package var level: FeatureLevel { rawValue >= Prompt.lateFraud.rawValue ? .three : .two }
 
     fileprivate static func all(at level: FeatureLevel) -> ArraySlice<Prompt> {
-        allCases.prefix { level >= .three || $0 != .lateFraud }
+        allCases.prefix { level >= .three || $0.level == .two }
     }
 }
 
@@ -60,8 +70,15 @@ package struct CallSettings: Hashable, Sendable {
     package var fraudKey = "9"
     /// Voices by the name of their platform, sorted; they replace that of a `Speech` in the flow's language.
     package var voices: [Variable] = []
-    /// Needs level 3; an `approve` flow always has a fraud key.
+    /// This and the next need level 3; an `approve` flow always has a fraud key.
     package var speakHasFraudKey = false
+    /// Where a call goes for help, and the key that asks for it; empty for none.
+    package var agentURL = ""
+    package var agentKey = ""
+    /// The label of a platform's speech credential; empty for none.
+    package var speechLabel = ""
+    /// The configuration names no language for the flow.
+    package var inheritsLanguage = false
 
     package init(level: FeatureLevel = .two, speech: (Prompt) -> Speech) {
         self.level = level
@@ -79,7 +96,9 @@ package struct CallSettings: Hashable, Sendable {
     package func reduced(to older: FeatureLevel) -> CallSettings? {
         guard older < level else { return self }
         guard older > .one else { return nil }
-        var reduced = CallSettings(level: older) { self[$0] }
+        var reduced = CallSettings(level: older) {
+            Speech(self[$0].text, language: self[$0].language, voice: self[$0].voice)
+        }
         (reduced.timeoutSeconds, reduced.hangsUpOnMachine) = (timeoutSeconds, hangsUpOnMachine)
         (reduced.connectionOverrides, reduced.proofSeconds) = (connectionOverrides, proofSeconds)
         (reduced.approveKey, reduced.fraudKey, reduced.voices) = (approveKey, fraudKey, voices)
@@ -91,6 +110,7 @@ package struct CallSettings: Hashable, Sendable {
             bytes.append(text: speech.text)
             bytes.append(text: speech.language)
             bytes.append(text: speech.voice)
+            if level >= .three { bytes.append(text: speech.audio) }
         }
         bytes.append(timeoutSeconds)
         bytes.append(hangsUpOnMachine ? 1 : 0)
@@ -99,20 +119,25 @@ package struct CallSettings: Hashable, Sendable {
         bytes.append(text: approveKey)
         bytes.append(text: fraudKey)
         bytes.append(voices)
-        if level >= .three { bytes.append(speakHasFraudKey ? 1 : 0) }
+        guard level >= .three else { return }
+        bytes.append(speakHasFraudKey ? 1 : 0)
+        bytes.append(text: agentURL)
+        bytes.append(text: agentKey)
+        bytes.append(text: speechLabel)
+        bytes.append(inheritsLanguage ? 1 : 0)
     }
 
     init(level: FeatureLevel, from reader: inout ByteReader) throws(CommandDecodeError) {
         self.level = level
         var speeches: [Speech] = []
         for _ in Prompt.all(at: level) {
-            speeches.append(
-                Speech(
-                    try reader.text("prompt"),
-                    language: try reader.text("language"),
-                    voice: try reader.text("voice")
-                )
+            var speech = Speech(
+                try reader.text("prompt"),
+                language: try reader.text("language"),
+                voice: try reader.text("voice")
             )
+            if level >= .three { speech.audio = try reader.text("audio") }
+            speeches.append(speech)
         }
         self.speeches = speeches
         timeoutSeconds = try reader.byte()
@@ -122,7 +147,12 @@ package struct CallSettings: Hashable, Sendable {
         approveKey = try reader.text("approve key")
         fraudKey = try reader.text("fraud key")
         voices = try reader.variables()
-        if level >= .three { speakHasFraudKey = try reader.flag("fraud key") }
+        guard level >= .three else { return }
+        speakHasFraudKey = try reader.flag("fraud key")
+        agentURL = try reader.text("agent URL")
+        agentKey = try reader.text("agent key")
+        speechLabel = try reader.text("speech label")
+        inheritsLanguage = try reader.flag("inherits language")
     }
 }
 
@@ -150,15 +180,14 @@ extension FlowDefinition {
         case .code: Speech("Your code is {code}. Press 1 to hear it again.")
         case .approved: Speech("Thank you. The request is approved.")
         case .fraud: Speech("Thank you. The request is stopped and reported as fraud.")
-        case .lateFraud:
-            Speech(
-                "Thank you. The request is reported as fraud, but it had already gone through. Please contact us."
-            )
+        case .lateFraud, .verified, .rejected, .expired, .goodbye, .agent: Speech("")
         }
     }
-}
 
-extension FlowDefinition {
+    /// `nil` if the flow has no agent.
+    package var agentURL: String? { call.flatMap { $0.agentURL.isEmpty ? nil : $0.agentURL } }
+    package var agentKey: String? { call.flatMap { $0.agentKey.isEmpty ? nil : $0.agentKey } }
+
     /// Without the settings that an older level lacks; its digest is still to be set.
     package func reduced(to level: FeatureLevel) -> FlowDefinition {
         var older = self

@@ -85,6 +85,10 @@ enum Reply: UInt8, Sendable {
     case speak = 7
     /// The caller has reported fraud.
     case fraudReceived = 8
+    /// The call is sent to the flow's agent.
+    case agent = 9
+    /// The call has had the code read out as often as it may.
+    case goodbye = 10
 }
 
 /// One line of an attempt's history: the first receipt of a callback, or of a mismatch.

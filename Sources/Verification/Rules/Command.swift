@@ -187,10 +187,12 @@ package struct OpenAttempt: Hashable, Sendable {
     package var language: String?
     /// Sorted by name.
     package var variables: [Variable] = []
-    /// This and the next need level 3; repeated opens compare neither.
+    /// This and the next need level 3; repeated opens compare none of them.
     package var flowLimits = FlowLimits()
     /// The client may use only some flows.
     package var isClientLimited = false
+    /// The keyed digest of the key that asks for an agent.
+    package var agentKey: [UInt8]?
 
     package init(
         attempt: AttemptID,
@@ -292,6 +294,8 @@ package enum EventKind: UInt8, Hashable, Sendable, CaseIterable {
     case ended = 6
     case outcome = 7
     case cancel = 8
+    /// The call is to go to an agent, such as after three silences; needs level 3.
+    case agent = 9
 
     package var name: String {
         switch self {
@@ -303,6 +307,7 @@ package enum EventKind: UInt8, Hashable, Sendable, CaseIterable {
         case .ended: "ended"
         case .outcome: "outcome"
         case .cancel: "cancel"
+        case .agent: "agent"
         }
     }
     package init?(name: String) {
@@ -428,6 +433,8 @@ package struct Callback: Hashable, Sendable {
     /// The receiving node may be so far behind that the ID now names an attempt of another flow.
     package var requiredFlow: String?
     /// The origin of the URLs in the response, for a platform that needs absolute ones; a retry gets the same.
+    ///
+    /// At level 3, a space and the origin of their fallback URLs may follow.
     package var publicOrigin: String?
     /// The sender only gets an acknowledgement, so no caller hears the answer; needs level 3.
     package var isNotification = false

@@ -58,6 +58,8 @@ package struct Answer: Hashable, Sendable {
     package var isFraud = false
     /// This call has reported fraud, in time or not.
     package var acknowledgesFraud = false
+    /// For a poll: after three silences the call goes to the agent.
+    package var offersAgent = false
     /// To be signed and added to the redirect.
     package var proof: Proof?
     /// For the prompts.
@@ -251,6 +253,8 @@ package struct TimelineEntry: Hashable, Sendable {
     package var answeredBy: AnsweredBy?
     /// The attempt is meant or verified for another call.
     package var isTurnedAway = false
+    /// The call was sent to the agent.
+    package var isTransferred = false
     /// Digits that a node received before the expiry, and that were committed after it.
     package var wasReceivedInTime = false
     package var disposition: Disposition?

@@ -43,6 +43,8 @@ package enum DigitsCheck: UInt8, Hashable, Sendable, CaseIterable {
     case fraud = 7
     /// A key that answered no prompt, or came from a call that is being ended.
     case ignored = 8
+    /// The key that asks for an agent; it is no guess.
+    case agentKey = 9
 
     /// The name used in timelines.
     package var name: String {
@@ -55,6 +57,7 @@ package enum DigitsCheck: UInt8, Hashable, Sendable, CaseIterable {
         case .keyPress: "key_press"
         case .fraud: "fraud"
         case .ignored: "ignored"
+        case .agentKey: "agent_key"
         }
     }
 }
@@ -79,9 +82,11 @@ extension AttemptRecord {
 
     /// Compares the digits of a new callback; `nil` at level 1, or if there is nothing to compare.
     func check(_ callback: Callback) -> DigitsCheck? {
-        guard level > .one, callback.event == .digits, flow.definition.kind != .confirm,
-            challenge != nil
-        else { return nil }
+        guard level > .one, callback.event == .digits, flow.definition.kind != .confirm else {
+            return nil
+        }
+        if isAgentKey(callback) { return .agentKey }
+        guard challenge != nil else { return nil }
         if isFraudKey(callback) { return .fraud }
         if isIgnored(callback) { return .ignored }
         if isKeyPress(callback) { return .keyPress }
@@ -122,6 +127,7 @@ extension AttemptRecord {
     func freeEntries(before position: Int) -> Int {
         callbacks[..<position].count {
             $0.check == .incomplete || $0.check == .keyPress
+                || $0.check == .agentKey && $0.reply == .agent
                 || $0.check == .ignored && $0.reply == .gather
         }
     }

@@ -26,6 +26,8 @@ package enum Move: Hashable, Sendable {
     case end
     /// The attempt takes the state that the callback claims.
     case decide
+    /// The call goes to the flow's agent, if there is one.
+    case transfer
     /// A read, which has no place in the log.
     case unlogged
 }
@@ -61,6 +63,9 @@ package enum EventTable {
 
         case (.ended, .ended): .stale
         case (.ended, _): .end
+
+        case (.agent, .ended): .stale
+        case (.agent, _): .transfer
 
         case (.outcome, _): .decide
         case (.cancel, _): .decide
@@ -99,7 +104,7 @@ package enum EventTable {
         case .outcome: outcome?.state
         case .cancel: .cancelled
         case .digits: digitsAreRight ? .verified : nil
-        case .initiated, .ringing, .answered, .ended, .poll: nil
+        case .initiated, .ringing, .answered, .ended, .poll, .agent: nil
         }
     }
 

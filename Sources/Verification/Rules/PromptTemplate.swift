@@ -57,8 +57,20 @@ extension FlowDefinition {
     /// A prompt as a call hears it; `code` is the text for `{code}`.
     package func words(_ prompt: Prompt, variables: [Variable], code: String? = nil) -> String {
         let text = speech(prompt).text
-        guard level > .one else { return text }
-        return PromptTemplate.fill(text) { name in
+        return level > .one ? fill(text, variables: variables, code: code) : text
+    }
+
+    /// The words before, between and after the places where the code is read out.
+    package func wordsAroundCode(variables: [Variable]) -> [String] {
+        speech(.code).text.split(
+            separator: "{\(PromptTemplate.code)}",
+            omittingEmptySubsequences: false
+        )
+        .map { fill(String($0), variables: variables, code: nil) }
+    }
+
+    private func fill(_ text: String, variables: [Variable], code: String?) -> String {
+        PromptTemplate.fill(text) { name in
             if name == PromptTemplate.code, let code { return code }
             return key(named: name) ?? variables.first { $0.name == name }?.value
         }
@@ -69,7 +81,8 @@ extension FlowDefinition {
         kind == .approve || call?.speakHasFraudKey == true ? call?.fraudKey : nil
     }
 
-    fileprivate func key(named name: String) -> String? {
+    /// The key that a placeholder stands for; `nil` for a variable.
+    package func key(named name: String) -> String? {
         switch name {
         case PromptTemplate.approveKey where kind == .approve: call?.approveKey
         case PromptTemplate.fraudKey: fraudKey

@@ -1,0 +1,50 @@
+package import Verification
+
+/// The default prompts of one language.
+package struct BuiltInPrompts: Sendable {
+    static let english = BuiltInPrompts(column: 0)
+
+    private let column: Int
+
+    private init(column: Int) { self.column = column }
+
+    /// Fails for a language that the table lacks; the region is ignored.
+    package init?(language: String) {
+        guard let column = Self.languages.firstIndex(of: LanguageTag.primary(language)) else {
+            return nil
+        }
+        self.column = column
+    }
+
+    package func text(_ prompt: Prompt, in kind: FlowKind, offersFraudKey: Bool = false) -> String {
+        let phrase = Self.phrase(prompt, in: kind)
+        let phrases = phrase == .offerCode && offersFraudKey ? [phrase, .offerFraudKey] : [phrase]
+        return phrases.compactMap { Self.table[$0]?[column] }.joined(separator: " ")
+    }
+
+    private static func phrase(_ prompt: Prompt, in kind: FlowKind) -> Phrase {
+        switch (prompt, kind) {
+        case (.first, .code): .askForCode
+        case (.retry, .code): .wrongCode
+        case (.first, .confirm): .askToConfirm
+        case (.retry, .confirm): .stillWaiting
+        case (.first, .speak), (.retry, .speak): .offerCode
+        case (.first, .approve), (.retry, .approve): .askToApprove
+        // In a `speak` flow the call is not what is verified, and silence is usual.
+        case (.otherCall, .speak), (.goodbye, .speak): .thanks
+        case (.otherCall, _): .otherCall
+        case (.goodbye, _): .noEntry
+        case (.incomplete, _): .incompleteCode
+        case (.hold, _): .hold
+        case (.error, _): .error
+        case (.code, _): .readCode
+        case (.approved, _): .approved
+        case (.fraud, _): .fraud
+        case (.lateFraud, _): .lateFraud
+        case (.verified, _): .verified
+        case (.rejected, _): .rejected
+        case (.expired, _): .expired
+        case (.agent, _): .agent
+        }
+    }
+}

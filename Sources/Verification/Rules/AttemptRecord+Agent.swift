@@ -1,0 +1,33 @@
+/// The rules for sending a call to an agent, which decides nothing.
+extension AttemptRecord {
+    /// Whether digits ask for the agent.
+    ///
+    /// A key that could be the whole code is a guess: otherwise the agent's reply would test it for free.
+    func isAgentKey(_ callback: Callback) -> Bool {
+        guard agentKey != nil, callback.digits == agentKey, callback.call != nil else {
+            return false
+        }
+        guard flow.definition.kind == .code else { return isKey(callback) && !isIgnored(callback) }
+        guard let codeShape, let key = flow.definition.agentKey else { return true }
+        return DigitsShape(of: key.utf8)?.fits(codeShape) == false
+    }
+
+    /// The reply to a live call that asks for the agent; `nil` if it must get its current step.
+    func transfer(_ callback: Callback) -> Reply? {
+        flow.definition.agentURL != nil && !hangsUp(after: callback) ? .agent : nil
+    }
+
+    /// Whether silences send a call to the agent: not a machine, nor a person who is typing the code that it read out.
+    func offersAgent(to call: String?) -> Bool {
+        flow.definition.agentURL != nil && !isMachine(call) && readings(to: call) == 0
+    }
+
+    func wasTransferred(_ call: String?) -> Bool {
+        callbacks.contains { $0.reply == .agent && $0.call == call }
+    }
+
+    /// An agent may report the outcome after the call, so its end starts no grace time.
+    var awaitsAgent: Bool {
+        flow.definition.agentURL != nil && callbacks.contains { $0.reply == .agent }
+    }
+}
