@@ -1,5 +1,5 @@
 package import Client
-package import Glibc
+import Glibc
 import Reactor
 
 // What the commands for clusters on this machine need of the file system.
@@ -23,7 +23,7 @@ package func makeDirectory(_ path: String) throws(CommandFailure) {
 /// Replaces a file in one step, so that no reader sees half of it.
 ///
 /// With `syncs`, a power failure too leaves the old file or the new one.
-package func write(_ text: String, to path: String, mode: mode_t, syncs: Bool = false)
+package func write(_ text: String, to path: String, mode: UInt32, syncs: Bool = false)
     throws(CommandFailure)
 {
     func failure(_ what: String) -> CommandFailure {
