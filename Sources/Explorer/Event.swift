@@ -1,5 +1,5 @@
 enum Key: String, Hashable {
-    case right, wrong, fraud
+    case right, wrong, fraud, agent
 }
 
 /// One thing that happens; calls and attempts are numbered from 0.
@@ -12,6 +12,8 @@ enum Event: Hashable, CustomStringConvertible {
     case drain(call: Int)
     /// The document runs to its end without a key.
     case proceed(call: Int)
+    /// The caller presses nothing until Verdict stops asking.
+    case staySilent(call: Int)
     case detectMachine(call: Int)
     case hangUp(call: Int)
     /// The platform sends the call's last recorded request again.
@@ -46,6 +48,7 @@ enum Event: Hashable, CustomStringConvertible {
                 + (isQueued ? ", which wait in an intake" : "")
         case .drain(let call): "the queued digits of \(names[call]) are committed"
         case .proceed(let call): "\(names[call]) presses nothing"
+        case .staySilent(let call): "\(names[call]) stays silent to the end"
         case .detectMachine(let call): "\(names[call]) is found to be a machine"
         case .hangUp(let call): "\(names[call]) ends"
         case .retry(let call): "the last request of \(names[call]) is sent again"

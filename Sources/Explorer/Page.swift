@@ -10,7 +10,7 @@ struct Page: Hashable {
     /// The queries of the gather's URL and of the URL that follows it.
     private(set) var gather: String?
     private(set) var next: String?
-    /// The state whose target the call is sent to.
+    /// The state whose target the call is sent to, or the agent.
     private(set) var target: String?
 
     init(_ response: Response) {

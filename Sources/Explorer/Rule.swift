@@ -24,6 +24,10 @@ package enum Rule: String, CaseIterable, Sendable {
         "a key or a code verifies a subject who is locked after a fraud report"
     // An end.
     case endlessCall = "a call does not end"
+    case silentEnd = "a person's call ends without a word"
+    // The way to an agent.
+    case transferDecides = "a transfer to the agent uses a try, or leads to an outcome"
+    case transferNotRecorded = "a transfer to the agent is not in the timeline"
     // Exactly once.
     case outcomeChanged = "an outcome changes"
     case retryDiffers = "a retry gets other bytes"

@@ -10,12 +10,14 @@ package struct Scenario: Sendable, CustomStringConvertible {
     static let expirySeconds: UInt32 = 600
     static let graceSeconds: UInt32 = 30
     static let target = "https://bank.example/"
+    /// The last part of the agent's URL.
+    static let agent = "agent"
 
     let kind: FlowKind
     /// Whether the first open names the first call; the second open always does.
     let namesCall: Bool
     let level: FeatureLevel
-    /// One for each attempt; they differ only in their names.
+    /// One for each attempt; only the first has an agent.
     let flows: [FlowDefinition]
     let ids: [AttemptID]
     /// What verifies each attempt.
@@ -56,6 +58,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
         var call = CallSettings(level: level) { Speech($0 == .code ? "code {code}" : "\($0)") }
         call.hangsUpOnMachine = true
         call.speakHasFraudKey = kind == .speak && level >= .three
+        if name == "first", level >= .three { (call.agentURL, call.agentKey) = (target + agent, "*") }
         flow.call = call
         flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
         return flow
@@ -78,6 +81,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
         case .right: isCode ? codes[attempt] : "1"
         case .wrong: isCode ? "000000" : "5"
         case .fraud: "9"
+        case .agent: "*"
         }
     }
 
@@ -103,6 +107,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
         open.call = namedCall(of: attempt).map { Self.calls[$0] }
         open.codeShape = kind == .confirm ? nil : DigitsShape(of: digits.utf8)
         open.fraudKey = flows[attempt].fraudKey.map { Self.keys.digest(Array($0.utf8), of: id) }
+        open.agentKey = flows[attempt].agentKey.map { Self.keys.digest(Array($0.utf8), of: id) }
         open.guessLimit = GuessLimit(failures: UInt32(Self.maxFailures), lockSeconds: 0)
         if level >= .three { open.flowLimits.fraudLockSeconds = 86_400 }
         return open

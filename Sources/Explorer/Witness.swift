@@ -12,6 +12,7 @@ struct Witness: Hashable {
         var wasSentToTarget = false
         var wasToldOfFailure = false
         var hasReportedFraud = false
+        var wasTransferred = false
     }
 
     /// Digits of a call; `isAnswer` says that a gather collected them after the prompt.
@@ -57,6 +58,9 @@ struct Witness: Hashable {
         let (before, usedTry) = (states[attempt], view.triesLeft < triesLeft[attempt])
         (states[attempt], triesLeft[attempt]) = (view.state, view.triesLeft)
         require(before == .open || view.state == before, else: .outcomeChanged)
+        if before == .open, view.state == .abandoned {
+            require(!visits[attempt].contains(where: \.wasTransferred), else: .transferDecides)
+        }
         let isVerified = before == .open && view.state == .verified
         if scenario.kind == .approve || scenario.kind == .speak && !isTyped, entry != nil || isTyped
         {
@@ -145,7 +149,16 @@ struct Witness: Hashable {
         }
         let hasPassed =
             states[attempt] == .verified && visit.hasEarnedOutcome && !visit.hasReportedFraud
-        require(hasPassed || !page.says(.approved), else: .toldPassed)
+        require(hasPassed || !page.says(.approved) && !page.says(.verified), else: .toldPassed)
+        if page.says(.rejected) || page.says(.expired) {
+            require(states[attempt].isTerminal && states[attempt] != .verified, else: .toldFailed)
+        }
+        let isEnd = page.gather == nil && page.next == nil && page.target == nil
+        require(!isEnd || !page.prompts.isEmpty || visit.isMachine, else: .silentEnd)
+        if page.target == Scenario.agent {
+            require(!scenario.hasKeys || scenario.namedCall(of: attempt) ?? call == call, else: .unentitledCall)
+            visit.wasTransferred = true
+        }
         if page.target == AttemptState.verified.name {
             require(hasPassed, else: .unearnedTarget)
             require(!visits[attempt][1 - call].wasSentToTarget, else: .twoVerifiedCalls)

@@ -57,7 +57,7 @@ struct World {
             }
         }
         if scenario.kind == .code, self.events.isEmpty { events.append(.guessByOpen) }
-        if calls[0].page?.gather != nil { events += ["5", "", "x"].map(Event.persist) }
+        if calls[0].page?.gather != nil { events += ["5", "", "x", "*"].map(Event.persist) }
         return events
     }
 
@@ -86,6 +86,8 @@ struct World {
             events += keys.flatMap { key in
                 [false, true].map { .press(call: number, key, isQueued: $0) }
             }
+            if scenario.flows[attempt].agentKey != nil { events.append(.press(call: number, .agent, isQueued: false)) }
+            if call.held == nil { events.append(.staySilent(call: number)) }
         }
         if call.page?.next != nil { events.append(.proceed(call: number)) }
         if !witness.isMachine(number, of: attempt) { events.append(.detectMachine(call: number)) }
@@ -107,6 +109,7 @@ struct World {
         case .proceed(let call):
             let entry = calls[call].held.take()
             send(request(call, query: calls[call].page?.next), entry, &node)
+        case .staySilent(let call): staySilent(call, &node)
         case .detectMachine(let call):
             _ = node.serve(
                 PlatformRequest(
@@ -214,12 +217,28 @@ struct World {
         _ node: inout Node
     ) {
         let (call, attempt) = (request.call, node.attempt(of: request))
+        let before = node.machine.attempt(scenario.ids[attempt])
         let (response, isRecorded) = node.serve(request)
         if isRecorded { (calls[call].lastRequest, lastResponses[call]) = (request, response.body) }
         let page = Page(response)
         calls[call].page = page
+        if page.target == Scenario.agent {
+            let (id, name) = (scenario.ids[attempt], Scenario.calls[call])
+            let after = node.machine.attempt(id)
+            witness.require(after?.state == before?.state && after?.triesLeft == before?.triesLeft, else: .transferDecides)
+            let isShown = node.machine.timeline(id)?.contains { $0.isTransferred && $0.call == name }
+            witness.require(isShown == true, else: .transferNotRecorded)
+        }
         witness.observe(attempt, after: entry, node.machine, scenario)
         witness.play(page, to: call, of: attempt, after: entry, scenario)
+    }
+
+    private mutating func staySilent(_ call: Int, _ node: inout Node) {
+        for _ in 0..<Self.maxRequests {
+            guard let next = calls[call].page?.next else { return }
+            send(request(call, query: next), nil, &node)
+        }
+        witness.require(false, else: .endlessCall)
     }
 
     private mutating func persist(with digits: String, _ node: inout Node) {

@@ -26,7 +26,7 @@ struct PromiseTests {
         let known: Set<Rule> = [
             .unpromptedKey, .interruptiblePrompt, .unentitledCall, .unearnedTarget, .otherAttempt,
             .reportNotSent, .reasonMissing, .reportNotAcknowledged, .lateGuesses, .guessesByOpen,
-            .endlessCall, .toldPassed,
+            .endlessCall, .toldPassed, .silentEnd,
         ]
         #expect(Set(broken) == known)
     }
