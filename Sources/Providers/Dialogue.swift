@@ -240,6 +240,9 @@ package struct Dialogue {
         // Commas make a voice read single digits, with a pause after each.
         let spelled = code?.map(String.init).joined(separator: ", ")
         speech.text = flow.words(prompt, variables: variables, code: spelled)
+        guard flow.level >= .three else { return speech }
+        let choice = speech.voiceChoice(on: provider.name)
+        (speech.language, speech.voice) = (choice.language, choice.voice)
         return speech
     }
 

@@ -204,7 +204,11 @@ import Verification
 
     @Test("a voice is used only by its platform and in its language", arguments: Platform.allCases)
     func voices(platform: Platform) throws {
-        let voices = providerNames.sorted().enumerated().map { Variable(name: $1, value: "\($0)") }
+        let names = [
+            "twilio": "man", "signalwire": "woman", "telnyx": "Polly.Joanna", "vonage": "2",
+            "plivo": "MAN", "bandwidth": "julie",
+        ]
+        let voices = providerNames.sorted().map { Variable(name: $0, value: names[$0] ?? $0) }
         let stage = try Stage(platform) {
             $0.voices = voices
             $0[.retry] = Speech("Nochmal.", language: "de-DE")
@@ -212,7 +216,7 @@ import Verification
         let first = try stage.send(.answer)
         #expect(first.voices == voices.filter { $0.name == platform.rawValue }.map(\.value))
         let second = try stage.press("000000", at: first)
-        #expect(second.voices.isEmpty)
+        #expect(second.voices == (platform == .telnyx ? ["alice"] : []))
         #expect(second.text.contains(platform == .bandwidth ? #"locale="de""# : "de-DE"))
     }
 
