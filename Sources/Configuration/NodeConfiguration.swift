@@ -172,7 +172,9 @@ extension NodeConfiguration {
                 "evidence: needs cluster_keys and node_keys.\(node.number); until then this node signs nothing"
             ]
             : []
-        return warnings.map(\.description) + (clients + evidence).map { "\(secretsFile): \($0)" }
+        let voices = flows.flatMap { VoiceWarnings.of($0, on: secrets.providers.keys.sorted()) }
+        return warnings.map(\.description) + voices.map { "\(source): \($0)" }
+            + (clients + evidence).map { "\(secretsFile): \($0)" }
             + unsigned.map {
                 "\(source): flows.\($0.name).proof: needs signing_keys in \(secretsFile); "
                     + "until then this flow cannot open attempts"

@@ -76,7 +76,7 @@ struct ConfigurationPlatformTests {
             kind: 'code', digits: 8, timeout: 20, voice: { vonage: '2', twilio: 'Polly.Joanna' },
             hold_prompt: 'Hold on.',
             languages: {
-              'de-DE': { prompt: 'Code?', hold_prompt: 'Moment.', voice: 'Vicki' },
+              'de-DE': { prompt: 'Code?', hold_prompt: 'Moment.', voice: 'Polly.Hans' },
               'en-GB': { prompt: 'Your code, please.' },
             }
             """
@@ -91,7 +91,7 @@ struct ConfigurationPlatformTests {
         let german = try #require(flow.translations.first)
         #expect(german.digits == 8 && german.call?.timeoutSeconds == 20)
         #expect(german.call?.voices == [])
-        #expect(german.speech(.hold) == Speech("Moment.", language: "de-DE", voice: "Vicki"))
+        #expect(german.speech(.hold) == Speech("Moment.", language: "de-DE", voice: "Polly.Hans"))
         #expect(german.speech(.retry) == german.speech(.first))
         #expect(german.speech(.error).language == "en-US" && german.speech(.error).voice.isEmpty)
         #expect(
