@@ -21,7 +21,10 @@ enum VoiceWarnings {
         at path: String,
         languageField: String
     ) -> [String] {
-        var speech = flow.speech(.first)
+        // An untranslated prompt is in English, and has neither the flow's language nor its voice.
+        var speech =
+            Prompt.allCases.map(flow.speech).first { $0.language == flow.language }
+            ?? Speech("", language: flow.language)
         var voiceField = "\(path).voice"
         if let own = flow.call?.voices.first(where: { $0.name == platform }) {
             speech.voice = own.value

@@ -11,10 +11,10 @@ struct ConfigurationVoiceTests {
         bandwidth: { accounts: [{ username: 'user', passwords: ['bandwidth-secret-01'] }] },
         """
 
-    /// Twilio is always configured.
+    /// Twilio is always configured, and the flow's first prompt is the default one.
     private func warnings(_ settings: String, platforms: String = others) throws -> [String] {
         var (lines, secrets) = (ConfigurationFixture.lines, SecretsFixture.lines)
-        lines[21] = "app: { kind: 'code', prompt: 'Code?', \(settings) },"
+        lines[21] = "app: { kind: 'code', hold_prompt: 'Moment.', \(settings) },"
         secrets[7] = "providers: { \(platforms)"
         return try ConfigurationFixture.read(lines).warnings(with: SecretsFixture.read(secrets))
             .filter { $0.contains("has no voice") }
