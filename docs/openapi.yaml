@@ -1634,7 +1634,7 @@ components:
         call: { type: [string, "null"], pattern: "^[!-~]{1,256}$" }
         event:
           type: string
-          enum: [initiated, ringing, answered, digits, poll, ended, outcome, cancel]
+          enum: [initiated, ringing, answered, digits, poll, ended, outcome, cancel, agent]
         sequence: { type: [integer, string, "null"], pattern: "^[0-9]+$", minimum: 0, maximum: 18446744073709551615 }
         occurred_at:
           type: [string, "null"]
@@ -1650,7 +1650,7 @@ components:
         - title: ProgressCallback
           required: [call]
           properties:
-            event: { enum: [initiated, ringing, answered] }
+            event: { enum: [initiated, ringing, answered, agent] }
             call: { type: string }
             digits: { type: "null" }
             status: { type: "null" }
@@ -1702,14 +1702,16 @@ components:
             digits: { type: integer, description: With gather. }
             tries_left: { type: integer, description: With gather. }
             step: { type: integer, description: With gather; the gather's number. }
+            code: { type: string, description: With gather in a speak flow; the code to read out. Never in a timeline. }
             seconds: { type: integer, description: With wait. }
         reason: { type: string, enum: [fraud], description: A fraud report decided the attempt. }
         fraud_reported: { const: true, description: This call has reported fraud in time or late. }
+        agent: { const: true, description: The redirect leads to the agent; the attempt stays open. }
         call_verified:
           type: boolean
           description: >-
             Whether the request's call is the verified one; only if it names a call of a terminal attempt, or is
-            turned away.
+            turned away or transferred.
     Timeline:
       type: object
       required: [attempt, entries]
@@ -1742,6 +1744,7 @@ components:
                   - ended
                   - outcome
                   - cancel
+                  - agent
                   - deadline
                   - decided
               sequence: { type: integer }
@@ -1749,13 +1752,14 @@ components:
               status: { type: string }
               outcome: { type: string }
               client: { type: string, description: "The first sender: a client's name, or PROVIDER:KEY for a platform." }
-              code: { type: string, enum: [right, wrong, incomplete, duplicate, locked, key_press, fraud, ignored] }
+              code: { type: string, enum: [right, wrong, incomplete, duplicate, locked, key_press, fraud, ignored, agent_key] }
               reason: { type: string, enum: [fraud] }
               answered_by: { type: string, enum: [human, machine, fax] }
               answer:
                 $ref: "#/components/schemas/Answer/properties/next"
                 description: The next step decided for the first delivery, without a proof or a query. Absent for a mismatch.
               turned_away: { const: true, description: The attempt is meant or verified for another call. }
+              transferred: { const: true, description: The call was sent to the agent. }
               received_in_time: { const: true, description: Digits received before the expiry and committed after it. }
               disposition: { type: string }
               differs: { type: array, items: { type: string } }

@@ -58,7 +58,9 @@ package struct Scenario: Sendable, CustomStringConvertible {
         var call = CallSettings(level: level) { Speech($0 == .code ? "code {code}" : "\($0)") }
         call.hangsUpOnMachine = true
         call.speakHasFraudKey = kind == .speak && level >= .three
-        if name == "first", level >= .three { (call.agentURL, call.agentKey) = (target + agent, "*") }
+        if name == "first", level >= .three {
+            (call.agentURL, call.agentKey) = (target + agent, "*")
+        }
         flow.call = call
         flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
         return flow

@@ -156,7 +156,10 @@ struct Witness: Hashable {
         let isEnd = page.gather == nil && page.next == nil && page.target == nil
         require(!isEnd || !page.prompts.isEmpty || visit.isMachine, else: .silentEnd)
         if page.target == Scenario.agent {
-            require(!scenario.hasKeys || scenario.namedCall(of: attempt) ?? call == call, else: .unentitledCall)
+            require(
+                !scenario.hasKeys || scenario.namedCall(of: attempt) ?? call == call,
+                else: .unentitledCall
+            )
             visit.wasTransferred = true
         }
         if page.target == AttemptState.verified.name {

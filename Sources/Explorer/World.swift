@@ -86,7 +86,9 @@ struct World {
             events += keys.flatMap { key in
                 [false, true].map { .press(call: number, key, isQueued: $0) }
             }
-            if scenario.flows[attempt].agentKey != nil { events.append(.press(call: number, .agent, isQueued: false)) }
+            if scenario.flows[attempt].agentKey != nil {
+                events.append(.press(call: number, .agent, isQueued: false))
+            }
             if call.held == nil { events.append(.staySilent(call: number)) }
         }
         if call.page?.next != nil { events.append(.proceed(call: number)) }
@@ -225,8 +227,13 @@ struct World {
         if page.target == Scenario.agent {
             let (id, name) = (scenario.ids[attempt], Scenario.calls[call])
             let after = node.machine.attempt(id)
-            witness.require(after?.state == before?.state && after?.triesLeft == before?.triesLeft, else: .transferDecides)
-            let isShown = node.machine.timeline(id)?.contains { $0.isTransferred && $0.call == name }
+            witness.require(
+                after?.state == before?.state && after?.triesLeft == before?.triesLeft,
+                else: .transferDecides
+            )
+            let isShown = node.machine.timeline(id)?.contains {
+                $0.isTransferred && $0.call == name
+            }
             witness.require(isShown == true, else: .transferNotRecorded)
         }
         witness.observe(attempt, after: entry, node.machine, scenario)

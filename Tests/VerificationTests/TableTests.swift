@@ -28,6 +28,7 @@ struct TableTests {
         case .judge: "judge"
         case .end: "→ ended, end"
         case .decide: "decide"
+        case .transfer: "transfer"
         case .unlogged: "–"
         }
     }
