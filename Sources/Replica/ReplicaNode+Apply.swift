@@ -12,6 +12,12 @@ extension ReplicaNode {
         set { machine.newlyDecided = newValue }
     }
 
+    /// See `StateMachine.observations`.
+    package var observations: [Observation]? {
+        get { machine.observations }
+        set { machine.observations = newValue }
+    }
+
     /// Applies committed entries and completes the requests of this node that they carry.
     ///
     /// - Returns: whether some are left.

@@ -38,6 +38,8 @@ package struct StateMachine: ~Copyable {
     package var membership: [UInt8] = []
     /// Collects the attempts that entries decide, unless it is `nil`; no part of the replicated state.
     package var newlyDecided: [AttemptID]?
+    /// Collects what metrics count, unless it is `nil`; no part of the replicated state.
+    package var observations: [Observation]?
 
     var flows: [FlowDigest: FlowReference] = [:]
     /// By their numbers.
@@ -247,6 +249,7 @@ package struct StateMachine: ~Copyable {
     private mutating func noteDecision(of position: Int) {
         counters.decide(attempts[position].state)
         newlyDecided?.append(attempts[position].id)
+        observe(\.decidedEvent, of: position)
         appendToFeed(position)
     }
 
@@ -341,6 +344,7 @@ package struct StateMachine: ~Copyable {
             if !wasReported, attempts[position].fraudReportedAt != nil {
                 raise(.fraudReported, for: position, at: moment)
                 lockAfterFraud(of: position, at: moment)
+                observe({ _ in .fraudReported }, of: position)
             }
             let newDeadline = attempts[position].deadline
             if newDeadline != deadline { deadlines.set(newDeadline, of: position) }

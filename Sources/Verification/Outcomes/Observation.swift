@@ -1,0 +1,66 @@
+/// What an entry did to an attempt, for metrics; no part of the replicated state.
+package struct Observation: Hashable, Sendable {
+    package enum Event: Hashable, Sendable {
+        /// `provider` is `nil` if the attempt had no call; the time is counted from its open.
+        case decided(AttemptState, provider: String?, milliseconds: UInt64)
+        case fraudReported
+    }
+
+    package let index: EntryIndex
+    package let flow: String
+    package let event: Event
+}
+
+extension StateMachine {
+    mutating func observe(_ event: (AttemptRecord) -> Observation.Event, of position: Int) {
+        guard observations != nil else { return }
+        // Deadlines can pass before their entry is applied.
+        let observation = Observation(
+            index: deadlinesPassedFor ?? appliedIndex,
+            flow: attempts[position].flow.definition.name,
+            event: event(attempts[position])
+        )
+        observations?.append(observation)
+    }
+}
+
+extension AttemptRecord {
+    /// The outcome of an attempt that has just been decided.
+    var decidedEvent: Observation.Event {
+        let end = (verdict?.moment ?? opened).time
+        return .decided(
+            state,
+            provider: providerOfOutcome,
+            milliseconds: end.milliseconds - opened.time.milliseconds
+        )
+    }
+
+    /// The provider of the deciding call, or else of the call that began last.
+    private var providerOfOutcome: String? {
+        let named = verifiedCall ?? verdict?.callback.flatMap { callbacks[$0].call }
+        if let named, let provider = provider(of: named) { return provider }
+        let latest = callbacks.indices.last { position in
+            let call = callbacks[position].call
+            return callbacks.firstIndex { $0.call == call && $0.showsCall } == position
+        }
+        return latest.flatMap { provider(of: callbacks[$0].call) }
+    }
+
+    /// An app may report on a platform's call through the JSON API, so the platform comes first.
+    private func provider(of call: String?) -> String? {
+        var found: String?
+        for line in callbacks where line.call == call && line.showsCall {
+            guard line.provider == Callback.ownProvider else { return line.provider }
+            found = line.provider
+        }
+        return found
+    }
+}
+
+extension CallbackRecord {
+    /// Whether it comes from a call that the attempt served; digits without a call were typed elsewhere.
+    fileprivate var showsCall: Bool {
+        event.isOfCall && (call != nil || event != .digits) && reply != .turnedAway
+            && disposition != .mismatched
+    }
+}
