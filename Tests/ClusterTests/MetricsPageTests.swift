@@ -199,21 +199,21 @@ extension ClusterTests {
                     #expect((family.kind == "counter") == name.hasSuffix("_total"), "\(name)")
                     guard family.kind == "histogram" else { continue }
                     #expect(name.hasSuffix("_seconds"))
-                    var last: [String: (bound: Double, count: Double)] = [:]
+                    var last: [[String: String]: (bound: Double, count: Double)] = [:]
                     for sample in family.samples {
-                        let route = sample.labels["route"] ?? ""
+                        let series = sample.labels.filter { $0.key != "le" }
                         switch sample.name {
                         case "\(name)_bucket":
                             let text = try #require(sample.labels["le"])
                             let bound = text == "+Inf" ? .infinity : try #require(Double(text))
-                            if let before = last[route] {
+                            if let before = last[series] {
                                 #expect(bound > before.bound)
                                 #expect(sample.value >= before.count)
                             }
-                            last[route] = (bound, sample.value)
+                            last[series] = (bound, sample.value)
                         case "\(name)_count":
-                            #expect(last[route]?.bound == .infinity)
-                            #expect(last[route]?.count == sample.value)
+                            #expect(last[series]?.bound == .infinity)
+                            #expect(last[series]?.count == sample.value)
                         default: #expect(sample.name == "\(name)_sum")
                         }
                     }

@@ -91,6 +91,7 @@ final class NodeLoop {
         self.signer = ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys)
         self.failover = CallFailover()
         self.flows = NodeLoop.prepare(configuration.flows)
+        self.metrics.outcomes = OutcomeMetrics(flows: flows.keys)
         self.bodies = NodeLoop.makeBodyReader(configuration, flows, secrets)
         poller = try Poller()
         let refusal = Problem.overloaded(retryAfter: 1).response
@@ -193,6 +194,7 @@ final class NodeLoop {
         if replica.turn(at: now, wall: wall) { needsTurn = true }
         metrics.replicaTurned(nanoseconds: Clock.monotonic() - start + mailTime)
         mailTime = 0
+        metrics.outcomes.collect(from: &replica)
         if nextSweepAt <= now { replica.share(ownDetails) }
         followMembers()
         carryOut()

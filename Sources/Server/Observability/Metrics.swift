@@ -45,6 +45,7 @@ package struct Metrics {
 
     package private(set) var dispositions = Counters<Disposition>()
     package private(set) var refusals = Counters<RefusalKind>()
+    var outcomes = OutcomeMetrics()
     package var opened: UInt64 = 0
     package var polls: UInt64 = 0
     /// Calls that were told to hold on and ask again.

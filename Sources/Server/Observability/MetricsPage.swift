@@ -157,6 +157,7 @@ struct MetricsPage {
             states.filter { $0 != .open }.map { ("\($0)", counters.attempts(in: $0)) },
             carry: .highest
         )
+        metrics.outcomes.write(to: &text)
         text.counter(
             "verdict_refusals_total",
             "Commands refused by the state machine, by reason.",

@@ -110,15 +110,23 @@ package struct PrometheusText {
         }
     }
 
-    /// All samples of one histogram: its buckets, its sum in seconds and its count.
     private mutating func sample(_ labels: Labels, _ histogram: Histogram) {
+        let buckets = (0..<Histogram.bucketCount).map {
+            (Histogram.upperBound(of: $0), histogram[$0])
+        }
+        sample(labels, buckets: buckets, sum: histogram.sum)
+    }
+
+    /// All samples of one histogram, whose bounds and sum are given in nanoseconds.
+    mutating func sample(_ labels: Labels, buckets: [(bound: UInt64?, count: UInt64)], sum: UInt64)
+    {
         var total: UInt64 = 0
-        for bucket in 0..<Histogram.bucketCount {
-            total += histogram[bucket]
+        for (bound, count) in buckets {
+            total += count
             beginSample("_bucket", labels, closing: false)
             bytes.append(contentsOf: (labels.isEmpty ? "{" : ",").utf8)
             bytes.append(contentsOf: "le=\"".utf8)
-            if let bound = Histogram.upperBound(of: bucket) {
+            if let bound {
                 appendSeconds(bound)
             } else {
                 bytes.append(contentsOf: "+Inf".utf8)
@@ -127,9 +135,9 @@ package struct PrometheusText {
             endSample(total)
         }
         beginSample("_sum", labels)
-        endSample(nanoseconds: histogram.sum)
+        endSample(nanoseconds: sum)
         beginSample("_count", labels)
-        endSample(histogram.count)
+        endSample(total)
     }
 
     private mutating func endSample(_ value: UInt64) {

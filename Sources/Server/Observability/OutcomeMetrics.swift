@@ -1,0 +1,94 @@
+import Providers
+import Raft
+import Replica
+import Verification
+
+/// Counts outcomes and fraud reports by flow, so that their sum over all nodes is the cluster's total.
+///
+/// Every node applies every entry, and applies it again after a restart. So a node counts only the
+/// entries of terms that it led while it ran: a term has one leader, and no replay leads it again.
+struct OutcomeMetrics {
+    private struct Flow {
+        let name: String
+        /// By state, then by platform.
+        var outcomes = states.map { _ in platforms.map { _ in UInt64(0) } }
+        /// By state.
+        var durations = states.map { _ in CallHistogram() }
+        var fraudReports: UInt64 = 0
+    }
+
+    /// Each flow adds about 160 series.
+    private static let maxFlows = 32
+    private static let other = "other"
+    private static let states = AttemptState.allCases.filter(\.isTerminal)
+    private static let platforms = providerNames + ["json", "none", other]
+
+    /// The last is `other`.
+    private var flows: [Flow]
+    private var ledTerms: Set<Term> = []
+
+    init(flows names: some Sequence<String> = []) {
+        let named = names.filter { $0 != Self.other }.sorted().prefix(Self.maxFlows)
+        flows = (named + [Self.other]).map { Flow(name: $0) }
+    }
+
+    /// Counts what the replica has applied since the last call.
+    ///
+    /// A new leader commits nothing in the iteration that elects it, so one call per iteration misses nothing.
+    mutating func collect(from replica: inout ReplicaNode) {
+        if replica.raft.role == .leader { ledTerms.insert(replica.raft.currentTerm) }
+        guard !ledTerms.isEmpty else { return }
+        for observation in replica.observations ?? [] {
+            let term = replica.raft.term(at: LogIndex(observation.index.number))
+            if let term, ledTerms.contains(term) { count(observation) }
+        }
+        replica.observations = []
+    }
+
+    private mutating func count(_ observation: Observation) {
+        let flow = flows.firstIndex { $0.name == observation.flow } ?? flows.count - 1
+        switch observation.event {
+        case .fraudReported: flows[flow].fraudReports += 1
+        case .decided(let state, let provider, let milliseconds):
+            guard let state = Self.states.firstIndex(of: state) else { return }
+            let name = provider == Callback.ownProvider ? "json" : provider ?? "none"
+            let platform = Self.platforms.firstIndex(of: name) ?? Self.platforms.count - 1
+            flows[flow].outcomes[state][platform] += 1
+            flows[flow].durations[state].observe(milliseconds: milliseconds)
+        }
+    }
+
+    /// Writes every series, even at 0: `rate()` misses the first event of one that appears with it.
+    func write(to text: inout PrometheusText) {
+        text.begin(
+            "verdict_flow_outcomes_total",
+            .counter,
+            help: "Attempts decided under this node's leadership; sum over the nodes."
+        )
+        forEachState { labels, flow, state in
+            for (platform, count) in zip(Self.platforms, flow.outcomes[state]) {
+                text.sample(labels + [("platform", platform)], count)
+            }
+        }
+        text.begin(
+            "verdict_time_to_outcome_seconds",
+            .histogram,
+            help: "Time from open to outcome, under this node's leadership; sum over the nodes."
+        )
+        forEachState { labels, flow, state in flow.durations[state].write(labels, to: &text) }
+        text.counter(
+            "verdict_fraud_reports_total",
+            "Attempts reported as fraud under this node's leadership; sum over the nodes.",
+            by: "flow",
+            flows.map { ($0.name, $0.fraudReports) }
+        )
+    }
+
+    private func forEachState(_ body: (PrometheusText.Labels, Flow, _ state: Int) -> Void) {
+        for flow in flows {
+            for (position, state) in Self.states.enumerated() {
+                body([("flow", flow.name), ("state", state.name)], flow, position)
+            }
+        }
+    }
+}
