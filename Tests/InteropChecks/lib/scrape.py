@@ -2,7 +2,6 @@
 
 import http.client
 import json
-import shutil
 import subprocess
 import urllib.parse
 from contextlib import closing
@@ -34,7 +33,8 @@ def dashboard_queries() -> list[str]:
 
 def main() -> None:
     with local_cluster() as cluster:
-        shutil.copy(EXAMPLES / "prometheus/alerts.yml", cluster.directory)
+        rules = (EXAMPLES / "prometheus/alerts.yml").read_text()
+        (cluster.directory / "alerts.yml").write_text(substitute(rules, {"interval: 1m": "interval: 1s"}))
         configuration = cluster.directory / "prometheus.yml"
         example = (EXAMPLES / "prometheus/prometheus.yml").read_text()
         configuration.write_text(substitute(example, cluster.addresses | {"15s": "1s"}))
@@ -56,12 +56,19 @@ def main() -> None:
 
         returns(3, "min_over_time(verdict_ready[3s]) == 1 and count_over_time(verdict_ready[1m]) > 2")
         returns(0, "ALERTS")
+        call = [cluster.binary, "call", "--cluster", cluster.directory / "cluster.json"]
+        subprocess.run(call, check=True)
+        subprocess.run([*call, "--provider", "vonage", "--flow", "payment", "--keys", "9"], check=False)
+        for labels in ('flow="login", state="verified", platform="twilio"', 'state="rejected", platform="vonage"'):
+            returns(1, f"sum(verdict_flow_outcomes_total{{{labels}}}) == 1")
+        returns(1, 'sum(verdict_fraud_reports_total{flow="payment"}) == 1')
         for expression in dashboard_queries():
             # An idle cluster has no errors, and none of its clients expires.
             if not expression.endswith("> 0") and "verdict_client_expiry" not in expression:
                 wait_until(f"{expression} has data", lambda e=expression: query(cluster.port, e))
             else:
                 query(cluster.port, expression)
+        returns(1, 'ALERTS{alertname="VerdictFraudReported", flow="payment"}')
         for node in (1, 2):
             cluster.stop(node, 9)
         returns(1, 'ALERTS{alertname="VerdictNoMajority"}')

@@ -442,3 +442,107 @@ tests:
         expr: &firing 'count by (webhook) (ALERTS{alertname="VerdictWebhookSkipping", alertstate="firing"})'
         exp_samples: []
       - {eval_time: 4m, expr: *firing, exp_samples: [{labels: '{webhook="crm"}', value: 1}]}
+
+  - name: "VerdictVerifiedShareFalling: a flood of unanswered calls, but not a share that was always low"
+    interval: 1m
+    input_series:
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="login",platform="twilio",state="verified"}'
+        values: 0+9x180
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="login",platform="twilio",state="unreachable"}'
+        values: 0+1x120 150+30x59
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="otp",platform="twilio",state="verified"}'
+        values: 0+2x180
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="otp",platform="twilio",state="expired"}'
+        values: 0+8x180
+    promql_expr_test:
+      - eval_time: 120m
+        expr: &firing 'count by (flow, platform) (ALERTS{alertname="VerdictVerifiedShareFalling", alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 150m
+        expr: *firing
+        exp_samples:
+          - {labels: '{flow="login",platform="twilio"}', value: 1}
+          - {labels: '{flow="login",platform="all"}', value: 1}
+
+  - name: "VerdictVerifiedShareFalling: a small platform fails beside a large one"
+    interval: 1m
+    input_series:
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="login",platform="twilio",state="verified"}'
+        values: 0+50x180
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="login",platform="plivo",state="verified"}'
+        values: 0+3x120 360x59
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="login",platform="plivo",state="unreachable"}'
+        values: 0x120 3+3x59
+    promql_expr_test:
+      - eval_time: 120m
+        expr: &firing 'count by (flow, platform) (ALERTS{alertname="VerdictVerifiedShareFalling", alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 150m
+        expr: *firing
+        exp_samples:
+          - {labels: '{flow="login",platform="plivo"}', value: 1}
+
+  - name: "VerdictVerifiedShareFalling: calls no longer arrive"
+    interval: 1m
+    input_series:
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="login",platform="twilio",state="verified"}'
+        values: 0+9x120 1080x59
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="login",platform="none",state="verified"}'
+        values: 0x180
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="login",platform="none",state="expired"}'
+        values: 0x120 9+9x59
+    promql_expr_test:
+      - eval_time: 120m
+        expr: &firing 'count by (flow, platform) (ALERTS{alertname="VerdictVerifiedShareFalling", alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 150m
+        expr: *firing
+        exp_samples:
+          - {labels: '{flow="login",platform="all"}', value: 1}
+
+  - name: "VerdictVerifiedShareFalling: too few outcomes, now or before"
+    interval: 1m
+    input_series:
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="login",platform="twilio",state="verified"}'
+        values: 0+9x120 1080x59
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="login",platform="twilio",state="expired"}'
+        values: 0x120 1+1x59
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="otp",platform="twilio",state="verified"}'
+        values: 0 10x179
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="otp",platform="twilio",state="expired"}'
+        values: 0x120 9+9x59
+    promql_expr_test:
+      - eval_time: 120m
+        expr: &firing 'count by (flow, platform) (ALERTS{alertname="VerdictVerifiedShareFalling", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 175m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictVerifiedShareFalling: the leader restarts, and another node counts"
+    interval: 1m
+    input_series:
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="login",platform="twilio",state="verified"}'
+        values: 0+9x120 _ _ 0x57
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="a",flow="login",platform="twilio",state="expired"}'
+        values: 0+1x120 _ _ 0x57
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="b",flow="login",platform="twilio",state="verified"}'
+        values: 0x120 9+9x59
+      - series: 'verdict_flow_outcomes_total{job="verdict",instance="b",flow="login",platform="twilio",state="expired"}'
+        values: 0x120 1+1x59
+    promql_expr_test:
+      - eval_time: 120m
+        expr: &firing 'count by (flow, platform) (ALERTS{alertname="VerdictVerifiedShareFalling", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 140m, expr: *firing, exp_samples: []}
+      - {eval_time: 175m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictFraudReported: a new report counts, and a restart does not"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_fraud_reports_total{flow="payment",job="verdict",instance="a"}', values: 0 0 0 1x20}
+      - {series: 'verdict_fraud_reports_total{flow="otp",job="verdict",instance="a"}', values: 4 4 0x21}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: &firing 'count by (flow) (ALERTS{alertname="VerdictFraudReported", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 4m, expr: *firing, exp_samples: [{labels: '{flow="payment"}', value: 1}]}
+      - {eval_time: 20m, expr: *firing, exp_samples: []}

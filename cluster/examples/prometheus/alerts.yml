@@ -101,6 +101,47 @@ groups:
           summary: "{{ $labels.instance }} has reached its connection limit."
           runbook_url: docs/troubleshooting.md#requests-fail
 
+  - name: verdict-outcomes
+    interval: 1m
+    rules:
+      # Only the leader counts an outcome, so the nodes are summed.
+      - record: flow_platform_state:verdict_flow_outcomes:increase30m
+        expr: sum by (job, flow, platform, state) (increase(verdict_flow_outcomes_total[30m]))
+
+      # Calls that never connect have the platform "none". Only the flow's total, "all", shows that they grow.
+      - record: flow_platform_state:verdict_flow_outcomes:increase30m
+        expr: sum by (job, flow, state) (increase(verdict_flow_outcomes_total[30m]))
+        labels: {platform: all}
+
+      - record: flow_platform:verdict_flow_outcomes:increase30m
+        expr: sum without (state) (flow_platform_state:verdict_flow_outcomes:increase30m)
+
+      - record: flow_platform:verdict_verified_outcomes:increase30m
+        expr: sum without (state) (flow_platform_state:verdict_flow_outcomes:increase30m{state="verified"})
+
+      # The last 30 minutes against the day before the last hour. Each outcome is in 30 samples, so 3000 are 100.
+      - alert: VerdictVerifiedShareFalling
+        expr: |
+          flow_platform:verdict_verified_outcomes:increase30m / flow_platform:verdict_flow_outcomes:increase30m
+            < 0.7 * sum_over_time(flow_platform:verdict_verified_outcomes:increase30m[1d] offset 1h)
+                  / sum_over_time(flow_platform:verdict_flow_outcomes:increase30m[1d] offset 1h)
+          and flow_platform:verdict_flow_outcomes:increase30m >= 50
+          and sum_over_time(flow_platform:verdict_flow_outcomes:increase30m[1d] offset 1h) >= 3000
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The verified share of flow {{ $labels.flow }} (platform: {{ $labels.platform }}) has fallen to
+            {{ $value | humanizePercentage }}.
+          runbook_url: docs/troubleshooting.md#fewer-attempts-are-verified
+
+      - alert: VerdictFraudReported
+        expr: sum by (job, flow) (increase(verdict_fraud_reports_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A caller reported fraud in flow {{ $labels.flow }}."
+          runbook_url: docs/troubleshooting.md#fraud-is-reported
+
   - name: verdict-storage
     rules:
       - alert: VerdictDiskFull
