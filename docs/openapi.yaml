@@ -1717,6 +1717,7 @@ components:
       required: [attempt, entries]
       properties:
         attempt: { type: string }
+        kind: { enum: [code, confirm, speak, approve], description: The kind of the attempt's flow. }
         entries:
           type: array
           items:

@@ -7,10 +7,15 @@ package import Verification
 /// `decided` where no more is kept.
 /// What an entry does not have is left out.
 package enum TimelineBody {
-    package static func bytes(_ attempt: AttemptID, _ entries: [TimelineEntry]) -> [UInt8] {
+    package static func bytes(
+        _ attempt: AttemptID,
+        _ entries: [TimelineEntry],
+        kind: FlowKind? = nil
+    ) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
         json.member("attempt", attempt.text)
+        if let kind { json.member("kind", "\(kind)") }
         json.key("entries")
         json.beginArray()
         for entry in entries { write(entry, to: &json) }

@@ -28,7 +28,8 @@ extension NodeLoop {
         case .polled(let step): answerPoll(step, exchange)
         case .attempt(let view?): answerOrWait(view, exchange)
         case .timeline(let attempt, let entries?):
-            answer(exchange, json(TimelineBody.bytes(attempt, entries)))
+            let kind = replica.machine.flow(of: attempt)?.kind
+            answer(exchange, json(TimelineBody.bytes(attempt, entries, kind: kind)))
         case .attempt(nil), .timeline(_, nil): answer(exchange, Problem.unknownAttempt.response)
         case .refused(let refusal):
             answer(exchange, Problem(refusal, at: replica.machine.time).response)
