@@ -22,4 +22,19 @@ struct TimelineTests {
             "\(lines[2])"
         )
     }
+
+    @Test("the notes name a transfer to an agent, and the keys of an approval")
+    func notes() throws {
+        let text = """
+            {"attempt": "va_1", "kind": "approve", "entries": [
+              {"index": 1, "at": "", "event": "digits", "code": "agent_key", "transferred": true},
+              {"index": 2, "at": "", "event": "agent", "transferred": true},
+              {"index": 3, "at": "", "event": "digits", "code": "right"}]}
+            """
+        let timeline = try JSONDecoder().decode(Timeline.self, from: Data(text.utf8))
+        let lines = timeline.table.split(separator: "\n")
+        #expect(lines[1].hasSuffix("  asked for an agent, transferred to an agent"))
+        #expect(lines[2].hasSuffix("  transferred to an agent"))
+        #expect(lines[3].hasSuffix("  approval key"))
+    }
 }

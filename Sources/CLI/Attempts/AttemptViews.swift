@@ -11,10 +11,11 @@ extension Attempt {
         ]
         rows += (variables ?? [:]).sorted { $0.key < $1.key }.map { ("{\($0.key)}", $0.value) }
         if let outcome {
-            let origin = [outcome.channel, outcome.call, outcome.region].compactMap { $0 }
+            let origin = [outcome.channel, outcome.call].compactMap { $0 }
             rows.append(("decided", "\(outcome.decided_at) by entry \(outcome.index)"))
             rows.append(("reason", outcome.reason))
             if !origin.isEmpty { rows.append(("from", origin.joined(separator: ", "))) }
+            rows.append(("received in", outcome.region))
             rows.append(("verified call", outcome.verified_call))
         }
         rows.append(("fraud reported", fraud_reported_at))
@@ -47,9 +48,9 @@ extension Timeline {
                 entry.provider ?? "-", entry.call ?? "-", entry.event ?? "-",
                 entry.disposition ?? "-", before == after ? after : "\(before) → \(after)",
                 entry.repeats.map { $0 == 0 ? "" : "\($0)" } ?? "",
-            ] + (hasClients ? [entry.client ?? "-"] : []) + [entry.notes]
+            ] + (hasClients ? [entry.client ?? "-"] : []) + [entry.notes(in: kind)]
         }
-        let hasNotes = entries.contains { !$0.notes.isEmpty }
+        let hasNotes = entries.contains { !$0.notes(in: kind).isEmpty }
         return Terminal.table(
             [
                 "index", "at", "node", "provider", "call", "event", "disposition", "state",
@@ -64,12 +65,20 @@ extension Timeline {
 extension Timeline.Entry {
     private static let entries = [
         "locked": "subject locked", "key_press": "asked for the code", "fraud": "reported fraud",
-        "ignored": "key ignored",
+        "ignored": "key ignored", "agent_key": "asked for an agent",
     ]
 
-    fileprivate var notes: String {
-        [
-            code.map { Self.entries[$0] ?? "\($0) code" },
+    /// An `approve` flow has keys where the others have a code.
+    private static let keys = [
+        "right": "approval key", "wrong": "wrong key", "duplicate": "same wrong key",
+        "incomplete": "not a valid key",
+    ]
+
+    fileprivate func notes(in kind: String?) -> String {
+        let keys = kind == "approve" ? Self.keys : [:]
+        return [
+            code.map { keys[$0] ?? Self.entries[$0] ?? "\($0) code" },
+            transferred == true ? "transferred to an agent" : nil,
             answered_by.map { "answered by \($0)" },
             turned_away == true ? "turned away" : nil,
             received_in_time == true ? "received before the expiry" : nil,

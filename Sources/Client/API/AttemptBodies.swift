@@ -98,8 +98,11 @@ package struct Timeline: Decodable, Sendable {
         package var answered_by: String?
         package var turned_away: Bool?
         package var received_in_time: Bool?
+        package var transferred: Bool?
     }
     var attempt: String
+    /// The kind of the attempt's flow; older nodes leave it out.
+    package var kind: String?
     package var entries: [Entry]
 }
 
