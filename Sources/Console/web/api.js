@@ -19,6 +19,7 @@
 
 /**
  * @typedef {object} Entry a line of a timeline
+ * @property {string} [kind] that of the flow, copied from the timeline
  * @property {number} index
  * @property {string} at when it was committed
  * @property {string} event
@@ -41,6 +42,7 @@
  * @property {string} [code]
  * @property {string} [answered_by]
  * @property {boolean} [turned_away]
+ * @property {boolean} [transferred] the call was sent to an agent
  * @property {boolean} [received_in_time]
  * @property {string} [disposition]
  * @property {string[]} [differs]

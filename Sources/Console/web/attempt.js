@@ -4,10 +4,10 @@ import { html, show } from "./dom.js";
 import { dayAndClock } from "./format.js";
 import { sentence } from "./story.js";
 import { timeline } from "./timeline.js";
-import { empty, facts, failure, keepUpdated, notice, stateBadges } from "./widgets.js";
+import { attemptBadges, empty, facts, failure, keepUpdated, notice } from "./widgets.js";
 
 /** @typedef {import("./api.js").Attempt} Attempt */
-/** @typedef {{attempt: Attempt, entries: import("./api.js").Entry[], isLocal: boolean}} Loaded */
+/** @typedef {{attempt: Attempt, kind?: string, entries: import("./api.js").Entry[], isLocal: boolean}} Loaded */
 
 /**
  * Without a majority, it reads this node's own copy.
@@ -22,7 +22,9 @@ async function load(id, signal, isLocal = false) {
   try {
     // In this order, so that the timeline has the entry of any outcome.
     const attempt = await read(path, query, signal);
-    return { attempt, entries: (await read(`${path}/timeline`, query, signal)).entries, isLocal };
+    /** @type {{kind?: string, entries: import("./api.js").Entry[]}} */
+    const { kind, entries } = await read(`${path}/timeline`, query, signal);
+    return { attempt, kind, entries: entries.map((entry) => ({ ...entry, kind })), isLocal };
   } catch (error) {
     if (isLocal || statusOf(error) !== 503) throw error;
     return load(id, signal, true).catch(() => Promise.reject(error));
@@ -31,19 +33,20 @@ async function load(id, signal, isLocal = false) {
 
 /**
  * @param {Attempt} attempt
+ * @param {string} [kind]
  * @returns {HTMLElement}
  */
-function about(attempt) {
-  const { state, subject, flow, terminal, language, variables = {} } = attempt;
+function about(attempt, kind) {
+  const { subject, flow, terminal, language, variables = {} } = attempt;
   const { opened_at: opened, fraud_reported_at: reported, tries_left: tries } = attempt;
   const link = subject && html("a", { href: `#/subjects/${encodeURIComponent(subject)}` }, html("bdi", {}, subject));
   return facts([
-    ["State", stateBadges(state, Boolean(reported))],
+    ["State", attemptBadges(attempt)],
     ["Subject", link],
-    ["Flow", flow],
+    ["Flow", kind ? `${flow} (${kind})` : flow],
     ["Opened", opened && dayAndClock(opened)],
     ["Fraud reported", reported && dayAndClock(reported)],
-    ["Tries left", !terminal && tries],
+    ["Tries left", !terminal && kind !== "confirm" && tries],
     ["Language", language],
     ...Object.entries(variables),
   ]);
@@ -91,7 +94,7 @@ export function showAttempt(view, signal, id) {
 
   /** @param {HTMLElement} content */
   function draw(content) {
-    const { attempt, entries, isLocal } = loaded;
+    const { attempt, kind, entries, isLocal } = loaded;
     /** @param {string} key */
     function toggle(key) {
       if (!selected.delete(key)) selected.add(key);
@@ -111,7 +114,7 @@ export function showAttempt(view, signal, id) {
         lateFraudNotice(attempt),
       ),
       html("p", { class: "sentence", role: "status" }, sentence(attempt, entries)),
-      about(attempt),
+      about(attempt, kind),
       html(
         "div",
         { class: "evidence" },

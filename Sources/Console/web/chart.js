@@ -1,7 +1,7 @@
 // A small stacked bar chart of outcomes over time.
 import { html, svg } from "./dom.js";
 import { clock, count, dayAndClock, duration } from "./format.js";
-import { badge, outcomeSigns } from "./widgets.js";
+import { badge, outcomeName, outcomeSigns } from "./widgets.js";
 
 const bars = 40;
 const barSeconds = [1, 2, 5, 10, 30, 60, 300, 900, 3600, 21600, 86400];
@@ -17,7 +17,7 @@ export function chart(items) {
   const start = (Math.floor(times[times.length - 1] / width) - bars + 1) * width;
   /** @type {string[][]} */
   const buckets = Array.from({ length: bars }, () => []);
-  items.forEach((item, at) => buckets[Math.floor((times[at] - start) / width)].push(item.state));
+  items.forEach((item, at) => buckets[Math.floor((times[at] - start) / width)].push(outcomeName(item)));
   const peak = Math.max(...buckets.map((bucket) => bucket.length));
   const states = [...outcomeSigns.keys()];
   const blocks = buckets.flatMap((bucket, at) => {
@@ -30,7 +30,7 @@ export function chart(items) {
     });
   });
   const totals = states.flatMap((state) => {
-    const total = items.filter((item) => item.state === state).length;
+    const total = items.filter((item) => outcomeName(item) === state).length;
     return total ? [html("span", {}, badge(state), ` ${total}`)] : [];
   });
   const scale = `up to ${count(peak, "outcome")} per ${duration(width)}`;

@@ -136,6 +136,7 @@ export function showFeed(view, signal, stream) {
     show(
       content,
       html("p", { class: "muted" }, items.length ? `${mode}: ${share}the ${scope}.` : `${mode}.`),
+      items.length > 0 && stream.overview && stream.overview(items, scope),
       rows.length
         ? [stream.summary && stream.summary(matching), html("div", { class: "card" }, table(headings, rows))]
         : empty(items.length ? `None of these ${plural} matches the filters.` : nothing),

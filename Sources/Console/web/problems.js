@@ -132,8 +132,9 @@ function findingsOf(member, cluster) {
   /** @type {(tone: "warn" | "bad", text: string, remedy: string, command?: string) => number} */
   const add = (tone, text, remedy, command) => found.push({ tone, text, remedy, command });
   if (!found.length && !isHeard(member, cluster)) {
-    const start = member.http.includes("//127.0.0.1:") ? `cluster/start ${node}` : restart;
-    const remedy = "Check its host and the network. If it is stopped, start it there with";
+    const [remedy, start] = member.http.includes("//127.0.0.1:")
+      ? ["If it is stopped, run this with the cluster's directory as DIR:", `cluster/start ${node} --data DIR`]
+      : ["Check its host and the network. If it is stopped, start it there with", restart];
     add(isLearner(member) ? "warn" : "bad", "cannot be reached.", remedy, start);
   }
   if (disk === "stalled")

@@ -2,7 +2,7 @@
 import { read, statusOf } from "./api.js";
 import { html, show } from "./dom.js";
 import { count, dayAndClock } from "./format.js";
-import { attemptLink, empty, failure, keepUpdated, notice, operation, stateBadges, table } from "./widgets.js";
+import { attemptBadges, attemptLink, empty, failure, keepUpdated, notice, operation, table } from "./widgets.js";
 
 /** @typedef {import("./api.js").Attempt} Attempt */
 /** @typedef {{attempts: Attempt[], next: ?string}} Page */
@@ -12,11 +12,11 @@ import { attemptLink, empty, failure, keepUpdated, notice, operation, stateBadge
  * @returns {HTMLElement}
  */
 function list(attempts) {
-  const rows = attempts.map(({ attempt, state, flow, opened_at: opened, fraud_reported_at: reported }) => [
-    attemptLink(attempt),
-    stateBadges(state, Boolean(reported)),
-    flow,
-    opened ? dayAndClock(opened) : "no longer kept",
+  const rows = attempts.map((each) => [
+    attemptLink(each.attempt),
+    attemptBadges(each),
+    each.flow,
+    each.opened_at ? dayAndClock(each.opened_at) : "no longer kept",
   ]);
   return html("div", { class: "card" }, table(["Attempt", "State", "Flow", "Opened"], rows));
 }

@@ -11,6 +11,7 @@ const events = {
   ringing: "Ringing",
   answered: "Answered",
   digits: "Digits entered",
+  agent: "Agent requested",
   cancel: "Cancelled",
   deadline: "Deadline passed",
   decided: "Decided",
@@ -25,6 +26,29 @@ const codes = {
   key_press: "Asked to hear the code",
   fraud: "Fraud reported",
   ignored: "Key ignored",
+  agent_key: "Agent key pressed",
+};
+/** @type {Record<string, Record<string, string>>} where a kind of flow departs from `codes` */
+const codesByKind = {
+  speak: {
+    right: "Right code entered",
+    wrong: "Wrong code entered",
+    duplicate: "Same wrong code again",
+    locked: "Code of a locked subject",
+  },
+  approve: {
+    right: "Approval key pressed",
+    wrong: "Wrong key",
+    incomplete: "Not a valid key",
+    duplicate: "Same wrong key again",
+    locked: "Key of a locked subject",
+  },
+};
+/** @type {Record<string, {right: string, wrong: string}>} */
+const inputs = {
+  code: { right: "the right digits", wrong: "wrong digits" },
+  speak: { right: "the right code", wrong: "a wrong code" },
+  approve: { right: "the approval", wrong: "a wrong key" },
 };
 /** @type {Record<string, string>} */
 const endings = { completed: "Call ended", busy: "Busy", no_answer: "No answer", failed: "Call failed" };
@@ -52,8 +76,8 @@ export function decides(entry) {
  * @param {Entry} entry
  * @returns {boolean}
  */
-function isUncompared({ event, code, disposition }) {
-  return event === "digits" && !code && disposition === "late";
+function isUncompared({ kind, event, code, disposition }) {
+  return kind !== "confirm" && event === "digits" && !code && disposition === "late";
 }
 
 /**
@@ -66,6 +90,8 @@ export function effect(entry) {
   if (decides(entry)) return "This callback decided the attempt.";
   if (disposition === "mismatched") return dispositions.mismatched;
   if (entry.turned_away && before === "open") return "The attempt is meant for another call, so it changed nothing.";
+  if (entry.transferred) return "The call went to an agent, without a proof. The attempt stayed open.";
+  if (entry.kind === "confirm" && entry.event === "digits" && !code) return "This flow has no code to compare.";
   if (code === "ignored") return "The key answered no prompt, or its call was being ended, so it did not count.";
   if (code === "fraud" && before !== "open") return "It arrived after the decision, which stands. The report is kept.";
   const limit = " Late digits use no try, so they are not always compared with the code.";
@@ -77,7 +103,9 @@ export function effect(entry) {
  * @returns {string}
  */
 export function title(entry) {
-  if (entry.code) return codes[entry.code] || entry.code;
+  if (entry.code) return (codesByKind[entry.kind || ""] || {})[entry.code] || codes[entry.code] || entry.code;
+  if (entry.event === "agent" && entry.provider !== "verdict") return "No key pressed";
+  if (entry.event === "digits" && entry.kind === "approve") return "Key pressed";
   if (entry.event === "ended") return endings[entry.status || ""] || "Call cancelled";
   if (entry.event === "outcome") return `Reported ${entry.outcome}`;
   if (entry.answered_by && entry.event === "answered") return `Answered by a ${entry.answered_by}`;
@@ -114,7 +142,8 @@ export function remarks(entry, earlier) {
  * @returns {boolean}
  */
 function asksForStep({ provider, event, key = "" }) {
-  return provider === "verdict" || event === "digits" || (event === "answered" && /\/(-|~fallback-\w+)$/.test(key));
+  if (provider === "verdict" || event === "digits" || event === "agent") return true;
+  return event === "answered" && /\/(-|~fallback-\w+)$/.test(key);
 }
 
 /**
@@ -123,7 +152,8 @@ function asksForStep({ provider, event, key = "" }) {
  * @returns {boolean}
  */
 function isTurnedAway(entry) {
-  return Boolean(entry.turned_away && entry.call) && ["answered", "digits"].includes(entry.event) && asksForStep(entry);
+  const isOnLine = ["answered", "digits", "agent"].includes(entry.event) && asksForStep(entry);
+  return Boolean(entry.turned_away && entry.call) && isOnLine;
 }
 
 /**
@@ -137,21 +167,48 @@ export function answer(entry) {
   if (!entry.answer) return "";
   const { action, url, tries_left: tries = 0 } = entry.answer;
   if (action === "none" || !asksForStep(entry)) return "Acknowledged";
-  if (action === "redirect") return `Sent to ${url}`;
+  if (action === "redirect") return `Sent to ${entry.transferred ? "the agent at " : ""}${url}`;
   if (action === "wait") return "Told to wait";
   if (action === "hangup") return isTurnedAway(entry) ? "Turned away, and told to hang up" : "Told to hang up";
   if (entry.code === "ignored") return "Given the prompt";
-  return entry.code === "key_press"
-    ? "The code was read out"
-    : `Asked for digits, ${count(tries, "try", "tries")} left`;
+  if (entry.code === "key_press") return "The code was read out";
+  const left = `${count(tries, "try", "tries")} left`;
+  if (entry.kind !== "speak") return `Asked for ${entry.kind === "approve" ? "a key" : "digits"}, ${left}`;
+  return entry.event === "digits" ? `Asked for the code again, ${left}` : "Asked for a key to hear the code";
+}
+
+/**
+ * A report that names no channel gets `voice`, even from a web page, so its client says more.
+ * @param {Entry} entry
+ * @returns {string}
+ */
+function sender({ kind, event, call, channel, client, provider }) {
+  if (channel !== "voice") return `the ${channel} channel`;
+  const isFromCall = provider !== "verdict" || (event === "digits" && kind !== "speak");
+  if (call && isFromCall) return `call ${shortened(call)}`;
+  return `${client ? `client ${client}` : "a client"}${call ? ` for call ${shortened(call)}` : ""}`;
 }
 
 /**
  * @param {Entry} entry
+ * @returns {{right: string, wrong: string}} what its flow calls right and wrong digits
+ */
+function input({ kind = "" }) {
+  return inputs[kind] || inputs.code;
+}
+
+/**
+ * Why an attempt expired.
+ * @param {Entry[]} entries those before the deadline
  * @returns {string}
  */
-function sender({ call, channel, region }) {
-  return `${call ? `call ${shortened(call)}` : `the ${channel} channel`} in ${region}`;
+function expiry(entries) {
+  if (entries.length < 2) return "no call arrived";
+  if (entries.some((entry) => entry.transferred)) return "the agent reported no result in time";
+  if (entries.some((entry) => entry.code === "key_press")) return "the code was read out, but not entered in time";
+  const { kind } = entries[0];
+  if (kind === "confirm") return "no confirmation arrived in time";
+  return kind === "approve" ? "nobody approved in time" : "time ran out without a result";
 }
 
 /**
@@ -160,17 +217,15 @@ function sender({ call, channel, region }) {
  * @param {Entry[]} entries
  * @returns {string}
  */
-function cause({ state, outcome }, entries) {
+function cause({ state }, entries) {
   const deciding = entries.find(decides);
-  if (!deciding || deciding.event === "decided") {
-    return `${outcome && outcome.reason === "fraud" ? ": fraud was reported" : ""}; its details are no longer kept`;
-  }
+  if (!deciding || deciding.event === "decided") return "; its details are no longer kept";
   const before = entries.slice(0, entries.indexOf(deciding));
   if (deciding.event === "deadline") {
     const ended = before.filter((entry) => entry.event === "ended" && entry.disposition === "accepted").pop();
     if (state === "abandoned")
       return `: the call ended${ended ? ` at ${clock(ended.at)}` : ""}, and no result followed`;
-    if (state !== "unreachable") return before.length > 1 ? ": time ran out without a result" : ": no call arrived";
+    if (state !== "unreachable") return `: ${expiry(before)}`;
     const { call, status = "" } = ended || deciding;
     const isMachine = before.some(
       (entry) => entry.call === call && ["machine", "fax"].includes(entry.answered_by || ""),
@@ -179,7 +234,7 @@ function cause({ state, outcome }, entries) {
   }
   if (deciding.code === "fraud") return `: ${sender(deciding)} reported fraud`;
   if (deciding.code === "locked") return ": the subject was locked";
-  if (deciding.code === "wrong") return `: ${sender(deciding)} used the last try on wrong digits`;
+  if (deciding.code === "wrong") return `: ${sender(deciding)} used the last try on ${input(deciding).wrong}`;
   return ` by ${sender(deciding)}`;
 }
 
@@ -191,20 +246,24 @@ function cause({ state, outcome }, entries) {
  */
 export function sentence(attempt, entries) {
   const turnedAway = new Set(entries.filter(isTurnedAway).map((entry) => entry.call)).size;
+  const transfer = entries.filter((entry) => entry.transferred).pop();
+  const transferred = transfer && `the caller was transferred to an agent at ${clock(transfer.at)}`;
   if (!attempt.outcome) {
     const last = entries[entries.length - 1];
-    const progress =
-      entries.length > 1 ? `the last event was “${title(last)}”, at ${clock(last.at)}` : "no call has arrived";
+    const latest = last !== transfer && `the last event was “${title(last)}”, at ${clock(last.at)}`;
+    const progress = entries.length > 1 ? [transferred, latest].filter(Boolean).join("; ") : "no call has arrived";
     const others = `; ${count(turnedAway, "call was", "calls were")} turned away, as it is meant for another`;
     return `Open until ${clock(attempt.expires_at || 0)}; ${progress}${turnedAway ? others : ""}.`;
   }
   const other = attempt.outcome.verified_call ? "a second call" : "a call";
   const late = entries.filter((entry) => entry.state_before !== "open");
   const right = attempt.state !== "verified" && late.find((entry) => entry.code === "right");
+  const result = attempt.outcome.reason === "fraud" ? "Rejected as fraud" : capitalized(attempt.state);
   const clauses = [
-    `${capitalized(attempt.state)} at ${clock(attempt.outcome.decided_at)}${cause(attempt, entries)}`,
+    `${result} at ${clock(attempt.outcome.decided_at)}${cause(attempt, entries)}`,
+    transferred,
     turnedAway && `${turnedAway > 1 ? `${turnedAway} calls were` : `${other} was`} turned away`,
-    right && `the right digits ${right.received_in_time ? "arrived in time but were committed" : "arrived"} too late`,
+    right && `${input(right).right} arrived ${right.received_in_time ? "in time, but the commit came " : ""}too late`,
     attempt.fraud_reported_at && attempt.outcome.reason !== "fraud" && "fraud was reported afterwards",
     late.some((entry) => entry.disposition === "contradicted" && !entry.code) && "a later report contradicts it",
   ];

@@ -1,7 +1,8 @@
 // The API's two streams, and how their items are shown.
 import { chart } from "./chart.js";
 import { html } from "./dom.js";
-import { outcomeSigns, stateBadges } from "./widgets.js";
+import { shares } from "./shares.js";
+import { outcomeName, outcomeSigns, stateBadges } from "./widgets.js";
 
 /** @typedef {import("./api.js").Alert} Alert */
 /** @typedef {import("./api.js").FeedItem} FeedItem */
@@ -19,7 +20,8 @@ import { outcomeSigns, stateBadges } from "./widgets.js";
  * @property {(item: Item) => string} kind
  * @property {(item: Item) => string} time
  * @property {(item: Item) => HTMLElement} badges
- * @property {(items: Item[]) => HTMLElement} [summary] shown above the list
+ * @property {(items: Item[], scope: string) => HTMLElement} [overview] of all items, whatever the filters
+ * @property {(items: Item[]) => HTMLElement} [summary] of the items in the list
  */
 
 /** @type {Stream<Outcome>} */
@@ -30,9 +32,10 @@ export const outcomes = {
   kindHeading: "State",
   timeHeading: "Decided",
   kinds: [...outcomeSigns.keys()],
-  kind: (item) => item.state,
+  kind: outcomeName,
   time: (item) => item.decided_at,
   badges: (item) => stateBadges(item.state, item.reason === "fraud"),
+  overview: shares,
   summary: chart,
 };
 

@@ -11,6 +11,7 @@ import { facts } from "./widgets.js";
 const shapes = {
   deciding: "M0-10 2.9-3.9 9.5-3.1 4.7 1.5 5.9 8.1 0 4.9-5.9 8.1-4.7 1.5-9.5-3.1-2.9-3.9Z",
   accepted: "M-5.5 0a5.5 5.5 0 1 0 11 0a5.5 5.5 0 1 0-11 0Z",
+  transferred: "M-8-2.5H0V-7.5L8 0 0 7.5V2.5H-8Z",
   repeat: "M-7-5-2 0-7 5M0-5 5 0 0 5",
   late: "M-5-5H5V5H-5Z",
   stale: "M-6.5-5H6.5L0 6Z",
@@ -19,6 +20,14 @@ const shapes = {
   occurred: "M-3.5 0a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0-7 0Z",
   received: "M0-8V8",
 };
+
+/**
+ * @param {Entry} entry
+ * @returns {string}
+ */
+function shapeOf(entry) {
+  return decides(entry) ? "deciding" : entry.transferred ? "transferred" : entry.disposition || "accepted";
+}
 
 /**
  * @param {string} shape
@@ -102,7 +111,7 @@ function track(entry, axis, deciding) {
     repeated && [span("repeats", place(at), place(repeated)), marker("repeat", place(repeated))],
     occurred && [span("transit", place(occurred), place(received)), marker("occurred", place(occurred))],
     entry.received_at && [span("commit", place(received), place(at)), marker("received", place(received))],
-    marker(entry === deciding ? "deciding" : entry.disposition || "accepted", place(at)),
+    marker(shapeOf(entry), place(at)),
   );
 }
 
@@ -119,7 +128,7 @@ function details(entry) {
       ["Answer", answer(entry)],
       ["Key", entry.key && html("code", {}, entry.key)],
       ["Client", entry.client],
-      ["Region", entry.region && `${entry.region}, node ${entry.node}`],
+      ["Received by", entry.region && `node ${entry.node} in ${entry.region}`],
       ["Log index", entry.index],
       ["Differs in", entry.differs && entry.differs.join(", ")],
       ["Occurred", entry.occurred_at],
@@ -152,7 +161,7 @@ function legend() {
   return html(
     "div",
     { class: "legend" },
-    html("p", {}, group("occurred", "received", "repeat")),
+    html("p", {}, group("occurred", "received", "repeat", "transferred")),
     html("p", {}, "Committed as", group("deciding", "accepted", "late", "stale", "contradicted", "mismatched")),
     html(
       "p",
@@ -179,7 +188,7 @@ export function timeline(entries, selected, toggle) {
    */
   function row(entry, position, lane) {
     const key = `event ${entry.index} ${entry.event}`;
-    const kind = entry === deciding ? "deciding" : entry.disposition || "accepted";
+    const kind = shapeOf(entry);
     const label = html(
       "span",
       { class: "label" },
@@ -198,8 +207,8 @@ export function timeline(entries, selected, toggle) {
   }
   const lanes = [...lanesOf(entries)].map(([name, lane]) => {
     const providers = new Set(lane.map(({ provider }) => (provider === "verdict" ? "JSON API" : provider)));
-    const regions = new Set(lane.map(({ region }) => region));
-    const about = [...providers, ...regions].filter(Boolean).join(" · ");
+    const regions = [...new Set(lane.map(({ region }) => region))].filter(Boolean).join(", ");
+    const about = [...providers, regions && `received in ${regions}`].filter(Boolean).join(" · ");
     return html(
       "section",
       { class: "lane" },

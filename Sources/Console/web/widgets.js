@@ -8,11 +8,21 @@ import { html, show } from "./dom.js";
 export const outcomeSigns = new Map([
   ["verified", "✓"],
   ["rejected", "✕"],
+  ["fraud", "!"],
   ["abandoned", "↩"],
   ["unreachable", "∅"],
   ["expired", "◷"],
   ["cancelled", "–"],
 ]);
+
+/**
+ * Lists and charts keep fraud apart from other rejections.
+ * @param {import("./api.js").Outcome} outcome
+ * @returns {string}
+ */
+export function outcomeName({ state, reason }) {
+  return reason === "fraud" ? reason : state;
+}
 
 /**
  * @param {string} state
@@ -30,6 +40,14 @@ export function badge(state) {
  */
 export function stateBadges(state, isFraud) {
   return html("span", { class: "badges" }, badge(state), isFraud && html("span", { class: "badge fraud" }, "fraud"));
+}
+
+/**
+ * @param {import("./api.js").Attempt} attempt
+ * @returns {HTMLElement}
+ */
+export function attemptBadges({ state, outcome, fraud_reported_at: reported }) {
+  return stateBadges(state, Boolean(reported || (outcome && outcome.reason === "fraud")));
 }
 
 /**

@@ -12,6 +12,7 @@ from browser import chromium
 from cluster import NODES, local_cluster, new_webhook_secret, substitute, wait_until
 
 TARGET = "https://bank.example/ivr/ok"
+AGENT = "https://bank.example/ivr/agent"
 MARKUP = '<img src=x onerror="document.title=1"> & <b>Zoë/#?</b>'
 
 
@@ -91,15 +92,15 @@ class Check:
         self.report("va_1", "digits", call=call, sequence=2, digits="999999")
         self.report("va_1", "digits", 3, call="CA2", sequence=1, digits="111111")
         self.report("va_1", "outcome", outcome="rejected", channel="app")
-        page.sees("Verified at", "by call a84b4c…mple in eu-west", "a second call was turned away", within=".sentence")
-        page.sees("Call CA2", "Channel app", within=".lane h3")
+        page.sees("Verified at", "by call a84b4c…mple; a second call was turned away", within=".sentence")
+        page.sees("Call CA2", "received in ap-south", "Channel app", within=".lane h3")
         kinds = ("deciding", "accepted", "stale", "late", "contradicted", "mismatched", "repeat")
         wait_until("every kind is drawn", lambda: all(page.count(f".track .{kind}") for kind in kinds))
         shape = "return document.querySelector(arguments[0]).getAttribute('d')"
         assert len({page.run(shape, f".track .{kind}") for kind in kinds}) == len(kinds)
         page.press("Right digits")
         index = self.api("GET", "attempts/va_1", role="read")["outcome"]["index"]
-        page.sees(f"Sent to {TARGET}", f"{call}/digits/2", "ingest", "eu-west", f"index\n{index}", within=".details")
+        page.sees(f"Sent to {TARGET}", f"{call}/digits/2", "ingest", "in eu-west", f"index\n{index}", within=".details")
         assert "hidden" not in page.text()
         assert "Right digits" in page.run("return document.activeElement.innerText")
         page.look("attempt")
@@ -159,6 +160,7 @@ class Check:
         subprocess.run([*call, "--provider", "vonage", "--flow", "payment", "--keys", "9"], check=False)
         page.sees("payment", within="tbody")
         assert page.count("tbody .fraud") == page.count("tbody tr:first-child .fraud") == 1
+        assert " ".join(page.text(".chart figcaption").split()) == "✓ verified 1 ✕ rejected 2 ! fraud 1"
         page.look("outcomes")
         page.press("Pause")
         self.open("va_4")
@@ -167,15 +169,18 @@ class Check:
         page.press("Resume")
         page.sees("va_4")
         page.type("//label[contains(., 'State')]/select", "rejected")
-        page.sees("3 of the newest 5")
+        page.sees("2 of the newest 5")
+        page.sees("the newest 5 outcomes", "login\n25% (1 of 4)", "payment\n0% (0 of 1)", within=".shares")
         page.type("//label[contains(., 'Flow')]/select", "payment")
+        page.sees("None of these outcomes matches")
+        page.type("//label[contains(., 'State')]/select", "fraud")
         page.sees("1 of the newest 5")
         self.start_at("2999-01-01T00:00")
         page.sees("No outcomes since that time")
         self.start_at("2020-01-01T00:00")
         page.sees("1 of the first 5")
         page.press("va_")
-        page.sees("reported fraud", within=".sentence")
+        page.sees("Rejected as fraud", "reported fraud", within=".sentence")
 
     def late_fraud(self):
         page, variables = self.page, {"amount": "120 €", "payee": "Ann"}
@@ -190,7 +195,8 @@ class Check:
         page.sees("answered no prompt", "Given the prompt", within=".details")
         self.report("va_5", "digits", call="CA5", sequence=2, digits="1")
         page.sees("Verified at", within=".sentence")
-        assert not page.count(".notice.bad, .fraud")
+        page.sees("Approval key pressed", within=".lane")
+        assert not page.count(".notice.bad, .fraud") and "digits" not in page.text(".label").lower()
         self.report("va_5", "digits", call="CA5", sequence=3, digits="9")
         page.sees("Fraud was reported after this attempt was verified", within="[role=alert]")
         page.sees("fraud was reported afterwards", within=".sentence")
@@ -246,6 +252,46 @@ class Check:
         again = lambda: self.api("GET", "webhooks", role="read")["webhooks"][0]["last_error_at"] != failed_at  # noqa: E731
         wait_until("the dead letters are sent again", again)
 
+    def other_kinds(self):
+        page = self.page
+        call = [self.cluster.binary, "call", "--cluster", self.cluster.directory / "cluster.json"]
+        opened = self.api("PUT", "attempts/va_otp", {"flow": "otp", "challenge": {"generate": True}})
+        subprocess.run([*call, "--attempt", "va_otp"], input=b"1\n", check=False)
+        heard = self.api("GET", "attempts/va_otp/timeline", role="read")["entries"][-1]["call"]
+        self.report("va_otp", "digits", call=heard, sequence=9, digits=opened["challenge"]["digits"])
+        self.go("attempts/va_otp")
+        page.sees("otp (speak)", "Asked to hear the code", "Right code entered", "by client ingest for call")
+        page.type("//button[.//strong[. = 'Answered']]", " ")
+        page.sees("Asked for a key to hear the code", within=".details")
+        page.look("attempt-speak")
+        self.api("PUT", "attempts/va_8", {"flow": "app"})
+        self.report("va_8", "digits", call="CA9", sequence=1, digits="5")
+        self.go("attempts/va_8")
+        page.press("Digits entered")
+        page.sees("no code to compare", within=".details")
+        assert "Tries left" not in page.text()
+        self.report("va_8", "outcome", outcome="verified")
+        page.sees("by client ingest", within=".sentence")
+
+    def agent(self):
+        page = self.page
+        call = [self.cluster.binary, "call", "--cluster", self.cluster.directory / "cluster.json"]
+        for attempt, keys, title in (("va_9", "", "No key pressed"), ("va_10", "*\n", "Agent key pressed")):
+            self.api("PUT", f"attempts/{attempt}", {"flow": "help", "challenge": {"digits": "482913"}})
+            subprocess.run([*call, "--attempt", attempt], input=keys, text=True, check=False)
+            self.go(f"attempts/{attempt}")
+            page.press(title)
+            page.sees("Open until", "transferred to an agent", within=".sentence")
+            page.sees("without a proof", f"Sent to the agent at {AGENT}", within=".details")
+            assert page.count(".track .transferred") == page.count(".tag.transferred") == 1
+        self.report("va_10", "outcome", outcome="verified", channel="agent")
+        page.sees("by the agent channel; the caller was transferred", within=".sentence")
+        page.look("attempt-agent")
+        self.api("PUT", "attempts/va_11", {"flow": "help", "challenge": {"digits": "482913"}})
+        self.report("va_11", "agent", call="CA11")
+        self.go("attempts/va_11")
+        page.sees("Agent requested", "transferred", within=".lane")
+
     def long_timeline(self):
         self.open("va_long")
         for sequence in range(256):
@@ -284,7 +330,7 @@ class Check:
                 self.confirm()
             page.sees(f"★ {target}, leader")
         self.cluster.stop(3, signal.SIGKILL)
-        page.sees("Node 3 (ap-south) cannot be reached", "cluster/start 3", "broken")
+        page.sees("Node 3 (ap-south) cannot be reached", "cluster/start 3 --data DIR", "broken")
         page.sees(f"★ {wait_until('another node leads', lambda: self.leader() % 3)}, leader")
         page.look("cluster-degraded")
         self.cluster.stop(2, signal.SIGKILL)
@@ -313,6 +359,7 @@ def main():
         }
         cluster.configure({"allowed_targets:": f"{json.dumps(settings)[1:-1]}, allowed_targets:"})
         cluster.configure({"payment: {": 'pin: {kind: "code", max_failures: 1}, payment: {fraud_lock_seconds: 3600,'})
+        cluster.configure({"app: {": f'help: {{kind: "code", agent_key: "*", agent_url: "{AGENT}"}}, app: {{'})
         cluster.set_webhook_secrets({name: [new_webhook_secret()] for name in webhooks})
         cluster.start(*NODES)
         with chromium() as browser:
@@ -322,7 +369,7 @@ def main():
                 lambda: all(each["registered"] for each in check.api("GET", "webhooks", role="read")["webhooks"]),
             )
             steps = ("sign_in", "timeline", "evidence", "hostile_subject", "outcomes", "late_fraud", "late_digits")
-            for step in (*steps, "alerts", "webhooks", "long_timeline", "paging", "failures"):
+            for step in (*steps, "alerts", "webhooks", "other_kinds", "agent", "long_timeline", "paging", "failures"):
                 getattr(check, step)()
                 assert not (errors := browser.errors()), errors
                 print("ok", step, flush=True)
