@@ -444,6 +444,11 @@ package struct StateMachine: ~Copyable {
         look(attempt) { $0.flow.definition }
     }
 
+    /// The client that opened an attempt; level 1 records none, and retention removes it.
+    package func opener(of attempt: AttemptID) -> String? {
+        look(attempt) { $0.origin.client } ?? nil
+    }
+
     package func variables(of attempt: AttemptID) -> [Variable] {
         look(attempt) { $0.variables } ?? []
     }
