@@ -131,7 +131,7 @@ paths:
     post:
       operationId: callback
       summary: Report a callback as JSON or as a form
-      security: [{ bearer: [report] }, { bearer: [decide] }]
+      security: [{ bearer: [report] }, { bearer: [decide] }, { bearer: [open] }]
       parameters:
         - $ref: "#/components/parameters/idempotencyKey"
         - $ref: "#/components/parameters/holdMs"
@@ -1135,7 +1135,8 @@ components:
       scheme: bearer
       description: >-
         A token with the scope that the route names: open, report, decide, read or operate. The events outcome and
-        cancel need decide, and the others need report. The ingest token has open, report and decide.
+        cancel need decide, and the others need report. With open, a client may cancel the attempts that it opened.
+        The ingest token has open, report and decide.
   parameters:
     attempt:
       name: attempt

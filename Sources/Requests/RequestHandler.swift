@@ -29,9 +29,16 @@ package struct RequestHandler {
         }
         fileprivate var kind: Kind
         fileprivate var maxHold: Duration?
+        /// Set if the callback is allowed only for an attempt that the client of this name opened.
+        fileprivate var requiredOpener: String?
 
-        package init(_ kind: Kind = .service, maxHold: Duration? = nil) {
+        package init(
+            _ kind: Kind = .service,
+            maxHold: Duration? = nil,
+            requiredOpener: String? = nil
+        ) {
             self.kind = kind
+            self.requiredOpener = requiredOpener
             self.maxHold = maxHold
         }
     }
@@ -67,6 +74,7 @@ package struct RequestHandler {
     /// The flows that the client is limited to; `nil` if it may use all.
     private let flows: Set<String>?
     private var client = Client()
+    private var isOpenerChecked = false
     /// Kept apart from the callback, which drops it below level 3: the level can rise while the request waits.
     private var isNotification = false
     private var state = State.idle
@@ -170,7 +178,7 @@ package struct RequestHandler {
 
     /// Queues what a caller reported, when the connection closes before the reply.
     package func abandon(_ replica: inout ReplicaNode, at now: Instant) {
-        guard let callback, isFlowChecked, client.kind == .liveCall || callback.event == .digits
+        guard let callback, isAuthorized, client.kind == .liveCall || callback.event == .digits
         else { return }
         switch state {
         case .committing:
@@ -180,7 +188,7 @@ package struct RequestHandler {
         }
     }
 
-    // MARK: Flow limits
+    // MARK: Limited clients
 
     /// Refuses an attempt of another flow; needed after every wait, since the attempt may have arrived meanwhile.
     private func refuseFlow(_ replica: inout ReplicaNode) -> RequestStep? {
@@ -191,7 +199,10 @@ package struct RequestHandler {
     }
 
     /// Whether the callback may go to the log or the intake: a limited client's must wait until its attempt is known.
-    private var isFlowChecked: Bool { flows == nil || callback?.requiredFlow != nil }
+    private var isAuthorized: Bool {
+        (flows == nil || callback?.requiredFlow != nil)
+            && (client.requiredOpener == nil || isOpenerChecked)
+    }
 
     // MARK: Reads
 
@@ -289,7 +300,12 @@ package struct RequestHandler {
         if flows != nil { callback.requiredFlow = replica.machine.flow(of: attempt)?.name }
         let callback = callback
         self.callback = callback
-        guard isFlowChecked else { return read(.existence, &replica, now) }
+        // An opener never changes. If the ID is forgotten and reused, `notDecidedBefore` stops the callback.
+        if let opener = client.requiredOpener, replica.machine.state(of: attempt) != nil {
+            guard replica.machine.opener(of: attempt) == opener else { return .reply(.notOpener) }
+            isOpenerChecked = true
+        }
+        guard isAuthorized else { return read(.existence, &replica, now) }
         if let decision = replica.answerLocally(callback) { return .reply(.decided(decision)) }
         // A fraud report is committed first if it can be, so that whatever follows its acknowledgement sees it.
         if let late = replica.lateDecision(on: callback),
@@ -386,7 +402,7 @@ package struct RequestHandler {
     ) -> RequestStep {
         let unavailable = RequestStep.reply(.unavailable(reason))
         if let refusal = refuseFlow(&replica) { return refusal }
-        guard let callback, isFlowChecked else { return unavailable }
+        guard let callback, isAuthorized else { return unavailable }
         if replica.isServing, replica.isAtHand(attempt),
             let known = replica.machine.knownAnswer(to: callback)
         {

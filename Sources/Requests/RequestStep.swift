@@ -37,6 +37,8 @@ package enum RequestReply {
     case notFound(Refusal)
     /// The attempt belongs to a flow that the client may not use; nothing was recorded.
     case forbiddenFlow
+    /// The attempt does not name the required opener; nothing was recorded.
+    case notOpener
     case tooLarge(limit: Int)
     /// Nothing is claimed; with `mayHold`, a live call should wait and ask again rather than fail over.
     case unavailable(Unavailability, mayHold: Bool = true)

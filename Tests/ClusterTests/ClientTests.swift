@@ -55,6 +55,7 @@ extension ClusterTests {
     @Suite("named clients")
     struct Clients {
         private let verified = #"{"event":"outcome","outcome":"verified"}"#
+        private let cancel = #"{"event":"cancel"}"#
         private let digits =
             #"{"event":"digits","call":"CA1","sequence":1,"digits":"\#(LocalCluster.digits)"}"#
 
@@ -64,6 +65,7 @@ extension ClusterTests {
                 try cluster.add(clients: [
                     "backend": "scopes: ['open']", "ivr": "scopes: ['report']",
                     "approver": "scopes: ['decide']", "oncall": "scopes: ['operate']",
+                    "portal": "scopes: ['open', 'read']",
                     "shop": "scopes: ['open', 'report', 'decide', 'read'], flows: ['app']",
                     "former": "scopes: ['read'], expires_at: '2020-01-01T00:00:00Z'",
                 ])
@@ -123,6 +125,103 @@ extension ClusterTests {
                     cluster.clusterFile
                 )
                 #expect(shown.output.contains(" approver"), "\(shown.output)")
+            }
+        }
+
+        @Test("a 403 names the scope that the request needs")
+        func missingScope() throws {
+            try withClients { cluster in
+                #expect(try cluster.open("va_1", at: 1).status == 201)
+                let callbacks = "attempts/va_1/callbacks"
+                let cases: [(String, String, String, String?, [String])] = [
+                    ("decide", "POST", callbacks, cancel, ["portal", "ivr", "oncall"]),
+                    ("decide", "POST", callbacks, verified, ["portal", "ivr", "oncall"]),
+                    ("report", "POST", callbacks, digits, ["portal", "approver", "oncall"]),
+                    ("report", "POST", callbacks, "{", ["oncall"]),
+                    ("open", "PUT", "attempts/va_2", nil, ["ivr", "approver"]),
+                    ("read", "GET", "attempts/va_1", nil, ["backend", "oncall"]),
+                    ("read", "GET", "cluster/members", nil, ["oncall"]),
+                    ("operate", "POST", "cluster/members", nil, ["portal"]),
+                ]
+                for (scope, method, path, body, clients) in cases {
+                    for client in clients {
+                        let refused = try cluster.send(as: client, method, "/v1/" + path, body)
+                        #expect(refused.status == 403)
+                        #expect(refused.text.contains("lacks the scope \(scope)"), "\(client)")
+                        let challenge = refused.headers.first("www-authenticate")
+                        #expect(challenge?.hasSuffix("scope=\"\(scope)\"") == true)
+                    }
+                }
+                let read = cluster.document.tokens.read
+                let role = try cluster.send(
+                    "POST",
+                    "/v1/" + callbacks,
+                    at: 1,
+                    token: read,
+                    body: cancel
+                )
+                #expect(role.text.contains("lacks the scope decide"), "\(role.text)")
+            }
+        }
+
+        @Test("a client with open cancels only its own attempts, also at a node that is behind")
+        func ownCancel() throws {
+            try withClients(nodes: 3) { cluster in
+                func open(_ attempt: String) throws {
+                    try eventually("\(attempt) is open") {
+                        let path = "/v1/attempts/\(attempt)"
+                        return try cluster.send(as: "backend", "PUT", path, LocalCluster.openBody)
+                            .status < 300
+                    }
+                }
+                func send(as client: String, _ attempt: String) throws -> Response {
+                    try cluster.report(as: client, attempt, cancel, at: 3)
+                }
+                for attempt in ["va_known", "va_done"] { try open(attempt) }
+                #expect(try send(as: "portal", "va_done").status == 403)
+                #expect(try send(as: "backend", "va_none").status == 404)
+                #expect(try send(as: "backend", "va_done").disposition == "accepted")
+                #expect(try send(as: "backend", "va_done").disposition == "repeated")
+                #expect(try cluster.report(as: "backend", "va_known", verified).status == 403)
+
+                for node in [1, 2] { cluster.kill(node) }
+                for attempt in ["va_known", "va_done"] {
+                    #expect(try send(as: "portal", attempt).status == 403)
+                }
+                cluster.kill(3)
+                for node in [1, 2] { try cluster.start(node) }
+                for attempt in ["va_other", "va_own"] { try open(attempt) }
+                for node in [1, 2] { cluster.kill(node) }
+                try cluster.start(3)
+                try eventually("node 3 listens") {
+                    try cluster.get("/livez", at: 3, token: nil).status == 200
+                }
+                #expect(try send(as: "portal", "va_other").status == 503)
+
+                // These wait at node 3 until it learns of the attempts.
+                let waiting = try [("portal", "va_other", 403), ("backend", "va_own", 200)].map {
+                    let connection = try Connection(port: cluster.httpPort(3))
+                    try connection.send(
+                        Wire.request(
+                            "POST",
+                            "/v1/attempts/\($1)/callbacks",
+                            token: LocalCluster.token(of: $0),
+                            body: cancel
+                        )
+                    )
+                    return (connection, $2)
+                }
+                for node in [1, 2] { try cluster.start(node) }
+                for (connection, status) in waiting {
+                    #expect([status, 503].contains(try connection.receive().response?.status))
+                }
+                try cluster.awaitReady()
+                #expect(try send(as: "portal", "va_other").status == 403)
+                #expect(try send(as: "backend", "va_own").text.contains(#""state":"cancelled""#))
+                for attempt in ["va_known", "va_other"] {
+                    #expect(try cluster.timeline(attempt, at: 3).entries.count == 1)
+                }
+                #expect(try cluster.hasMetric("verdict_intake_records 0", at: 3))
             }
         }
 

@@ -34,7 +34,7 @@ package struct Authorizer: Sendable {
         }
     }
 
-    /// The client that the `Authorization` header names, if it has not expired and has one of the scopes.
+    /// The client that the `Authorization` header names, if it has not expired and has one of the scopes, if any are given.
     package func client(_ headers: Headers, needing scopes: [Scope], at now: WallTime)
         throws(Denial) -> APIClient
     {
@@ -68,6 +68,10 @@ extension APIClient {
     /// - Returns: the refusal to send, unless the client has one of the scopes.
     package func refusal(needing needed: [Scope]) -> Problem? {
         guard let first = needed.first, !needed.contains(where: scopes.contains) else { return nil }
-        return .forbidden(needs: isRole && Scope.ingest.contains(first) ? "ingest" : first.rawValue)
+        guard isRole, Scope.ingest.contains(first) else { return .forbidden(needs: first.rawValue) }
+        // Release 0.1.0 names the role in `WWW-Authenticate`.
+        var problem = Problem.forbidden(needs: "ingest")
+        problem.detail = "the token lacks the scope \(first.rawValue), which the ingest token has"
+        return problem
     }
 }

@@ -21,13 +21,13 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
             Row("open_attempt", [.post, .put], "/v1/attempts/{attempt}", [.open], holdLimit: true)
         case .showAttempt:
             Row("show_attempt", [.get], "/v1/attempts/{attempt}", [.read], holdLimit: true)
-        // The body's event says which of the two scopes it needs.
+        // The body's event says which of the scopes it needs.
         case .callback:
             Row(
                 "callback",
                 [.post],
                 "/v1/attempts/{attempt}/callbacks",
-                [.report, .decide],
+                [.report, .decide, .open],
                 holdLimit: true
             )
         case .platformCallback:

@@ -13,9 +13,14 @@ extension NodeLoop {
         guard !scopes.isEmpty else { return }
         let client: APIClient
         do {
-            client = try authorizer.client(request.headers, needing: scopes, at: wall)
+            client = try authorizer.client(request.headers, needing: [], at: wall)
         } catch {
             throw deny(error, exchange)
+        }
+        if !scopes.contains(where: client.scopes.contains) {
+            // Only a callback's event says which of its route's scopes is missing.
+            let event = route == .callback ? try? CallbackBody(FormBody.parse(request)).event : nil
+            try require(event.map { [Scope(reporting: $0)] } ?? scopes, of: client, exchange)
         }
         exchange.client = client
         guard route.isOperatorAction else { return }
@@ -29,11 +34,31 @@ extension NodeLoop {
     }
 
     /// Checked before the key is looked up, so that a repeat needs the scope too.
-    func authorize(_ event: EventKind, _ exchange: Exchange) throws(Problem) {
-        guard let client = exchange.client,
-            let problem = client.refusal(needing: [Scope(reporting: event)])
-        else { return }
+    ///
+    /// - Returns: the client's name, if it may report the event only for attempts that it opened.
+    func authorize(_ event: EventKind, _ exchange: Exchange) throws(Problem) -> String? {
+        guard let client = exchange.client else { return nil }
+        if event == .cancel, client.scopes.contains(.open), !client.scopes.contains(.decide) {
+            return client.name
+        }
+        try require([Scope(reporting: event)], of: client, exchange)
+        return nil
+    }
+
+    private func require(_ scopes: [Scope], of client: APIClient, _ exchange: Exchange)
+        throws(Problem)
+    {
+        guard let problem = client.refusal(needing: scopes) else { return }
         throw deny(.init(reason: .missingScope, client: client.name, problem: problem), exchange)
+    }
+
+    func denyCancel(_ exchange: Exchange) -> Problem {
+        var problem = Problem.forbidden(needs: Scope.decide.rawValue)
+        problem.detail += ", and the attempt does not name this client as its opener"
+        return deny(
+            .init(reason: .missingScope, client: exchange.client?.name, problem: problem),
+            exchange
+        )
     }
 
     func denyFlow(_ exchange: Exchange) -> Problem {

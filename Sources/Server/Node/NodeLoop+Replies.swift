@@ -37,6 +37,7 @@ extension NodeLoop {
             metrics.refused(refusal)
             answer(exchange, Problem(refusal).response)
         case .forbiddenFlow: answer(exchange, denyFlow(exchange).response)
+        case .notOpener: answer(exchange, denyCancel(exchange).response)
         case .tooLarge(let limit):
             answer(exchange, Problem.tooLarge("the command has more than \(limit) bytes").response)
         case .unavailable(let reason, mayHold: true): holdOn(exchange, else: reason)

@@ -56,7 +56,7 @@ extension NodeLoop {
                 try handle(route.attempt, request, exchange) { () throws(Problem) in
                     let origin = makeOrigin()
                     var callback = try bodies.callback(route.attempt, request, origin: origin)
-                    try authorize(callback.event, exchange)
+                    let opener = try authorize(callback.event, exchange)
                     if callback.event == .agent, replica.machine.level < .three {
                         guard exchange.handler?.hasCheckedLevel == true else {
                             return .checkLevel()
@@ -64,7 +64,7 @@ extension NodeLoop {
                         throw .upgradeNotFinished(.three, field: "event")
                     }
                     callback.origin.client = exchange.client?.name
-                    return .callback(callback, .init())
+                    return .callback(callback, .init(requiredOpener: opener))
                 }
             case .platformCallback: try servePlatform(route.name, route.attempt, request, exchange)
             case .inboundCallback: try serveInbound(route.name, request, exchange)

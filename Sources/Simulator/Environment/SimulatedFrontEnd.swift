@@ -297,7 +297,7 @@ extension World {
         case .unavailable(let reason, _):
             if reason == .diskFull { statistics.refusedForRoom += 1 }
             return .unavailable
-        case .timeline, .tooLarge, .forbiddenFlow:
+        case .timeline, .tooLarge, .forbiddenFlow, .notOpener:
             fatalError("invariant broken: no post leads to \(reply)")
         }
     }
