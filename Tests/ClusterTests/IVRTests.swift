@@ -62,6 +62,35 @@ extension ClusterTests {
             }
         }
 
+        @Test(
+            "a leader that has just lost its majority fails a poll, and digits that got 503 still verify"
+        )
+        func pollBeforeDigits() throws {
+            try withCluster { cluster in
+                #expect(try cluster.open("va_1", at: 1).status == 201)
+                let leader = try cluster.leader()
+                let others = cluster.numbers.filter { $0 != leader }
+                func send(_ form: String) throws -> Response {
+                    try cluster.post(
+                        "va_1/callbacks?hold_ms=300",
+                        form: form + "&call=c",
+                        at: leader
+                    )
+                }
+                let digits = "event=digits&sequence=1&digits=\(LocalCluster.digits)"
+                for node in others { cluster.kill(node) }
+                for form in ["event=poll", digits] {
+                    #expect(try send(form).status == 503)
+                }
+                for node in others { try cluster.start(node) }
+                try cluster.awaitReady()
+                try eventually("the digits verify without a repeat") {
+                    try send("event=poll").text.contains(#""call_verified":true"#)
+                }
+                #expect(try send(digits).disposition == "repeated")
+            }
+        }
+
         @Test("requests with a hold limit are answered while an older one without is still held")
         func holdLimit() throws {
             try withCluster(timers: LocalCluster.quickTimers + ", request_hold_ms: 10000") {

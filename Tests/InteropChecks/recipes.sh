@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the Amazon Connect function, and sends the manual's Genesys Cloud and Asterisk requests, with one node down.
+# Plays callers through the recipes of the manual, with nodes down. ASTERISK_PREFIX adds a real Asterisk.
 source Tests/InteropChecks/common.bash
 need python3 curl
 exec python3 Tests/InteropChecks/lib/recipes.py

@@ -9,51 +9,111 @@ import contextlib
 import http.client
 import json
 import os
+import re
 import ssl
+import time
+from dataclasses import asdict, dataclass
 from typing import Any
 from urllib.parse import quote, urlsplit
 
 # Two nodes must fit into Connect's 8 seconds.
 HOLD_MS = 2000
 TIMEOUT_SECONDS = 3
+PATIENCE_SECONDS = 30
+NODES = [urlsplit(node.strip()).netloc for node in os.environ["VERDICT_NODES"].split(",")]
 TLS = ssl.create_default_context(cafile=os.environ.get("VERDICT_CA"))
 
 
-def report(attempt: str, callback: dict[str, str]) -> dict[str, Any]:
-    """Sends the same callback to one node after the other, until one decides."""
+@dataclass
+class Memo:
+    """What the flow keeps between invocations. It never contains digits."""
+
+    # The event to send next; `entry` if the flow is collecting digits, and `check` for the poll before them.
+    event: str = "answered"
+    step: int = 0
+    silences: int = 0
+    # Whether another channel can verify the attempt.
+    waits: bool = False
+    failing_since: float | None = None
+
+    def must_hold(self) -> bool:
+        return self.event == "digits" or self.waits
+
+    def output(self, result: str, code: str = "") -> dict[str, str]:
+        memo = ("hold " if self.must_hold() else "free ") + json.dumps(asdict(self))
+        return {"result": result, "memo": memo, "code": ", ".join(code)}
+
+
+def post(attempt: str, callback: dict[str, object]) -> tuple[int, Any]:
+    """Tries each node once. Returns 200 and the answer, or else the lowest status and None."""
     path = f"/v1/attempts/{quote(attempt, safe='')}/callbacks?hold_ms={HOLD_MS}"
     headers = {"Authorization": f"Bearer {os.environ['VERDICT_TOKEN']}", "Content-Type": "application/json"}
-    failures = []
-    for node in os.environ["VERDICT_NODES"].split(","):
-        connection = http.client.HTTPSConnection(urlsplit(node.strip()).netloc, timeout=TIMEOUT_SECONDS, context=TLS)
+    status = 503
+    for node in NODES.copy():
         try:
-            with contextlib.closing(connection):
-                connection.request("POST", path, json.dumps(callback), headers)
-                response = connection.getresponse()
+            with contextlib.closing(http.client.HTTPSConnection(node, timeout=TIMEOUT_SECONDS, context=TLS)) as link:
+                link.request("POST", path, json.dumps(callback), headers)
+                response = link.getresponse()
                 body = response.read()
+            if response.status == 200:
+                return 200, json.loads(body)
+            status = min(status, response.status)
+            print(f"{node}: {response.status} {body.decode(errors='replace')}")
         except (OSError, http.client.HTTPException) as error:
-            failures.append(f"{node}: {error}")
-            continue
-        if response.status == 200:
-            return json.loads(body)
-        failures.append(f"{node}: {response.status} {body.decode(errors='replace')}")
-        if response.status < 500:
-            break
-    raise RuntimeError("Verdict gave no next step: " + "; ".join(failures))
+            print(f"{node}: {error}")
+        # The next invocation starts with the node that answered.
+        NODES.append(NODES.pop(0))
+    return status, None
 
 
 def handler(event: dict[str, Any], _context: object) -> dict[str, str]:
-    """Returns a flat map of strings; an exception takes the flow's Error branch."""
+    """Sends at most one callback, and returns what the flow does next as a flat map of strings."""
     parameters = event["Details"]["Parameters"]
-    callback = {"call": event["Details"]["ContactData"]["ContactId"], "event": "answered"}
-    if "digits" in parameters:
-        # Connect stores silence as "Timeout"; empty digits use no try.
-        digits = "" if parameters["digits"] == "Timeout" else parameters["digits"]
-        callback |= {"event": "digits", "digits": digits}
-        if digits:
-            callback["sequence"] = parameters["step"]
-    answer = report(parameters["attempt"], callback)
+    memo = Memo(**json.loads(parameters["memo"].partition(" ")[2] or "{}"))
+    digits = parameters.get("digits") or ""
+    if memo.event == "entry":
+        # Connect stores silence as "Timeout".
+        if re.fullmatch(r"[0-9*#]{1,32}", digits):
+            memo.event, memo.silences = "digits" if len(digits) == 1 else "check", 0
+        else:
+            memo.silences += 1
+            memo.event = "poll" if memo.silences < 3 or memo.waits else "agent"
+        # The flow must store `hold` before any digits are sent.
+        return memo.output("again")
+
+    callback: dict[str, object] = {"call": event["Details"]["ContactData"]["ContactId"]}
+    callback["event"] = "poll" if memo.event == "check" else memo.event
+    if memo.event == "digits":
+        callback |= {"digits": digits, "sequence": memo.step}
+    status, answer = post(parameters["attempt"], callback)
+    if answer is None:
+        memo.failing_since = memo.failing_since or time.time()
+        if memo.must_hold():
+            # These two come from the log. After any other refusal, an earlier try may still be committed.
+            gives_up = status in (422, 429)
+        else:
+            gives_up = status < 500 or time.time() - memo.failing_since >= PATIENCE_SECONDS
+        return memo.output("unavailable" if gives_up else "hold")
+    memo.failing_since = None
+    if memo.event == "check":
+        memo.event = "digits"
+        return memo.output("again")
+    return follow(answer, memo)
+
+
+def follow(answer: dict[str, Any], memo: Memo) -> dict[str, str]:
     step = answer["next"]
-    if answer["terminal"]:
-        return {"result": "verified" if answer.get("call_verified") else "refused", "state": answer["state"]}
-    return {"result": step["action"], "step": str(step.get("step", "")), "state": answer["state"]}
+    if answer.get("call_verified"):
+        return memo.output("verified")
+    if answer.get("agent"):
+        return memo.output("agent")
+    if step["action"] not in ("gather", "wait"):
+        return memo.output("refused")
+    if memo.silences == 3:
+        return memo.output("silent")
+    if step["action"] == "wait":
+        memo.event, memo.waits = "poll", True
+        return memo.output("hold")
+    memo.event, memo.step = "entry", step["step"]
+    memo.waits |= "code" in step
+    return memo.output("speak", step["code"]) if "code" in step else memo.output("gather")

@@ -1,154 +1,250 @@
-"""Plays the same call through each recipe of docs/recipes.md, whose first node is down."""
+"""Plays callers through each recipe of docs/recipes.md, and compares what they are told with the attempts."""
 
 import functools
+import itertools
 import json
 import os
 import re
-import runpy
 import signal
-import subprocess
+import threading
+import time
+import uuid
 from collections.abc import Callable
+from concurrent.futures import Future
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from cluster import NODES, Cluster, local_cluster, wait_until
+import asterisk
+from caller import OPENER_TOKEN, TOKEN, Caller, block, curl, origins
+from dialplan import dialplan
 
-MANUAL = Path("docs/recipes.md").read_text()
+from cluster import NODES, Cluster, local_cluster, substitute, wait_until
+
 CODE = "004213"
-# Takes the attempt, the call, and the digits with their step (None to answer the call). Returns the result and the
-# next step, or None if no node has decided.
-Recipe = Callable[[str, str, tuple[str, str] | None], tuple[str, str] | None]
+# Plays one call and returns its result.
+Recipe = Callable[[Cluster, Caller], str]
 
 
-def block(language: str) -> str:
-    return re.findall(rf"```{language}\n(.*?)\n```", MANUAL, re.DOTALL)[0]
+def connect(_cluster: Cluster, caller: Caller) -> str:
+    """Follows the manual's table of blocks; every invocation is retried once, as Connect may do."""
+    function: dict[str, Any] = {"__name__": __name__}
+    exec(Path("cluster/examples/amazon_connect.py").read_text(), function)
+    function["PATIENCE_SECONDS"] = caller.patience
+    parameters = {"attempt": caller.attempt, "memo": "new", "digits": ""}
+    event = {"Details": {"ContactData": {"ContactId": str(uuid.uuid4())}, "Parameters": parameters}}
+    while True:
+        output = function["handler"](event, None)
+        if output["result"] not in ("hold", "unavailable"):
+            output = function["handler"](event, None)
+        assert all(isinstance(value, str) for value in output.values()), output
+        parameters["memo"] = output["memo"]
+        match output["result"]:
+            case "again":
+                pass
+            case "speak" | "gather":
+                if output["result"] == "speak":
+                    caller.heard.append(output["code"].replace(", ", ""))
+                parameters["digits"] = caller.enter() or "Timeout"
+            case "hold":
+                caller.holds += 1
+                time.sleep(0.2)
+            case result:
+                return result
 
 
-def origins(cluster: Cluster) -> list[str]:
-    return [f"https://127.0.0.1:{cluster.port + node}" for node in (1, 2)]
-
-
-def curl(cluster: Cluster, path: str, body: str, headers: dict[str, str], expected: str = "next") -> str | None:
-    """Returns the first reply that has the expected member; curl declares a form, as Asterisk's libcurl does."""
-    options = [word for name, value in headers.items() for word in ("-H", f"{name}: {value}")]
-    for origin in origins(cluster):
-        command = ["curl", "-s", "--noproxy", "*", "--cacert", str(cluster.ca), "-m", "3", *options, "-d", body]
-        reply = subprocess.run([*command, origin + path], capture_output=True, text=True).stdout
-        if reply and expected in json.loads(reply):
-            return reply
-        assert not reply or json.loads(reply)["status"] == 503, reply
-    return None
-
-
-def connect(cluster: Cluster, token: str) -> Recipe:
-    os.environ.update(VERDICT_NODES=",".join(origins(cluster)), VERDICT_TOKEN=token, VERDICT_CA=str(cluster.ca))
-    handler = runpy.run_path("cluster/examples/amazon_connect.py")["handler"]
-
-    def send(attempt: str, call: str, entry: tuple[str, str] | None) -> tuple[str, str] | None:
-        parameters = {"attempt": attempt} | ({"digits": entry[0] or "Timeout", "step": entry[1]} if entry else {})
-        try:
-            result = handler({"Details": {"ContactData": {"ContactId": call}, "Parameters": parameters}}, None)
-        except RuntimeError as error:
-            assert ": 4" not in str(error), error
-            return None
-        assert all(isinstance(value, str) for value in result.values()), result
-        return result["result"], result.get("step", "")
-
-    return send
-
-
-def genesys(cluster: Cluster, token: str) -> Recipe:
+def data_action(cluster: Cluster, origin: str, inputs: dict[str, str]) -> dict[str, Any] | None:
     request, response = (json.loads(block("json"))[part] for part in ("request", "response"))
 
-    def send(attempt: str, call: str, entry: tuple[str, str] | None) -> tuple[str, str] | None:
-        inputs = {"attempt": attempt, "call": call} | ({"digits": entry[0], "step": entry[1]} if entry else {})
-
-        def fill(template: str) -> str:
-            macro = r'\$esc\.uriEncode\("\$!?\{input\.(\w+)\}"\)'
-            text = template.replace("${credentials.token}", token)
-            return re.sub(macro, lambda match: quote(inputs[match[1]], safe=""), text)
-
-        path = fill(request["requestUrlTemplate"]).partition(".example.com")[2]
-        body = fill(request["requestTemplate"] if entry else block("text"))
-        headers = {name: fill(value) for name, value in request["headers"].items()}
-        if not (reply := curl(cluster, path, body, headers | {"Transfer-Encoding": "chunked"})):
-            return None
-
-        def translate(match: re.Match[str]) -> str:
-            try:
-                names = response["translationMap"][match[1]].split(".")[1:]
-                return json.dumps(functools.reduce(lambda value, name: value[name], names, json.loads(reply)))
-            except KeyError:
-                return response["translationMapDefaults"][match[1]]
-
-        output = json.loads(re.sub(r"\$\{(\w+)\}", translate, response["successTemplate"]))
-        if output["verified"] or output["action"] != "gather":
-            return "verified" if output["verified"] else "refused", ""
-        return "gather", str(output["step"])
-
-    return send
-
-
-def dialplan(cluster: Cluster, token: str, path: str, body: str, values: dict[str, str], expected: str) -> Any:
     def fill(template: str) -> str:
-        return re.sub(r"\$\{(.*?)\}", lambda match: values[match[1]], template)
+        text = template.replace("${credentials.token}", TOKEN)
+        return re.sub(r'\$esc\.uriEncode\("\$\{input\.(\w+)\}"\)', lambda match: quote(inputs[match[1]], safe=""), text)
 
-    return curl(cluster, fill(path), fill(body), {"Authorization": f"Bearer {token}"}, expected)
+    url = origin + fill(request["requestUrlTemplate"]).partition(".example.com")[2]
+    body = fill(request["requestTemplate"] if "digits" in inputs else block("text"))
+    headers = [f"{name}: {fill(value)}" for name, value in request["headers"].items()]
+    reply = json.loads(curl(cluster, url, body, [*headers, "Transfer-Encoding: chunked"]) or "{}")
+    if "next" not in reply:
+        return None
 
+    def translate(match: re.Match[str]) -> str:
+        try:
+            names = response["translationMap"][match[1]].split(".")[1:]
+            return json.dumps(functools.reduce(lambda value, name: value[name], names, reply))
+        except KeyError:
+            return response["translationMapDefaults"][match[1]]
 
-def asterisk(cluster: Cluster, token: str) -> Recipe:
-    path = re.findall(r"Set\(path=(.*)\)", MANUAL)[0]
-    bodies = {event: body for body, event in re.findall(r"Set\(body=(event=(\w+).*)\)", MANUAL)}
-    verified = re.findall(r'REGEX\("(.*?)"', MANUAL)[0]
-
-    def send(attempt: str, call: str, entry: tuple[str, str] | None) -> tuple[str, str] | None:
-        digits, step = entry or ("", "")
-        values = {"ARG1": attempt, "call": quote(call, safe=""), "digits": digits, "JSON_DECODE(reply,next.step)": step}
-        if not (reply := dialplan(cluster, token, path, bodies["digits" if entry else "answered"], values, "next")):
-            return None
-        if (following := json.loads(reply)["next"])["action"] == "gather":
-            return "gather", str(following["step"])
-        for event in ("poll", "ended"):
-            wait_until(event, functools.partial(dialplan, cluster, token, path, bodies[event], values, "next"))
-        return "verified" if re.search(verified, reply) else "refused", ""
-
-    return send
+    return json.loads(re.sub(r"\$\{(\w+)\}", translate, response["successTemplate"]))
 
 
-def play(cluster: Cluster, name: str, recipe: Recipe) -> None:
-    call = f"{name}+1/2%3@[2001:db8::1]"
-    path, body = re.findall(r"Set\(opened=\$\{CURL\(\$\{VERDICT_1\}(.*?),(.*)\)\}\)", MANUAL)[0]
-    values = {"ARG1": name, "call": quote(call, safe=""), "CODE": CODE}
-    token = cluster.file["tokens"]["ingest"]
-    wait_until("the attempt is open", lambda: dialplan(cluster, token, path, body, values, "attempt"))
+def genesys(cluster: Cluster, caller: Caller) -> str:
+    """Follows the manual's numbered steps."""
+    call = {"attempt": caller.attempt, "call": f"{uuid.uuid4()}+1/2%3@[2001:db8::1]"}
+    waits, silences = False, 0
 
-    def send(entry: tuple[str, str] | None, sender: str = call) -> tuple[str, str]:
-        """Sends everything twice: a retry must change nothing."""
-        first, second = (wait_until("a node decides", lambda: recipe(name, sender, entry)) for _ in range(2))
-        assert first == second, (first, second)
-        return first
+    def send(**inputs: str) -> dict[str, Any] | None:
+        for _ in itertools.count() if waits or "digits" in inputs else range(max(1, caller.patience // 5)):
+            for origin in origins(cluster):
+                if output := data_action(cluster, origin, call | inputs):
+                    return output
+            caller.holds += 1
+            time.sleep(0.2)
+        return None
 
-    result, step = send(None)
-    assert result == "gather" and send(("", step)) == (result, step)
-    # Two wrong entries leave one of three tries.
-    for digits in ("111111", "1*"):
-        result, step = send((digits, step))
-        assert result == "gather", (digits, result)
-    assert send((CODE, step))[0] == "verified"
-    assert send(None, "another-call")[0] == "refused"
-    print(f"{name}: verified")
+    output = send(event="answered")
+    while output:
+        if output["verified"] or output["agent"]:
+            return "verified" if output["verified"] else "agent"
+        if output["action"] not in ("gather", "wait"):
+            return "refused"
+        if silences == 3:
+            return "silent"
+        waits |= output["action"] == "wait" or output["code"] != ""
+        if output["action"] == "wait":
+            time.sleep(0.2)
+            output = send(event="poll")
+            continue
+        if output["code"]:
+            caller.heard.append(output["code"])
+        entry = caller.enter()
+        if re.fullmatch("[0-9*#]+", entry):
+            silences = 0
+            output = (len(entry) == 1 or send(event="poll")) and send(digits=entry, step=str(output["step"]))
+        else:
+            silences += 1
+            output = send(event="agent" if silences == 3 and not waits else "poll")
+    return "unavailable"
+
+
+def api(cluster: Cluster, method: str, path: str, body: object = None) -> Any:
+    """Asks node 2, which always runs, until it has a majority."""
+
+    def ask() -> Any:
+        status, text = cluster.request(2, method, f"/v1/attempts/{path}", body, "ingest" if body else "read")
+        assert status < 300 or status == 503, text
+        return status < 300 and json.loads(text)
+
+    return wait_until(f"{method} {path} is answered", ask)
+
+
+class Call:
+    """A call in a thread of its own, and the result and state that must follow from it."""
+
+    def __init__(self, cluster: Cluster, recipe: Recipe, caller: Caller, result: str, state: str) -> None:
+        self.cluster, self.caller, self.expected = cluster, caller, (result, state)
+        self.result: Future[str] = Future()
+
+        def run() -> None:
+            try:
+                self.result.set_result(recipe(cluster, caller))
+            except Exception as error:
+                self.result.set_exception(error)
+
+        threading.Thread(target=run, daemon=True).start()
+
+    def check(self) -> None:
+        result = self.result.result(120)
+        found = (result, api(self.cluster, "GET", self.caller.attempt)["state"])
+        assert found == self.expected and not self.caller.entries, (self.caller, found)
+        print(f"{self.caller.attempt}: {result}", flush=True)
+
+
+def opened(cluster: Cluster, recipe: Recipe, name: str, flow: str = "login", code: str = CODE) -> str:
+    attempt = f"{recipe.__name__}-{name}"
+    api(cluster, "PUT", attempt, {"flow": flow} | ({"challenge": {"digits": code}} if code else {}))
+    return attempt
+
+
+def outage(cluster: Cluster, recipes: list[Recipe]) -> None:
+    """Pauses nodes 1 and 3 once every caller is prompted. Node 1 stays paused until all calls have ended."""
+    # The last case is a single key, which is sent without a poll: it gets 503 and is queued.
+    cases = [("held", CODE, 30, "verified"), ("given-up", CODE, 2, "unavailable"), ("in-doubt", "7", 2, "verified")]
+    prompted = threading.Barrier(len(recipes) * len(cases) + 1, timeout=60)
+    attempts = [(recipe, opened(cluster, recipe, case[0], code=case[1]), case) for recipe in recipes for case in cases]
+    calls = []
+    for recipe, attempt, (_, code, patience, result) in attempts:
+        caller = Caller(attempt, [code], patience, lambda: (prompted.wait(), prompted.wait()))
+        calls.append(Call(cluster, recipe, caller, result, "open" if result == "unavailable" else result))
+    prompted.wait()
+    for node in (1, 3):
+        cluster.processes[f"node-{node}"].send_signal(signal.SIGSTOP)
+    prompted.wait()
+    time.sleep(12)
+    for call in calls:
+        if call.expected[0] == "unavailable":
+            call.result.result(60)
+        else:
+            wait_until("the caller is held", lambda call=call: call.caller.holds or call.result.done())
+            assert not call.result.done(), call.caller
+    cluster.processes["node-3"].send_signal(signal.SIGCONT)
+    for call in calls:
+        call.result.result(120)
+    # Node 1 now reads the requests that timed out at it.
+    cluster.processes["node-1"].send_signal(signal.SIGCONT)
+    for node in NODES:
+        wait_until("the node is ready", lambda node=node: cluster.get(node, "/readyz")[0] == 200)
+        wait_until("its intake is empty", lambda node=node: b"intake_records 0\n" in cluster.get(node, "/metrics")[1])
+    for call in calls:
+        call.check()
+
+
+def endings(cluster: Cluster, recipe: Recipe) -> None:
+    def call(name: str, entries: list[str], result: str, state: str, flow: str = "login", code: str = CODE) -> Call:
+        return Call(cluster, recipe, Caller(opened(cluster, recipe, name, flow, code), entries), result, state)
+
+    calls = [
+        # Only the two wrong entries use a try, and each of them resets the count of silences.
+        call("right", ["", "48291A", "111111", "48291A", "1*1*1*", CODE], "verified", "verified"),
+        call("wrong", ["111111"] * 3, "refused", "rejected"),
+        call("silent", ["", "48291A", ""], "silent", "open"),
+        call("agent", ["", "", ""], "agent", "open", "helped"),
+        call("agent-key", ["0"], "agent", "open", "helped"),
+    ]
+    if recipe not in (connect, genesys):
+        caller = Caller(f"{recipe.__name__}-opens", [CODE], opens_with=CODE)
+        calls.append(Call(cluster, recipe, caller, "verified", "verified"))
+
+    confirm = call("confirm", [], "verified", "verified", "app", "")
+    wait_until("the call waits", lambda: api(cluster, "GET", f"{confirm.caller.attempt}/timeline")["entries"][1:])
+    api(cluster, "POST", f"{confirm.caller.attempt}/callbacks", {"event": "outcome", "outcome": "verified"})
+
+    def type_code() -> None:
+        if listener.heard:
+            url = f"{origins(cluster)[1]}/v1/attempts/{listener.attempt}/callbacks"
+            headers = [f"Authorization: Bearer {TOKEN}", "Idempotency-Key: typed"]
+            body = f"event=digits&digits={listener.heard[0]}"
+            wait_until("the code is typed", lambda: "next" in curl(cluster, url, body, headers))
+
+    listener = Caller(opened(cluster, recipe, "speak", "otp", ""), ["1", ""], before_entry=type_code)
+    for each in (*calls, confirm, Call(cluster, recipe, listener, "verified", "verified")):
+        each.check()
+    if recipe not in (connect, genesys):
+        timeline = f"{calls[0].caller.attempt}/timeline"
+        wait_until("the hang-up is reported", lambda: api(cluster, "GET", timeline)["entries"][-1]["event"] == "ended")
+    Call(cluster, recipe, Caller(calls[0].caller.attempt, []), "refused", "verified").check()
+    assert recipe(cluster, Caller("unknown", [], patience=2)) == "unavailable"
 
 
 def main() -> None:
     with local_cluster() as cluster:
-        token = os.urandom(24).hex()
-        client = f"clients: {json.dumps({'ivr': {'tokens': [token], 'scopes': ['report']}})}, digest_key:"
-        (cluster.directory / "secrets.json5").write_text(cluster.secrets.replace("digest_key:", client))
+        clients = {
+            "ivr": {"tokens": [TOKEN], "scopes": ["report"]},
+            "pbx": {"tokens": [OPENER_TOKEN], "scopes": ["open", "report"]},
+        }
+        secrets = substitute(cluster.secrets, {"digest_key:": f"clients: {json.dumps(clients)}, digest_key:"})
+        (cluster.directory / "secrets.json5").write_text(secrets)
+        helped = 'helped: { kind: "code", digits: 6, agent_key: "0", agent_url: "https://bank.example/agent" },'
+        cluster.configure({"login: {": helped + " login: {"})
         cluster.start(*NODES)
+        os.environ.update(VERDICT_NODES=",".join(origins(cluster)), VERDICT_TOKEN=TOKEN, VERDICT_CA=str(cluster.ca))
+        recipes: list[Recipe] = [connect, genesys, dialplan]
+        if prefix := os.environ.get("ASTERISK_PREFIX"):
+            asterisk.start(cluster, Path(prefix))
+            recipes.append(asterisk.asterisk)
+        outage(cluster, recipes)
         cluster.stop(1, signal.SIGKILL)
-        for recipe in (connect, genesys, asterisk):
-            play(cluster, recipe.__name__, recipe(cluster, token))
+        for recipe in recipes:
+            endings(cluster, recipe)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,79 @@
+"""Runs the recipe's dialplan in a real Asterisk on Local channels, and plays the caller through its manager port."""
+
+import socket
+import uuid
+from collections.abc import Iterator
+from pathlib import Path
+
+from caller import Caller, block
+from dialplan import settings
+
+from cluster import Cluster, wait_until
+
+MODULES = """res_timing_timerfd res_speech res_agi res_curl func_curl func_json func_uri func_strings func_channel
+app_stack app_read app_exec app_playback app_senddtmf format_sln pbx_config"""
+ENTRY = """
+[test]
+exten => call,1,Set(CURLOPT(ssl_cainfo)=${CA})
+ same => n,Gosub(verdict,s,1(${ATTEMPT},${CODE}))
+ same => n,NoOp(${GOSUB_RETVAL} ${result})
+"""
+
+
+def start(cluster: Cluster, prefix: Path) -> None:
+    home = cluster.directory / "asterisk"
+    (home / "sounds/en/digits").mkdir(parents=True)
+    for sound in ("vm-password", "one-moment-please", *(f"digits/{digit}" for digit in range(10))):
+        (home / f"sounds/en/{sound}.sln").write_bytes(bytes(1600))
+    directories = "".join(f"ast{name}dir={home}\n" for name in "etc varlib db key data spool run log".split())
+    files = {
+        "asterisk": f"[directories]\n{directories}astmoddir={prefix}/lib/asterisk/modules\n",
+        "modules": "[modules]\n" + "".join(f"load={name}.so\n" for name in MODULES.split()),
+        "manager": f"[general]\nenabled=yes\nbindaddr=127.0.0.1\nport={cluster.port}\n"
+        "[test]\nsecret=test\nread=dialplan\nwrite=all\n",
+        "extensions": block("ini") + ENTRY,
+        "stasis": "",
+    }
+    for name, text in files.items():
+        (home / f"{name}.conf").write_text(text)
+    cluster.run("asterisk", prefix / "sbin/asterisk", "-f", "-C", home / "asterisk.conf")
+    wait_until("Asterisk has booted", lambda: "Asterisk Ready" in (cluster.directory / "asterisk.log").read_text())
+
+
+def asterisk(cluster: Cluster, caller: Caller) -> str:
+    with socket.create_connection(("127.0.0.1", cluster.port), 90) as link:
+
+        def send(action: str, *fields: str) -> None:
+            link.sendall("\r\n".join([f"Action: {action}", *fields, "", ""]).encode())
+
+        def messages() -> Iterator[dict[str, str]]:
+            message: dict[str, str] = {}
+            for line in link.makefile():
+                name, _, message[name] = line.rstrip("\n").partition(": ")
+                if not name:
+                    yield message
+                    message = {}
+
+        phone, ivr = (f"{side}-{uuid.uuid4()}" for side in ("phone", "ivr"))
+        values = settings(cluster, caller) | {"CA": cluster.ca, "ATTEMPT": caller.attempt, "CODE": caller.opens_with}
+        send("Login", "Username: test", "Secret: test")
+        call = ["Channel: Local/call@test/n", "Application: Wait", "Data: 300", "Codecs: slin", "Async: true"]
+        variables = [f"Variable: {name}={value}" for name, value in values.items()]
+        send("Originate", *call, f"ChannelId: {phone}", f"OtherChannelId: {ivr}", *variables)
+        for message in messages():
+            assert message.get("Response") != "Error", message
+            if message.get("Event") != "Newexten" or message["Uniqueid"] != ivr:
+                continue
+            match message["Application"]:
+                case "Read":
+                    for key in caller.enter():
+                        send("PlayDTMF", f"Channel: {phone}", f"Digit: {key}", "Duration: 150")
+                case "SayDigits":
+                    caller.heard.append(message["AppData"])
+                case "Playback":
+                    caller.holds += 1
+                case "NoOp":
+                    returned, result = message["AppData"].split()
+                    assert returned == ("1" if result == "verified" else "0"), message
+                    return result
+        raise AssertionError("Asterisk has exited")
