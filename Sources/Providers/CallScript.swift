@@ -30,21 +30,37 @@ package struct CallScript: Sendable {
 
     var verbs: [Verb] = []
     /// The attempt's; a document of an older level keeps the bytes that its release gave it.
-    var level = FeatureLevel.newest
+    package var level = FeatureLevel.newest
     var call = ""
     var attempt: AttemptID?
     /// What became of this call, for a platform that returns it: the attempt's state, `turned_away` or `error`.
-    var result = ""
+    package var result = ""
     /// A fraud report is the reason for that result.
     var isFraud = false
     /// Where a platform without status callbacks reports a hang-up.
-    var statusURL = ""
+    package var statusURL = ""
     /// For a platform that takes its credentials for Verdict's URLs from the document.
-    var password = ""
+    package var password = ""
     /// The URL at another node for each of Verdict's URLs, for a platform that takes its fallback from the document.
-    var fallbackURLs: [String: String] = [:]
+    package var fallbackURLs: [String: String] = [:]
     /// The flow names no language, so a platform may speak as its application is set up.
-    var inheritsLanguage = false
+    package var inheritsLanguage = false
     /// The label of the platform's speech credential; empty for none.
-    var speechLabel = ""
+    package var speechLabel = ""
+}
+
+extension CallScript {
+    package init(_ verbs: [Verb], call: String) { self.init(verbs: verbs, call: call) }
+}
+
+extension CallScript.Gather {
+    package init(digits: UInt8, agentKey: String?, prompt: Speech?, action: String) {
+        self.init(
+            digits: digits,
+            takesSymbols: false,
+            agentKey: agentKey,
+            prompt: prompt,
+            action: action
+        )
+    }
 }

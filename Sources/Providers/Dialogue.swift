@@ -251,7 +251,9 @@ package struct Dialogue {
     /// An attempt ID needs no escaping in a path.
     private func url(_ links: Links, _ step: [(String, String)]) -> String {
         var query = step
-        if traits.authentication == .tokenOnly { query.append((StepQuery.call, received.call)) }
+        if traits.authentication == .tokenOnly || traits.mayOmitCallID && flow.level >= .three {
+            query.append((StepQuery.call, received.call))
+        }
         if traits.authentication != .signedURL {
             let signed = StepQuery.signedText(Form(pairs: query))
             query.append(

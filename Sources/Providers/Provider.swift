@@ -52,10 +52,16 @@ package struct ProviderTraits: Sendable {
     package var postsSilence = false
     /// Its status callbacks are told from its other requests by their sequence numbers alone.
     package var alwaysNumbersEvents = false
+    /// A request to a step's URL may lack the call's ID, so from level 3 the URL has it.
+    package var mayOmitCallID = false
+    /// It may run the response to the result of machine detection.
+    package var runsDetectionResponse = false
     /// The longest entry that a gather can collect.
     package var maxDigits: UInt8 = 32
     /// The `WWW-Authenticate` value of a 401 after which the platform sends its credentials.
     package var challenge: String?
+    /// It sends each request without credentials first, so that 401 is no failure.
+    package var awaitsChallenge = false
 
     package var maxHold: Duration { .seconds(maxHoldSeconds) }
 }

@@ -114,6 +114,7 @@ private struct CallbackReader {
         case .detection:
             callback.label = "detection"
             callback.isIgnored = context.level == .one
+            callback.wantsDocument = traits.runsDetectionResponse && context.level >= .three
         case .other: callback.isIgnored = true
         case .request:
             do { callback = try documentRequest() } catch {
