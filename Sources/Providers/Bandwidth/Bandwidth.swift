@@ -12,8 +12,10 @@ package struct BandwidthProvider: Provider {
     package let traits = ProviderTraits(
         maxHoldSeconds: 10,
         authentication: .credentialsAndToken,
+        takesFallbackURLs: true,
         postsSilence: true,
-        challenge: #"Basic realm="verdict""#
+        challenge: #"Basic realm="verdict""#,
+        awaitsChallenge: true
     )
     /// Hashes of `user:password`, so that comparing does not reveal a length.
     private let credentials: [(hash: [UInt8], name: String)]
@@ -34,7 +36,7 @@ package struct BandwidthProvider: Provider {
         -> CallReport
     {
         let signer = try authenticate(request, in: context)
-        var report = try report(JSONFields(posted: request))
+        var report = try report(JSONFields(posted: request), isStep: StepQuery.isHandedOut(request))
         report.signer = signer
         return report
     }
@@ -65,15 +67,24 @@ package struct BandwidthProvider: Provider {
         return match.name
     }
 
-    private func report(_ fields: JSONFields) throws(CallbackError) -> CallReport {
-        guard let type = try fields.text("eventType") else {
+    /// The events whose response Bandwidth runs on a call.
+    ///
+    /// A conference's events are left out: all its members would hear the response, which cannot gather digits.
+    private static let synchronousEvents: Set<String> = [
+        "initiate", "answer", "redirect", "gather", "recordComplete", "recordingComplete",
+        "transferAnswer", "transferComplete", "bridgeComplete", "bridgeTargetComplete",
+        "referComplete",
+    ]
+
+    /// A request to a step's URL wants a document, unless the call has ended.
+    private func report(_ fields: JSONFields, isStep: Bool) throws(CallbackError) -> CallReport {
+        guard let type = try fields.text("eventType") ?? (isStep ? "redirect" : nil) else {
             throw .malformed(field: "eventType", detail: "missing")
         }
         let kind: CallReport.Kind =
             switch type {
-            case "initiate", "answer", "redirect", "gather", "recordComplete", "transferComplete":
-                .request
             case "disconnect": .progress(.ended(Self.end(try fields.text("cause"))))
+            case _ where isStep || Self.synchronousEvents.contains(type): .request
             case "machineDetectionComplete": .detection
             default: .other
             }
@@ -83,7 +94,9 @@ package struct BandwidthProvider: Provider {
             call: try CallReport.call(fields.bytes("callId"), field: "callId")
         )
         report.occurredAt = WallTime(platform: try fields.text("eventTime"))
-        if type == "gather" { report.digits = try fields.bytes("digits").map { Secret(bytes: $0) } }
+        if type == "gather" || isStep {
+            report.digits = try fields.bytes("digits").map { Secret(bytes: $0) }
+        }
         let detected = try fields.object("machineDetectionResult")?.text("value")
         report.answeredBy =
             detected == "answering-machine" ? .machine : detected == "human" ? .human : nil
@@ -114,6 +127,7 @@ package struct BandwidthProvider: Provider {
 
     package func render(_ script: CallScript) -> Response {
         func speak(_ speech: Speech, _ xml: inout XMLText) {
+            if let url = speech.recording { return xml.element("PlayAudio", text: url) }
             xml.element(
                 "SpeakSentence",
                 ["locale": Self.locale(of: speech.language), "voice": speech.voiceName],
@@ -125,17 +139,21 @@ package struct BandwidthProvider: Provider {
             case .say(let speech): speak(speech, &xml)
             case .pause(let seconds): xml.empty("Pause", ["duration": "\(seconds)"])
             case .next(let url):
+                let fallback = script.fallbackURLs[url]
                 xml.empty(
                     "Redirect",
                     [
                         "redirectUrl": url, "redirectMethod": "POST", "username": Self.stepUser,
-                        "password": script.password,
+                        "password": script.password, "redirectFallbackUrl": fallback,
+                        "fallbackUsername": fallback.map { _ in Self.stepUser },
+                        "fallbackPassword": fallback.map { _ in script.password },
                     ]
                 )
             case .leave(let url):
                 xml.empty("Redirect", ["redirectUrl": url, "redirectMethod": "POST"])
             case .hangup: xml.empty("Hangup")
             case .gather(let gather):
+                let fallback = script.fallbackURLs[gather.action]
                 let timeout = gather.timeout.map { "\(min($0, 60))" }
                 xml.element(
                     "Gather",
@@ -143,8 +161,11 @@ package struct BandwidthProvider: Provider {
                         "gatherUrl": gather.action, "gatherMethod": "POST",
                         "username": Self.stepUser,
                         "password": script.password, "maxDigits": "\(gather.digits)",
-                        "terminatingDigits": gather.takesSymbols ? nil : "#",
+                        "terminatingDigits": gather.endsAtHash ? "#" : nil,
                         "firstDigitTimeout": timeout, "interDigitTimeout": timeout,
+                        "gatherFallbackUrl": fallback,
+                        "fallbackUsername": fallback.map { _ in Self.stepUser },
+                        "fallbackPassword": fallback.map { _ in script.password },
                     ]
                 ) { if let prompt = gather.prompt { speak(prompt, &$0) } }
             }

@@ -53,7 +53,7 @@ package struct JambonzProvider: Provider {
             .request,
             call: try CallReport.call(fields.bytes("call_sid"), field: "call_sid")
         )
-        if let type = try fields.text("type"), type.hasPrefix("amd_") {
+        if !isStep, let type = try fields.text("type"), type.hasPrefix("amd_") {
             report.answeredBy =
                 type == "amd_machine_detected"
                 ? .machine : type == "amd_human_detected" ? .human : nil
@@ -78,11 +78,31 @@ package struct JambonzProvider: Provider {
         return report
     }
 
+    /// Whether jambonz would take the text for the URL of a recording, as it does with `Acme: hello`.
+    private static func startsLikeURL(_ text: String) -> Bool {
+        let start = text.utf8.drop { $0 <= UInt8(ascii: " ") }
+        func isLetter(_ byte: UInt8) -> Bool {
+            (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte | 0x20)
+        }
+        let rest = start.drop { isLetter($0) || $0.isDigit || "+-.".utf8.contains($0) }
+        return start.first.map(isLetter) == true && rest.first == UInt8(ascii: ":")
+    }
+
     package func render(_ script: CallScript) -> Response {
+        func verbName(_ speech: Speech) -> String { speech.recording == nil ? "say" : "play" }
         func say(_ speech: Speech, _ json: inout JSONText) {
-            json.member("text", speech.plainText)
+            if let url = speech.recording { return json.member("url", url) }
+            json.member(
+                "text",
+                Self.startsLikeURL(speech.text) ? ". " + speech.text : speech.plainText
+            )
+            // Only a `say` without a synthesizer inherits the label of the application's credential.
+            let inherits =
+                script.inheritsLanguage && speech.language == "en-US" && speech.voice.isEmpty
+            if inherits, script.speechLabel.isEmpty { return }
             json.member("synthesizer") {
                 $0.member("vendor", "default")
+                if !script.speechLabel.isEmpty { $0.member("label", script.speechLabel) }
                 $0.member("language", speech.language)
                 if let voice = speech.voiceName { $0.member("voice", voice) }
             }
@@ -93,7 +113,7 @@ package struct JambonzProvider: Provider {
             json.beginObject()
             switch verb {
             case .say(let speech):
-                json.member("verb", "say")
+                json.member("verb", verbName(speech))
                 say(speech, &json)
             case .pause(let seconds):
                 json.member("verb", "pause")
@@ -110,10 +130,10 @@ package struct JambonzProvider: Provider {
                 // Without both, `timeout` limits the whole entry and a short one is taken for silence.
                 json.member("minDigits", UInt8(1))
                 json.member("interDigitTimeout", gather.timeout ?? 10)
-                if !gather.takesSymbols { json.member("finishOnKey", "#") }
+                if gather.endsAtHash { json.member("finishOnKey", "#") }
                 json.member("dtmfBargein", true)
                 json.member("actionHook", gather.action)
-                if let prompt = gather.prompt { json.member("say") { say(prompt, &$0) } }
+                if let prompt = gather.prompt { json.member(verbName(prompt)) { say(prompt, &$0) } }
             }
             json.endObject()
         }

@@ -35,7 +35,10 @@ package struct PlivoProvider: Provider {
         for origin in context.origins {
             guard let signer = keys.signer(of: signatures, over: Array(origin.text.utf8) + tail)
             else { continue }
-            var report = try report(request.method == .get ? query : body)
+            var report = try report(
+                request.method == .get ? query : body,
+                isStep: StepQuery.isHandedOut(query)
+            )
             (report.signer, report.origin) = (signer, origin)
             return report
         }
@@ -64,7 +67,7 @@ package struct PlivoProvider: Provider {
         return text + ".".utf8 + nonce
     }
 
-    private func report(_ form: Form) throws(CallbackError) -> CallReport {
+    private func report(_ form: Form, isStep: Bool) throws(CallbackError) -> CallReport {
         var report = CallReport(
             .other,
             call: try CallReport.call(form.single("CallUUID"), field: "CallUUID")
@@ -78,16 +81,18 @@ package struct PlivoProvider: Provider {
             }
         let machine = try form.text("Machine")?.lowercased()
         report.answeredBy = machine == "true" ? .machine : machine == "false" ? .human : nil
-        switch try form.text("Event") {
+        let event = try form.text("Event")
+        // A request to a step's URL wants a document, whatever its event.
+        switch isStep ? nil : event {
         case "Ring": report.kind = .progress(.ringing)
         case "Hangup": report.kind = .progress(.ended(status?.end ?? .completed))
         case "MachineDetection": report.kind = .detection
         case nil, "StartApp", "Redirect", "GetDigits", "GetInput":
-            guard word == nil || status != nil else { break }
+            guard isStep || word == nil || status != nil else { break }
             report.kind = .request
-            report.end = status?.end
+            report.end = status?.end ?? (event == "Hangup" ? .completed : nil)
             // After a `<Record>`, `Digits` is the key that stopped the recording.
-            if form.count("RecordUrl") == 0 {
+            if isStep || form.count("RecordUrl") == 0 {
                 report.digits = try form.single("Digits").map { Secret(bytes: $0) }
             }
         default: break
@@ -97,6 +102,7 @@ package struct PlivoProvider: Provider {
 
     package func render(_ script: CallScript) -> Response {
         func speak(_ speech: Speech, _ xml: inout XMLText) {
+            if let url = speech.recording { return xml.element("Play", text: url) }
             xml.element(
                 "Speak",
                 ["language": speech.language, "voice": speech.voiceName],
@@ -117,7 +123,7 @@ package struct PlivoProvider: Provider {
                     [
                         "action": gather.action, "method": "POST", "numDigits": "\(gather.digits)",
                         "timeout": timeout, "digitTimeout": timeout,
-                        "finishOnKey": gather.takesSymbols ? "none" : nil,
+                        "finishOnKey": gather.endsAtHash ? nil : "none",
                         // Plivo would write the digits to its logs.
                         "log": "false",
                     ]

@@ -5,12 +5,20 @@ extension Speech {
     /// `nil` for the platform's default.
     var voiceName: String? { voice.isEmpty ? nil : voice }
 
+    /// The URL to play instead of the text.
+    var recording: String? { audio.isEmpty ? nil : audio }
+
     /// For platforms that take text as SSML or as an audio source if it begins like one, as a variable could make it.
     var plainText: String {
         let start = text.utf8.drop { $0 <= UInt8(ascii: " ") }
         return start.first == UInt8(ascii: "<") || start.starts(with: "silence_stream".utf8)
             ? ". " + text : text
     }
+}
+
+extension CallScript.Gather {
+    /// Whether `#` may end the entry, which leaves it out of the digits.
+    var endsAtHash: Bool { !takesSymbols && agentKey != "#" }
 }
 
 extension JSONText {

@@ -45,7 +45,9 @@ package struct SignalWireProvider: Provider {
         throw .unauthenticated(.signatureMismatch)
     }
 
-    package func render(_ script: CallScript) -> Response { TwiML.response(script) }
+    package func render(_ script: CallScript) -> Response {
+        TwiML.response(script, isTemplate: true)
+    }
 
     /// The scheme of SWML's JSON requests, checked so that a wrong key and a wrong kind of script get different errors.
     private func authenticateRawBody(

@@ -10,7 +10,8 @@ package struct TelnyxProvider: Provider {
     package let traits = ProviderTraits(
         maxHoldSeconds: 3,
         authentication: .credentialsAndToken,
-        needsAbsoluteURLs: true
+        needsAbsoluteURLs: true,
+        runsDetectionResponse: true
     )
     private let keys: [(key: Ed25519.PublicKey, name: String)]
 
@@ -34,10 +35,19 @@ package struct TelnyxProvider: Provider {
             throw .unauthenticated(.signatureMismatch)
         }
         let form = try Form(posted: request)
-        return try TwilioRequest(request: request, form: form, level: context.level).read(
+        var report = try TwilioRequest(request: request, form: form, level: context.level).read(
             signer: signer
         )
+        // Synchronous machine detection reports its result in a status callback.
+        if context.level >= .three, report.kind == .progress(.answered),
+            form.count("AnsweredBy") > 0
+        {
+            report.kind = .detection
+        }
+        return report
     }
 
-    package func render(_ script: CallScript) -> Response { TwiML.response(script) }
+    package func render(_ script: CallScript) -> Response {
+        TwiML.response(script, isTemplate: true)
+    }
 }

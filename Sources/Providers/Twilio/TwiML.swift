@@ -3,13 +3,39 @@ internal import Verification
 
 /// Twilio's language, which SignalWire and Telnyx speak too.
 enum TwiML {
-    static func response(_ script: CallScript) -> Response {
-        XMLText.response(script, type: "text/xml") { verb, xml in
+    /// `isTemplate` is for a platform that expands Mustache tags in a document before it runs it.
+    static func response(_ script: CallScript, isTemplate: Bool = false) -> Response {
+        var response = document(script, link: { isTemplate ? withoutTags(url: $0) : $0 })
+        if isTemplate { response.body = withoutTags(response.body) }
+        return response
+    }
+
+    /// Puts a space, which is not heard, between opening braces.
+    private static func withoutTags(_ document: [UInt8]) -> [UInt8] {
+        let brace = UInt8(ascii: "{")
+        guard document.contains(brace) else { return document }
+        return document.reduce(into: []) { result, byte in
+            if byte == brace, result.last == brace { result.append(UInt8(ascii: " ")) }
+            result.append(byte)
+        }
+    }
+
+    /// A space would break a URL, so its braces are percent-encoded.
+    private static func withoutTags(url: String) -> String {
+        url.contains("{{") ? url.replacing("{", with: "%7B").replacing("}", with: "%7D") : url
+    }
+
+    private static func document(_ script: CallScript, link: (String) -> String) -> Response {
+        func say(_ speech: Speech, _ xml: inout XMLText) {
+            if let url = speech.recording { return xml.element("Play", text: link(url)) }
+            Self.say(speech, &xml)
+        }
+        return XMLText.response(script, type: "text/xml") { verb, xml in
             switch verb {
             case .say(let speech): say(speech, &xml)
             case .pause(let seconds): xml.empty("Pause", ["length": "\(seconds)"])
             case .next(let url), .leave(let url):
-                xml.element("Redirect", ["method": "POST"], text: url)
+                xml.element("Redirect", ["method": "POST"], text: link(url))
             case .hangup: xml.empty("Hangup")
             case .gather(let gather):
                 xml.element(
@@ -18,8 +44,8 @@ enum TwiML {
                         "input": "dtmf", "numDigits": "\(gather.digits)",
                         "timeout": gather.timeout.map { "\($0)" },
                         // By default `#` ends the entry and is left out of it.
-                        "finishOnKey": gather.takesSymbols ? "" : nil,
-                        "action": gather.action, "method": "POST",
+                        "finishOnKey": gather.endsAtHash ? nil : "",
+                        "action": link(gather.action), "method": "POST",
                     ]
                 ) { if let prompt = gather.prompt { say(prompt, &$0) } }
             }

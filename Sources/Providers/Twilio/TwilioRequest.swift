@@ -26,7 +26,7 @@ struct TwilioRequest {
         )
         report.signer = signer
         report.answeredBy = answeredBy
-        if let source = try form.text("CallbackSource") {
+        if let source = try form.text("CallbackSource"), !isStep {
             if source == "call-progress-events" { try readStatusCallback(into: &report) }
             return report
         }
@@ -38,6 +38,9 @@ struct TwilioRequest {
         }
         return report
     }
+
+    /// A request to a step's URL wants a document, whatever other fields it has.
+    private var isStep: Bool { level > .one && StepQuery.isHandedOut(request) }
 
     private var isAtFallbackURL: Bool { form.count("ErrorCode") + form.count("ErrorUrl") > 0 }
 
@@ -61,22 +64,23 @@ struct TwilioRequest {
     /// A request without `CallbackSource`.
     private func readUnnamed(into report: inout CallReport) throws(CallbackError) {
         let status = try form.text("CallStatus")
-        if form.count("RecordingStatus") > 0 { return }
-        if status == nil, form.count("AnsweredBy") > 0 {
+        if form.count("RecordingStatus") > 0, !isStep { return }
+        let isFromCall = isStep || level > .one && (isAtFallbackURL || form.count("Digits") > 0)
+        if status == nil, form.count("AnsweredBy") > 0, !isFromCall {
             report.kind = .detection
             return
         }
         _ = try form.single("ErrorUrl")
         var digits = try form.single("Digits")
         if level > .one {
-            if Self.otherSubjects.contains(where: { form.count($0) > 0 }) { return }
+            if !isStep, Self.otherSubjects.contains(where: { form.count($0) > 0 }) { return }
             // After a `<Record>`, `Digits` is the key that stopped the recording.
             if form.count("RecordingUrl") > 0, try StepQuery.parse(request.query).count("step") == 0
             {
                 digits = nil
             }
             if status == nil, digits?.isEmpty != false, !isAtFallbackURL, namesOtherResource,
-                !StepQuery.isHandedOut(request)
+                !isStep
             {
                 return
             }

@@ -30,7 +30,10 @@ package struct VoiceXMLProvider: Provider {
         )
         report.token = Array(token)
         report.signer = Self.name
-        report.digits = try form.single("digits").map { Secret(bytes: $0) }
+        // A grammar without semantic tags returns its keys with spaces between them.
+        report.digits = try form.single("digits").map { keys in
+            Secret(bytes: keys.filter { !" \t\r\n".utf8.contains($0) }[...])
+        }
         return report
     }
 

@@ -3,8 +3,18 @@ internal import Verification
 
 /// A script as one VoiceXML form: its prompts, then a field, a submit or the subdialog's return.
 struct VoiceXMLDocument {
+    private struct Prompt {
+        var speech: Speech
+        /// Seconds of silence before the words.
+        var pause: UInt8?
+        var allowsBargeIn = true
+    }
+
     private let script: CallScript
-    private var prompts: [Speech] = []
+    private var prompts: [Prompt] = []
+    /// Played if the gather gets no entry.
+    private var laterPrompts: [Prompt] = []
+    /// A pause that no words follow.
     private var pause: UInt8?
     private var gather: CallScript.Gather?
     private var next: String?
@@ -14,16 +24,23 @@ struct VoiceXMLDocument {
         self.script = script
         for verb in script.verbs {
             switch verb {
-            case .say(let speech): prompts.append(speech)
+            case .say(let speech):
+                let prompt = Prompt(speech: speech, pause: pause)
+                if gather == nil { prompts.append(prompt) } else { laterPrompts.append(prompt) }
+                pause = nil
             case .pause(let seconds): pause = seconds
-            case .gather(let asked):
-                gather = asked
-                if let prompt = asked.prompt { prompts.append(prompt) }
+            case .gather(let asked): gather = asked
             case .next(let url): next = url
             case .leave(let url): target = url
             case .hangup: break
             }
         }
+        // Last words stay queued after the return, where a key for the calling page would cut them short.
+        if gather != nil || next == nil && script.level >= .three {
+            for index in prompts.indices { prompts[index].allowsBargeIn = false }
+        }
+        for index in laterPrompts.indices { laterPrompts[index].allowsBargeIn = false }
+        if let speech = gather?.prompt { prompts.append(Prompt(speech: speech, pause: pause)) }
     }
 
     var response: Response {
@@ -37,10 +54,12 @@ struct VoiceXMLDocument {
                     }
                 }
                 guard gather != nil || next != nil else {
-                    return xml.element("block") { xml in
-                        play(&xml)
+                    xml.element("block") { xml in
+                        play(prompts, &xml)
                         proceed(&xml)
                     }
+                    // The result stands, even if its words cannot be played.
+                    return catchErrors(&xml, with: returnResult)
                 }
                 if gather == nil, pause == nil, prompts.isEmpty {
                     xml.element("block", content: proceed)
@@ -56,9 +75,15 @@ struct VoiceXMLDocument {
                 xml.element("catch", ["event": "error.badfetch"]) {
                     $0.empty("return", ["event": "error.badfetch"])
                 }
+                catchErrors(&xml) { returnToPage(state: "error", url: "", &$0) }
             }
         }
         return xml.response(type: "application/voicexml+xml")
+    }
+
+    /// A subdialog does not inherit the calling page's handlers, and the default one would end the call.
+    private func catchErrors(_ xml: inout XMLText, with handler: (inout XMLText) -> Void) {
+        if script.level >= .three { xml.element("catch", ["event": "error"], content: handler) }
     }
 
     /// A browser plays prompts and notices a hang-up only while it waits for input, so a pause is a field too.
@@ -66,22 +91,22 @@ struct VoiceXMLDocument {
         let seconds = gather.map { $0.timeout ?? 10 } ?? pause
         let timeout = seconds.map { "\($0)s" } ?? "100ms"
         let length = gather?.digits ?? 1
-        let takesSymbols = gather?.takesSymbols == true
+        let hasGrammar = gather?.takesSymbols == true || gather?.agentKey != nil
         xml.element(
             "field",
             [
                 "name": gather.map { _ in "digits" },
-                "type": takesSymbols ? nil : "digits?length=\(length)",
+                "type": hasGrammar ? nil : "digits?length=\(length)",
             ]
         ) { xml in
             xml.empty("property", ["name": "inputmodes", "value": "dtmf"])
             xml.empty("property", ["name": "timeout", "value": timeout])
             xml.empty("property", ["name": "interdigittimeout", "value": timeout])
-            if takesSymbols {
-                xml.empty("property", ["name": "termchar", "value": ""])
-                anyKeys(length, &xml)
+            if let gather, hasGrammar {
+                if !gather.endsAtHash { xml.empty("property", ["name": "termchar", "value": ""]) }
+                grammar(gather, &xml)
             }
-            play(&xml)
+            play(prompts, &xml)
             xml.element("filled") { xml in
                 if let gather {
                     submit(gather.action, namelist: "digits", &xml)
@@ -94,36 +119,60 @@ struct VoiceXMLDocument {
         }
     }
 
-    /// The built-in grammar has neither `*` nor `#`.
-    private func anyKeys(_ count: UInt8, _ xml: inout XMLText) {
+    /// The built-in grammar has one length, and neither `*` nor `#`.
+    private func grammar(_ gather: CallScript.Gather, _ xml: inout XMLText) {
+        func entry(_ xml: inout XMLText) {
+            xml.element("item", ["repeat": "\(gather.digits)"]) { xml in
+                xml.element("one-of") { xml in
+                    for key in gather.takesSymbols ? "0123456789*#" : "0123456789" {
+                        xml.element("item", text: String(key))
+                    }
+                }
+            }
+        }
         xml.element("grammar", ["mode": "dtmf", "version": "1.0", "root": "keys"]) { xml in
             xml.element("rule", ["id": "keys"]) { xml in
-                xml.element("item", ["repeat": "\(count)"]) { xml in
-                    xml.element("one-of") { xml in
-                        for key in "0123456789*#" { xml.element("item", text: String(key)) }
-                    }
+                guard let key = gather.agentKey else { return entry(&xml) }
+                xml.element("one-of") { xml in
+                    // An alternative is an item of its own, which repeats nothing.
+                    xml.element("item", content: entry)
+                    xml.element("item", text: key)
                 }
             }
         }
     }
 
-    private func play(_ xml: inout XMLText) {
-        let bargeIn = gather != nil && gather?.prompt == nil ? "false" : nil
-        for speech in prompts {
-            xml.element("prompt", ["xml:lang": speech.language, "bargein": bargeIn]) { xml in
+    private func play(_ prompts: [Prompt], _ xml: inout XMLText) {
+        for prompt in prompts {
+            let speech = prompt.speech
+            func words(_ xml: inout XMLText) {
                 guard let voice = speech.voiceName else { return xml.escape(speech.text) }
                 xml.element("voice", ["name": voice], text: speech.text)
+            }
+            let bargeIn = prompt.allowsBargeIn ? nil : "false"
+            xml.element("prompt", ["xml:lang": speech.language, "bargein": bargeIn]) { xml in
+                if let seconds = prompt.pause { xml.empty("break", ["time": "\(seconds)s"]) }
+                guard let url = speech.recording else { return words(&xml) }
+                // The words are spoken if the recording cannot be played.
+                xml.element("audio", ["src": url], content: words)
             }
         }
     }
 
     /// Goes to the next step, or else returns to the calling page.
     private func proceed(_ xml: inout XMLText) {
-        if let next { return submit(next, &xml) }
+        play(laterPrompts, &xml)
+        if let next { submit(next, &xml) } else { returnResult(&xml) }
+    }
+
+    private func returnResult(_ xml: inout XMLText) {
+        returnToPage(state: script.result, url: target, &xml)
+    }
+
+    private func returnToPage(state: String, url: String, _ xml: inout XMLText) {
         let results =
-            [
-                ("state", script.result), ("attempt", script.attempt?.text ?? ""), ("url", target),
-            ] + (script.isFraud ? [("reason", DigitsCheck.fraud.name)] : [])
+            [("state", state), ("attempt", script.attempt?.text ?? ""), ("url", url)]
+            + (script.isFraud ? [("reason", DigitsCheck.fraud.name)] : [])
         for (name, value) in results {
             // An ECMAScript string; the values are visible ASCII.
             let escaped = value.map { $0 == "'" || $0 == "\\" ? "\\\($0)" : String($0) }.joined()

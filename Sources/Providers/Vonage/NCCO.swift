@@ -33,7 +33,7 @@ enum NCCO {
                     json.member("dtmf") {
                         $0.member("maxDigits", gather.digits)
                         $0.member("timeOut", min(gather.timeout ?? 10, 10))
-                        $0.member("submitOnHash", !gather.takesSymbols)
+                        $0.member("submitOnHash", gather.endsAtHash)
                     }
                     post(to: gather.action, &json)
                 }
@@ -46,6 +46,13 @@ enum NCCO {
     }
 
     private static func talk(_ speech: Speech, bargeIn: Bool = false, _ json: inout JSONText) {
+        if let url = speech.recording {
+            return json.object {
+                $0.member("action", "stream")
+                $0.member("streamUrl", listOf: url)
+                if bargeIn { $0.member("bargeIn", true) }
+            }
+        }
         var part = speech
         for text in parts(of: speech.text) {
             part.text = text

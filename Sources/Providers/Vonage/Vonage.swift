@@ -13,6 +13,7 @@ package struct VonageProvider: Provider {
         needsAbsoluteURLs: true,
         hasFallbackURL: true,
         postsSilence: true,
+        mayOmitCallID: true,
         maxDigits: 20,
         challenge: #"Bearer realm="verdict""#
     )
@@ -27,7 +28,7 @@ package struct VonageProvider: Provider {
         -> CallReport
     {
         let signer = try authenticate(request, in: context)
-        var report = try report(JSONFields(posted: request))
+        var report = try report(JSONFields(posted: request), query: request.query)
         report.signer = signer
         return report
     }
@@ -64,9 +65,18 @@ package struct VonageProvider: Provider {
         return signer
     }
 
-    private func report(_ fields: JSONFields) throws(CallbackError) -> CallReport {
+    private func report(_ fields: JSONFields, query: Substring?) throws(CallbackError) -> CallReport
+    {
         let word = try fields.text("status")
         let failed = try fields.object("original_request")
+        let failedURL = try failed?.bytes("url") ?? []
+        let failedQuery = failedURL.drop { $0 != UInt8(ascii: "?") }.dropFirst()
+        let step = [try? Form(query: query), try? Form(Array(failedQuery))].compactMap { $0 }
+            .first(where: StepQuery.isHandedOut)
+        // Older events have the digits as a string.
+        let digits = try [fields.object("dtmf")?.bytes("digits"), fields.bytes("dtmf")].compactMap {
+            $0
+        }.first
         var kind = CallReport.Kind.request
         if let word {
             kind = try Self.kind(ofStatus: word, duration: fields.text("duration"))
@@ -76,21 +86,30 @@ package struct VonageProvider: Provider {
             // An error event, such as for an NCCO that Vonage could not run.
             kind = .other
         }
+        var end: EndStatus?
+        // A request to a step's URL wants a document, whatever its status.
+        if step != nil {
+            if case .progress(let status) = kind { end = status.end }
+            kind = .request
+        }
         guard kind != .other else { return CallReport(.other, call: "") }
-        let call = try [
+        let calls = try [
             fields.bytes("uuid"), fields.bytes("call_uuid"),
-            fields.object("payload")?.bytes("call"),
-        ].compactMap { $0 }.first
-        var report = CallReport(kind, call: try CallReport.call(call, field: "uuid"))
+            fields.object("payload")?.bytes("call"), step?.first(StepQuery.call),
+        ].compactMap { $0 }
+        let call = try CallReport.call(calls.first { !$0.isEmpty }, field: "uuid")
+        var report = CallReport(kind, call: call)
+        report.end = end
         report.occurredAt = WallTime(platform: try fields.text("timestamp"))
         report.answeredBy = word == "machine" ? .machine : word == "human" ? .human : nil
-        report.digits = try fields.object("dtmf")?.bytes("digits").map { Secret(bytes: $0) }
-        if let failed { report.failedURL = Array(try failed.bytes("url") ?? []) }
+        report.digits = digits.map { Secret(bytes: $0) }
+        if failed != nil { report.failedURL = Array(failedURL) }
         return report
     }
 
     private static func kind(ofStatus word: String, duration: String?) -> CallReport.Kind {
         switch word {
+        case "input": .request
         case "started": .progress(.initiated)
         case "ringing": .progress(.ringing)
         case "answered": .progress(.answered)

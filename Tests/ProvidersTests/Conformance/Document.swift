@@ -8,6 +8,8 @@ struct Document {
     /// The names of the elements or actions, in order.
     private(set) var structure: [String] = []
     private(set) var spoken: [String] = []
+    /// Words, recordings' URLs and pauses (`1s`), in order.
+    private(set) var played: [String] = []
     private(set) var voices: [String] = []
     private(set) var gatherURL: String?
     private(set) var gatherLength: Int?
@@ -21,6 +23,8 @@ struct Document {
     private(set) var hangUpURL: String?
     /// `user:password` for the document's own URLs.
     private(set) var login: String?
+    private(set) var fallbackURL: String?
+    private(set) var fallbackLogin: String?
 
     var endsCall: Bool { gatherURL == nil && next == nil && target == nil }
     var text: String { String(decoding: response.body, as: UTF8.self) }
@@ -42,11 +46,25 @@ struct Document {
         if let voice = element.name == "voice" ? element["name"] : element["voice", "style"] {
             voices.append(voice)
         }
+        if let url = element["gatherFallbackUrl", "redirectFallbackUrl"] {
+            fallbackURL = resolve(url)
+            fallbackLogin =
+                "\(element["fallbackUsername"] ?? ""):\(element["fallbackPassword"] ?? "")"
+        }
+        let words = spoken.count
+        defer { played += spoken[words...] }
         var link: String?
         switch element.name {
+        case "Play", "PlayAudio", "play", "stream", "audio":
+            played.append(element["src", "url", "streamUrl", "text"] ?? "")
+            if gatherURL != nil || element["bargeIn"] != nil { isInterruptible = true }
+        case "Pause", "Wait", "pause", "break":
+            played.append("\(Self.number(in: element["length", "duration", "time"] ?? ""))s")
+            if let text = element["text"] { spoken.append(text) }
+        case "talk" where element["text"]?.hasPrefix("<speak><break") == true:
+            played.append("\(Self.number(in: element["text"] ?? ""))s")
         case "Say", "Speak", "SpeakSentence", "prompt", "voice", "say", "talk":
-            // Vonage's pause is speech too.
-            if let text = element["text"], !text.hasPrefix("<speak><break") { spoken.append(text) }
+            if let text = element["text"] { spoken.append(text) }
             let isInField = element.name == "prompt" && element["bargein"] != "false"
             if gatherURL != nil || element["bargeIn"] != nil || isInField { isInterruptible = true }
         case "Gather", "GetDigits", "gather", "input":
@@ -55,6 +73,9 @@ struct Document {
             gatherTimeout = element["timeout", "firstDigitTimeout", "timeOut"].flatMap { Int($0) }
             if let text = element["text"] {
                 spoken.append(text)
+                isInterruptible = true
+            } else if let url = element["url"] {
+                played.append(url)
                 isInterruptible = true
             }
         case "Redirect", "redirect", "notify":

@@ -26,6 +26,7 @@ final class Stage {
         code: String = Stage.code,
         call: String? = nil,
         variables: [String: String] = [:],
+        level: FeatureLevel = .newest,
         configure: (inout CallSettings) -> Void = { _ in }
     ) throws {
         self.platform = platform
@@ -43,7 +44,7 @@ final class Stage {
             expirySeconds: 600,
             waitSeconds: 2
         )
-        var settings = CallSettings(level: .newest, speech: flow.speech)
+        var settings = CallSettings(level: level, speech: flow.speech)
         configure(&settings)
         flow.call = settings
         flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
@@ -113,6 +114,18 @@ final class Stage {
     ) throws -> Document {
         let url = url ?? self.url
         let received = try receive(request(message, to: url, call: call, login: login), at: url)
+        return try Document(respond(to: received), from: url)
+    }
+
+    /// Sends a message with some fields changed; `nil` removes one.
+    @discardableResult
+    func send(_ message: Platform.Message, changing changes: [String: Any?], to url: String? = nil)
+        throws -> Document
+    {
+        let url = url ?? self.url
+        var fields = platform.fields(message, call: "CA1")
+        for (name, value) in changes { fields[name] = value }
+        let received = try receive(platform.request(fields, to: url), at: url)
         return try Document(respond(to: received), from: url)
     }
 
