@@ -149,9 +149,11 @@ extension NodeLoop {
         } catch {
             switch error {
             case .unauthenticated(let reason):
-                let problem = denySignature(reason, of: provider.name, exchange)
                 guard reason == .missingHeader, let challenge = provider.traits.challenge else {
-                    throw problem
+                    throw denySignature(reason, of: provider.name, exchange)
+                }
+                if !provider.traits.awaitsChallenge {
+                    _ = denySignature(reason, of: provider.name, exchange)
                 }
                 throw .missingCredentials(challenge: challenge)
             case .malformed(let field, let detail): throw .invalid(field: field, detail)
