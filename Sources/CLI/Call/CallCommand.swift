@@ -14,6 +14,7 @@ package enum CallCommand {
 
             Without --attempt it opens an attempt, and without --keys it also passes it. With --attempt and
             no --keys it reads one entry a line from standard input; the end of the input is silence.
+            An empty entry is silence too, and so is every entry after the last: --keys '' presses nothing.
             An approve flow needs --keys unless the cluster is local, since the API does not tell its keys.
 
             Exits 0 if the call verified the attempt, and 1 after any other outcome.

@@ -113,7 +113,7 @@ package struct CallPlayer {
             } catch {
                 throw CommandFailure(.no, "\(platform.name) cannot run the response: \(error)")
             }
-            var next = try run(document, caller)
+            var next = try run(document, recordings: delivery.recordings, caller)
             if case .request = next {
                 if document.asksForKeys {
                     waitsSince = .now
@@ -134,10 +134,17 @@ package struct CallPlayer {
         throw CommandFailure(.no, "the call has not ended after \(Self.maxDocuments) documents")
     }
 
-    private func run(_ document: CallDocument, _ caller: any Caller) throws(CommandFailure) -> Next
+    private func run(_ document: CallDocument, recordings: [String: String], _ caller: any Caller)
+        throws(CommandFailure) -> Next
     {
+        func hear(_ speech: CallDocument.Speech) {
+            let text = (speech.isRecording ? recordings[speech.text] : nil) ?? speech.text
+            transport.note(
+                CallNote(kind: .heard, who: CallNote.caller, text: text, language: speech.language)
+            )
+        }
         var said: [CallDocument.Speech] = []
-        steps: for step in document.steps {
+        steps: for step in document.joinedSteps {
             switch step {
             case .say(let speech):
                 hear(speech)
@@ -199,11 +206,21 @@ package struct CallPlayer {
             transport.prefer(origin: url.origin)
             target = url.target
         }
-        let delivery = try transport.send(event.summary, from: platform.name) { node, failed in
+        let fallback = link?.fallbackURL.flatMap(ownURL)
+        let delivery = try transport.send(
+            event.summary,
+            from: platform.name,
+            fallbackOrigin: fallback?.origin
+        ) { node, failed in
             var event = event
             var own = platform.link(to: attempt, at: node.public, urlToken: urlToken)
             if failed != nil, platform.hasFallbackURL, event.status == nil {
                 event.failedURL = failed
+                if platform.hasFixedFallbackURL {
+                    own.url.target = "/v1/callbacks/\(platform.name)?fallback=1"
+                }
+            } else if failed != nil, let fallback {
+                (own.url.target, own.credentials) = (fallback.target, link?.fallbackCredentials)
             } else if let target {
                 // As a load balancer would, if the URL's own node is down.
                 (own.url.target, own.credentials) = (target, link?.credentials)
@@ -222,17 +239,6 @@ package struct CallPlayer {
 
     private func event(_ kind: CallEvent.Kind) -> CallEvent {
         CallEvent(kind: kind, call: call, time: Clock.wallMilliseconds())
-    }
-
-    private func hear(_ speech: CallDocument.Speech) {
-        transport.note(
-            CallNote(
-                kind: .heard,
-                who: CallNote.caller,
-                text: speech.text,
-                language: speech.language
-            )
-        )
     }
 
     private func note(_ kind: CallNote.Kind, _ text: String?) {

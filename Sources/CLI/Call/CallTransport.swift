@@ -28,6 +28,21 @@ package final class CallTransport {
         var disposition: String? { response.headers.first("verdict-disposition") }
         var pending: String? { response.headers.first("verdict-pending") }
         var isHold: Bool { pending == "hold" }
+        var isAtFallbackURL: Bool { request.url.target.hasSuffix("fallback=1") }
+
+        /// The words of the document's recordings, by URL.
+        var recordings: [String: String] {
+            var words: [String: String] = [:]
+            for field in response.headers.fields
+            where field.name.lowercased() == "verdict-recording" {
+                let parts = field.value.split(separator: " ", maxSplits: 1)
+                guard parts.count == 2,
+                    let text = try? Form(Array("text=\(parts[1])".utf8)).firstText("text")
+                else { continue }
+                words[String(parts[0])] = text
+            }
+            return words
+        }
     }
 
     /// Builds a request for a node; `failed` is the URL of a try that has failed.
@@ -63,15 +78,18 @@ package final class CallTransport {
 
     /// Sends a request with the options' faults; a refusal is returned without a note or a retry.
     ///
-    /// - Returns: `nil` if `build` has no request.
-    func send(_ text: String, from who: String, _ build: Builder)
+    /// The node at `fallbackOrigin` is asked second. The result is `nil` if `build` has no request.
+    func send(_ text: String, from who: String, fallbackOrigin: String? = nil, _ build: Builder)
         throws(CommandFailure) -> Delivery?
     {
-        guard let first = try deliver(from: who, at: current, build) else { return nil }
+        guard let first = try deliver(from: who, at: current, then: fallbackOrigin, build) else {
+            return nil
+        }
         current = first.node
         guard first.isSuccess else { return first }
         if options.alternates { current = other(than: first.node) }
-        note(line(.request, who, text, first.node, first.disposition ?? first.pending))
+        let label = first.isAtFallbackURL ? "\(text) (fallback URL)" : text
+        note(line(.request, who, label, first.node, first.disposition ?? first.pending))
         guard options.retries,
             let second = try deliver(from: who, at: other(than: first.node), build)
         else { return first }
@@ -107,13 +125,17 @@ package final class CallTransport {
     private func deliver(
         from who: String,
         at start: ClusterFile.Node,
+        then fallbackOrigin: String? = nil,
         _ build: Builder
     ) throws(CommandFailure) -> Delivery? {
         var failed: CallURL?
         var failures: [String] = []
         for round in 0..<Self.maxRounds {
             if round > 0 { sleep(1) }
-            let nodes = [start] + file.nodes.filter { $0.node != start.node }
+            let others = file.nodes.filter { $0.node != start.node }
+            let nodes =
+                [start] + others.filter { $0.public == fallbackOrigin }
+                + others.filter { $0.public != fallbackOrigin }
             let healthy = nodes.filter { !failing.contains($0.node) }
             var hasResponse = false
             failures = []

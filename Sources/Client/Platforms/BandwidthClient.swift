@@ -51,30 +51,38 @@ struct BandwidthClient: PlatformClient {
 
     func document(_ body: [UInt8], from url: CallURL) throws(DocumentError) -> CallDocument {
         func speech(_ speak: XMLElement) -> CallDocument.Speech {
+            if speak.name == "PlayAudio" { return .recording(speak.text) }
             let language = speak["locale"].map { locale in
                 String(locale.map { $0 == "_" ? "-" : $0 })
             }
             return CallDocument.Speech(text: speak.text, language: language)
         }
-        func link(_ verb: XMLElement, _ attribute: String) throws(DocumentError) -> CallLink {
-            CallLink(
-                try url.resolve(verb[attribute]),
+        func link(_ verb: XMLElement, _ prefix: String) throws(DocumentError) -> CallLink {
+            var link = CallLink(
+                try url.resolve(verb[prefix + "Url"]),
                 credentials: verb["username"].map { "\($0):\(verb["password"] ?? "")" }
             )
+            if let fallback = verb[prefix + "FallbackUrl"] {
+                link.fallbackURL = try url.resolve(fallback)
+                link.fallbackCredentials = verb["fallbackUsername"].map {
+                    "\($0):\(verb["fallbackPassword"] ?? "")"
+                }
+            }
+            return link
         }
         var steps: [CallDocument.Step] = []
         for verb in try XMLElement.parse(body, root: "Response").children {
             switch verb.name {
-            case "SpeakSentence": steps.append(.say(speech(verb)))
+            case "SpeakSentence", "PlayAudio": steps.append(.say(speech(verb)))
             case "Pause": steps.append(.pause(seconds: verb.number("duration") ?? 1))
-            case "Redirect": steps.append(.redirect(try link(verb, "redirectUrl")))
+            case "Redirect": steps.append(.redirect(try link(verb, "redirect")))
             case "Hangup": steps.append(.hangup)
             case "Gather":
                 let gather = CallDocument.Gather(
-                    prompts: verb.all("SpeakSentence").map(speech),
+                    prompts: verb.all("SpeakSentence", "PlayAudio").map(speech),
                     maxDigits: verb.number("maxDigits") ?? 50,
                     endsAtHash: verb["terminatingDigits"] == "#",
-                    action: try link(verb, "gatherUrl"),
+                    action: try link(verb, "gather"),
                     postsSilence: true
                 )
                 steps.append(.gather(gather))

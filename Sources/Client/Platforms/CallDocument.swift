@@ -4,6 +4,12 @@ package struct CallDocument: Sendable {
         package var text: String
         /// A BCP 47 tag.
         package var language: String?
+        /// `text` is the URL of a recording.
+        package var isRecording = false
+
+        static func recording(_ url: String?) -> Speech {
+            Speech(text: url ?? "", isRecording: true)
+        }
     }
 
     package struct Gather: Hashable, Sendable {
@@ -13,12 +19,15 @@ package struct CallDocument: Sendable {
         /// Whether `#` ends the entry and is left out of it.
         var endsAtHash: Bool
         package var action: CallLink
+        /// Where the platform has a grammar: the keys that are an entry alone.
+        var singleKeys: [String]?
         /// The platform requests `action` after silence too; otherwise the next step runs.
         package var postsSilence = false
 
         /// What the platform collects of the keys that the caller presses.
         package func entry(of keys: String) -> String {
-            String(keys.prefix { !endsAtHash || $0 != "#" }.prefix(maxDigits))
+            let entry = String(keys.prefix { !endsAtHash || $0 != "#" }.prefix(maxDigits))
+            return entry.count == maxDigits || singleKeys?.contains(entry) != false ? entry : ""
         }
     }
 
@@ -37,6 +46,19 @@ package struct CallDocument: Sendable {
     package var steps: [Step]
     /// Where a platform without status callbacks reports a hang-up during this document.
     package var hangupLink: CallLink?
+
+    /// The steps with words that only pauses divide, such as a spoken code, joined into one.
+    package var joinedSteps: [Step] {
+        steps.reduce(into: []) { joined, step in
+            guard case .say(let more) = step, case .pause? = joined.last,
+                case .say(var speech)? = joined.dropLast().last, !speech.isRecording,
+                !more.isRecording
+            else { return joined.append(step) }
+            speech.text += " " + more.text
+            joined.removeLast(2)
+            joined.append(.say(speech))
+        }
+    }
 }
 
 /// Why a platform could not run a document.
@@ -51,6 +73,9 @@ package struct CallLink: Hashable, Sendable {
     package var url: CallURL
     /// `user:password`.
     package var credentials: String?
+    /// What the document names for the case that `url` fails.
+    package var fallbackURL: CallURL?
+    package var fallbackCredentials: String?
 
     package init(_ url: CallURL, credentials: String? = nil) {
         self.url = url

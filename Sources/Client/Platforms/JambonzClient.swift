@@ -27,7 +27,8 @@ struct JambonzClient: PlatformClient {
 
     func document(_ body: [UInt8], from url: CallURL) throws(DocumentError) -> CallDocument {
         func speech(_ say: JSONNode) -> CallDocument.Speech {
-            CallDocument.Speech(
+            if let url = say["url"].text { return .recording(url) }
+            return CallDocument.Speech(
                 text: say["text"].text ?? "",
                 language: say["synthesizer"]["language"].text
             )
@@ -36,13 +37,13 @@ struct JambonzClient: PlatformClient {
         for verb in try JSONNode.list(body) {
             let hook = verb["actionHook"].text
             switch verb["verb"].text {
-            case "say": steps.append(.say(speech(verb)))
+            case "say", "play": steps.append(.say(speech(verb)))
             case "pause": steps.append(.pause(seconds: verb["length"].number ?? 1))
             case "redirect": steps.append(.redirect(CallLink(try url.absolute(hook))))
             case "hangup": steps.append(.hangup)
             case "gather":
                 let gather = CallDocument.Gather(
-                    prompts: verb["say"]["text"].text == nil ? [] : [speech(verb["say"])],
+                    prompts: [verb["say"], verb["play"]].map(speech).filter { !$0.text.isEmpty },
                     maxDigits: verb["numDigits"].number ?? .max,
                     endsAtHash: verb["finishOnKey"].text == "#",
                     action: CallLink(try url.absolute(hook)),

@@ -10,6 +10,8 @@ package protocol PlatformClient: Sendable {
     var needsURLToken: Bool { get }
     /// It can repeat a failed request at a fallback URL.
     var hasFallbackURL: Bool { get }
+    /// That URL is the same for all calls, so it names no attempt.
+    var hasFixedFallbackURL: Bool { get }
 
     /// The signed request, or `nil` for a status that the platform does not report.
     ///
@@ -22,6 +24,7 @@ package protocol PlatformClient: Sendable {
 
 extension PlatformClient {
     package var hasFallbackURL: Bool { false }
+    package var hasFixedFallbackURL: Bool { false }
 
     /// The URL in the platform's settings, for the first request, status callbacks and fallback.
     package func link(to attempt: String, at origin: String, urlToken: String) -> CallLink {

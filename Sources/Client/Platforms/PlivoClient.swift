@@ -38,18 +38,19 @@ struct PlivoClient: PlatformClient {
 
     func document(_ body: [UInt8], from url: CallURL) throws(DocumentError) -> CallDocument {
         func speech(_ speak: XMLElement) -> CallDocument.Speech {
-            CallDocument.Speech(text: speak.text, language: speak["language"])
+            speak.name == "Play"
+                ? .recording(speak.text) : .init(text: speak.text, language: speak["language"])
         }
         var steps: [CallDocument.Step] = []
         for verb in try XMLElement.parse(body, root: "Response").children {
             switch verb.name {
-            case "Speak": steps.append(.say(speech(verb)))
+            case "Speak", "Play": steps.append(.say(speech(verb)))
             case "Wait": steps.append(.pause(seconds: verb.number("length") ?? 1))
             case "Redirect": steps.append(.redirect(CallLink(try url.absolute(verb.text))))
             case "Hangup": steps.append(.hangup)
             case "GetDigits":
                 let gather = CallDocument.Gather(
-                    prompts: verb.all("Speak").map(speech),
+                    prompts: verb.all("Speak", "Play").map(speech),
                     maxDigits: verb.number("numDigits") ?? 99,
                     endsAtHash: (verb["finishOnKey"] ?? "#") == "#",
                     action: CallLink(try url.absolute(verb["action"]))

@@ -78,18 +78,19 @@ package struct TwiMLClient: PlatformClient {
     package func document(_ body: [UInt8], from url: CallURL) throws(DocumentError) -> CallDocument
     {
         func speech(_ say: XMLElement) -> CallDocument.Speech {
-            CallDocument.Speech(text: say.text, language: say["language"])
+            say.name == "Play"
+                ? .recording(say.text) : .init(text: say.text, language: say["language"])
         }
         var steps: [CallDocument.Step] = []
         for verb in try XMLElement.parse(body, root: "Response").children {
             switch verb.name {
-            case "Say": steps.append(.say(speech(verb)))
+            case "Say", "Play": steps.append(.say(speech(verb)))
             case "Pause": steps.append(.pause(seconds: verb.number("length") ?? 1))
             case "Redirect": steps.append(.redirect(CallLink(try url.resolve(verb.text))))
             case "Hangup": steps.append(.hangup)
             case "Gather":
                 let gather = CallDocument.Gather(
-                    prompts: verb.all("Say").map(speech),
+                    prompts: verb.all("Say", "Play").map(speech),
                     maxDigits: verb.number("numDigits") ?? .max,
                     endsAtHash: (verb["finishOnKey"] ?? "#") == "#",
                     action: CallLink(try url.resolve(verb["action"] ?? ""))

@@ -16,7 +16,12 @@ struct VoiceXMLClient: PlatformClient {
                 CallURL(origin: link.url.origin, target: String(link.url.path)),
                 form: [("t", query?.firstText("t") ?? ""), ("call", event.call)]
             )
-        case .gathered(let digits): return PlatformRequest(link.url, form: [("digits", digits)])
+        case .gathered(let digits):
+            // A grammar other than the built-in one returns its keys with spaces between them.
+            let keys = digits.map(String.init).joined(
+                separator: digits.allSatisfy(\.isNumber) ? "" : " "
+            )
+            return PlatformRequest(link.url, form: [("digits", keys)])
         case .redirect: return PlatformRequest(link.url, form: [])
         case .status(.ended) where query?.firstText("event") == "hangup":
             return PlatformRequest(link.url, form: [])
@@ -44,7 +49,14 @@ struct VoiceXMLClient: PlatformClient {
     }
 
     private func speech(_ prompt: XMLElement) -> CallDocument.Speech {
-        CallDocument.Speech(text: prompt.text, language: prompt["xml:lang"])
+        if let audio = prompt.first("audio") { return .recording(audio["src"]) }
+        return CallDocument.Speech(text: prompt.text, language: prompt["xml:lang"])
+    }
+
+    /// Verdict writes a break only at the start of a prompt.
+    private func play(_ prompt: XMLElement) -> [CallDocument.Step] {
+        let seconds = prompt.first("break")?["time"].flatMap { Int($0.dropLast()) }
+        return (seconds.map { [.pause(seconds: $0)] } ?? []) + [.say(speech(prompt))]
     }
 
     private func field(_ field: XMLElement, _ url: CallURL) throws(DocumentError)
@@ -57,26 +69,30 @@ struct VoiceXMLClient: PlatformClient {
             throw DocumentError("a <field> without <noinput> would ask for ever")
         }
         let afterSilence = try run(noInput, url)
-        let prompts = field.all("prompt").map(speech)
+        let prompts = field.all("prompt")
         guard let submit = field.first("filled")?.first("submit"), let name = field["name"],
             submit["namelist"] == name
         else {
             // A field whose keys go nowhere is a pause; `100ms` counts as none.
-            var steps = prompts.map(CallDocument.Step.say)
+            var steps = prompts.flatMap(play)
             if let timeout = property("timeout"), let seconds = Int(timeout.dropLast()) {
                 steps.append(.pause(seconds: seconds))
             }
             return steps + afterSilence
         }
         let builtIn = field["type"]?.split(separator: "=").last.flatMap { Int($0) }
-        let repeats = field.first("grammar")?.first("rule")?.first("item")?.number("repeat")
+        let rule = field.first("grammar")?.first("rule")
+        let choices = rule?.first("one-of")?.children ?? []
+        let repeats = (choices.first ?? rule)?.first("item")?.number("repeat")
         let gather = CallDocument.Gather(
-            prompts: prompts,
+            prompts: prompts.filter { $0["bargein"] != "false" }.map(speech),
             maxDigits: builtIn ?? repeats ?? .max,
             endsAtHash: (property("termchar") ?? "#") == "#",
-            action: CallLink(try url.resolve(submit["next"]))
+            action: CallLink(try url.resolve(submit["next"])),
+            singleKeys: choices.dropFirst().map(\.text)
         )
-        return [.gather(gather)] + afterSilence
+        return prompts.filter { $0["bargein"] == "false" }.flatMap(play) + [.gather(gather)]
+            + afterSilence
     }
 
     /// Runs executable content.
@@ -87,7 +103,7 @@ struct VoiceXMLClient: PlatformClient {
         var variables: [String: String] = [:]
         for element in content.children {
             switch element.name {
-            case "prompt": steps.append(.say(speech(element)))
+            case "prompt": steps += play(element)
             case "var": variables[element["name"] ?? ""] = string(ofLiteral: element["expr"] ?? "")
             case "submit": steps.append(.redirect(CallLink(try url.resolve(element["next"]))))
             case "return":

@@ -8,6 +8,7 @@ struct VonageClient: PlatformClient {
     let name = VonageProvider.name
     let needsURLToken = true
     let hasFallbackURL = true
+    let hasFixedFallbackURL = true
     private let apiKey: String
     private let key: HMACKey
 
@@ -76,9 +77,12 @@ struct VonageClient: PlatformClient {
         for action in try JSONNode.list(body) {
             let eventURL = action["eventUrl"].items.first?.text
             switch action["action"].text {
-            case "talk":
+            case "talk", "stream":
                 let text = action["text"].text ?? ""
-                let speech = CallDocument.Speech(text: text, language: action["language"].text)
+                let speech: CallDocument.Speech =
+                    action["action"].text == "stream"
+                    ? .recording(action["streamUrl"].items.first?.text)
+                    : .init(text: text, language: action["language"].text)
                 if text.hasPrefix("<speak>") {
                     steps.append(try pause(ssml: text))
                 } else if action["bargeIn"].isTrue {

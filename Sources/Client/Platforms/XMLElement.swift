@@ -9,7 +9,7 @@ struct XMLElement {
     subscript(attribute: String) -> String? { attributes[attribute] }
 
     func number(_ attribute: String) -> Int? { attributes[attribute].flatMap { Int($0) } }
-    func all(_ name: String) -> [XMLElement] { children.filter { $0.name == name } }
+    func all(_ names: String...) -> [XMLElement] { children.filter { names.contains($0.name) } }
     func first(_ name: String) -> XMLElement? { children.first { $0.name == name } }
 
     var unsupported: DocumentError { DocumentError("<\(name)> is not supported here") }
