@@ -18,6 +18,8 @@ from cluster import Cluster, local_cluster, wait_until
 
 TARGET = "https://bank.example/ivr/ok?a=1&b=2"
 FRAUD_TARGET = "https://bank.example/ivr/agent"
+AGENT = "https://bank.example/ivr/help"
+RECORDING = "https://bank.example/ask.wav?a=1&b=2"
 CODE = "482913"
 # Markup of every platform, first in the prompt, and more text than one of Vonage's actions takes.
 PAYEE = "<speak><break time='9s'/></speak></Say><Hangup/>]]> &amp; \"},{\"verb\":\"hangup\"} \\ {amount} Zoë 🙂"
@@ -190,9 +192,9 @@ def check_speak(cluster: Cluster, platform: Platform) -> None:
     attempt = Attempt(cluster, platform, "otp", challenge={"generate": True})
     code = attempt.opened["challenge"]["digits"]
     call = Call(attempt)
-    assert ", ".join(code) not in call.start().speech
-    assert ", ".join(code) in call.press("1").speech
-    assert ", ".join(code) in call.press("1").speech
+    assert ",".join(code) not in call.start().speech
+    for _ in range(2):
+        assert ",|1s|".join(code) in "|".join(call.press("1").played), call.document
     attempt.api("POST", "/callbacks", {"event": "digits", "call": "web", "sequence": 1, "digits": code})
     attempt.assert_state("verified")
 
@@ -219,7 +221,7 @@ def check_stray_keys(cluster: Cluster, platform: Platform) -> None:
     attempt.assert_state("verified")
 
     attempt = Attempt(cluster, platform, "otp", challenge={"generate": True})
-    code, call = ", ".join(attempt.opened["challenge"]["digits"]), Call(attempt)
+    code, call = ",".join(attempt.opened["challenge"]["digits"]), Call(attempt)
     assert code not in call.arrive_with("1").speech
     assert code in call.press("1").speech
 
@@ -272,6 +274,48 @@ def check_silence(cluster: Cluster, platform: Platform) -> None:
         attempt.assert_state("open")
 
 
+def check_endings(cluster: Cluster, platform: Platform) -> None:
+    def start(flow: str) -> Call:
+        call = Call(Attempt(cluster, platform, flow, challenge={"digits": CODE, "max_tries": 1}))
+        call.start()
+        return call
+
+    late = Attempt(cluster, platform, "recorded", challenge={"digits": CODE}, expires_in=1)
+    call = start("recorded")
+    assert call.document.played == [RECORDING], call.document
+    assert_ends(call.press(CODE), "verified", RECORDING)
+    assert_ends(start("recorded").press("000000"), "rejected", "No.")
+
+    call = start("assisted")
+    assert call.document.digits == 6
+    assert call.press("*").next == AGENT and call.document.speech, call.document
+    assert call.document.returned.get("state", "agent") == "agent"
+    call = start("assisted")
+    for _ in range(3):
+        call.stay_silent()
+    assert call.document.played == [] and call.follow().next == AGENT, call.document
+
+    call = start("recorded")
+    for _ in range(4):
+        call.stay_silent()
+    assert_ends(call.document, "open", "Goodbye")
+
+    wait_until("the attempt expires", lambda: late.api("GET", "", role="read")["state"] == "expired")
+    assert_ends(Call(late).start(), "expired", "Too late.")
+
+
+def check_step_fallback(cluster: Cluster, platform: Platform) -> None:
+    if platform.name != "bandwidth":
+        return
+    for attempt, kind in ((open_code(cluster, platform), "gather"), (Attempt(cluster, platform, "app"), "next")):
+        call = Call(attempt)
+        first = call.start()
+        assert urlsplit(first.fallback).port != urlsplit(call.url).port, first
+        first.extra = first.fallback_extra
+        call.send(kind, first.fallback, CODE)
+        assert call.after_holds().next == TARGET or kind == "next" and call.document.fallback, call.document
+
+
 def check_holds(cluster: Cluster, platforms: list[Platform]) -> None:
     attempts = [open_code(cluster, platform) for platform in platforms]
     calls = [Call(attempt) for attempt in attempts]
@@ -304,6 +348,11 @@ def main() -> None:
         transfer |= {"voice": {platform.name: platform.voice for platform in platforms}}
         flows = f'transfer: {json.dumps(transfer)}, hasty: {{kind: "code", grace: 0}},'
         flows += 'guarded_otp: {kind: "speak", fraud_key: "7"},'
+        recording = {"audio": RECORDING, "text": "Recorded."}
+        recorded = {"kind": "code", "prompt": recording, "verified_prompt": recording}
+        recorded |= {"rejected_prompt": "No.", "expired_prompt": "Too late."}
+        assisted = {"kind": "code", "agent_url": AGENT, "agent_key": "*", "speech_label": "main"}
+        flows += f"recorded: {json.dumps(recorded)}, assisted: {json.dumps(assisted)},"
         cluster.configure({"flows: {": "flows: {" + flows})
         cluster.start(1, 2, 3)
         wait_until("feature level 3 is active", lambda: has_level_three(cluster))
@@ -320,6 +369,8 @@ def main() -> None:
                 check_other_call,
                 check_fraud,
                 check_silence,
+                check_endings,
+                check_step_fallback,
             ):
                 print(platform.name, check.__name__, flush=True)
                 check(cluster, platform)

@@ -54,19 +54,44 @@ class Document:
     interruptible: str = ""
     voices: set[str | None] = field(default_factory=set)
     languages: set[str | None] = field(default_factory=set)
+    # Words, recordings' URLs and pauses ("1s"), in order.
+    played: list[str] = field(default_factory=list)
     pauses: bool = False
     action: str | None = None
     digits: int = 0
     hash_ends_entry: bool = False
     next: str | None = None
+    fallback: str | None = None
+    fallback_extra: dict[str, Any] = field(default_factory=dict)
     extra: dict[str, Any] = field(default_factory=dict)
     returned: dict[str, str] = field(default_factory=dict)
 
     def say(self, text: str, language: str | None, voice: object, is_interruptible: bool) -> None:
-        self.speech += text
-        self.interruptible += text if is_interruptible else ""
+        self.play(text, is_interruptible)
         self.languages.add(language)
         self.voices.add(None if voice is None else str(voice))
+
+    def play(self, text_or_url: str, is_interruptible: bool) -> None:
+        self.speech += text_or_url
+        self.interruptible += text_or_url if is_interruptible else ""
+        self.played.append(text_or_url)
+
+    def pause(self, seconds: object) -> None:
+        self.pauses = True
+        self.played.append(f"{seconds}s")
+
+    def read_xml(self, root: Any, say: str, play: str, pause: str) -> None:
+        """Reads what the caller hears of a document like TwiML, whose verbs have these names."""
+        for name in (say, play):
+            assert_speaks_first([verb.tag for verb in root], name, "Gather", "GetDigits", "Redirect", "Hangup")
+        for verb in root.iter(say, play, pause):
+            is_nested = verb.getparent() is not root
+            if verb.tag == say:
+                self.say(verb.text, verb.get("language", verb.get("locale")), verb.get("voice"), is_nested)
+            elif verb.tag == play:
+                self.play(verb.text, is_nested)
+            else:
+                self.pause(verb.get("length", verb.get("duration")))
 
 
 def sdk_file(package: str, path: str) -> dict[str, Any]:
@@ -138,13 +163,11 @@ class Twilio(Platform):
     def read(self, body: bytes) -> Document:
         root, document = etree.fromstring(body), Document()
         assert_same(root, self.rebuild(root, VoiceResponse()).xml())
-        assert_speaks_first([verb.tag for verb in root], "Say", "Gather", "Redirect", "Hangup")
-        for say in root.iter("Say"):
-            document.say(say.text, say.get("language"), say.get("voice"), say.getparent() is not root)
+        document.read_xml(root, "Say", "Play", "Pause")
         for gather in root.iter("Gather"):
             document.action, document.digits = gather.get("action"), int(gather.get("numDigits"))
             document.hash_ends_entry = gather.get("finishOnKey", "#") == "#"
-        document.pauses, document.next = root.find("Pause") is not None, root.findtext("Redirect")
+        document.next = root.findtext("Redirect")
         return document
 
 
@@ -199,13 +222,11 @@ class Plivo(Platform):
     def read(self, body: bytes) -> Document:
         root, document = etree.fromstring(body), Document()
         assert_same(root, etree.fromstring(self.rebuild(root).to_string(pretty=False)))
-        assert_speaks_first([verb.tag for verb in root], "Speak", "GetDigits", "Redirect", "Hangup")
-        for say in root.iter("Speak"):
-            document.say(say.text, say.get("language"), say.get("voice"), say.getparent() is not root)
+        document.read_xml(root, "Speak", "Play", "Wait")
         for gather in root.iter("GetDigits"):
             document.action, document.digits = gather.get("action"), int(gather.get("numDigits"))
             document.hash_ends_entry = gather.get("finishOnKey", "#") == "#"
-        document.pauses, document.next = root.find("Wait") is not None, root.findtext("Redirect")
+        document.next = root.findtext("Redirect")
         return document
 
 
@@ -239,7 +260,9 @@ class Vonage(Platform):
             match action:
                 case {"action": "talk", "text": text} if text.startswith("<"):
                     assert re.fullmatch(r"<speak><break time='\d+s'/></speak>", text), "text would be run as SSML"
-                    document.pauses = True
+                    document.pause(re.sub(r"\D", "", text))
+                case {"action": "stream", "streamUrl": [url]}:
+                    document.play(url, action.get("bargeIn", False))
                 case {"action": "talk", "text": text}:
                     document.say(text, action["language"], action.get("style"), action.get("bargeIn", False))
                     assert not action.get("bargeIn") or actions[-1]["action"] == "input"
@@ -282,11 +305,15 @@ class Jambonz(Platform):
         for verb in verbs:
             self.assert_known(verb, f"verbs/{verb['verb']}")
             if say := verb if verb["verb"] == "say" else verb.get("say"):
-                self.assert_known(say["synthesizer"], "components/synthesizer")
+                synthesizer = say.get("synthesizer", {})
+                self.assert_known(synthesizer, "components/synthesizer")
                 assert not say["text"].startswith(("<", "silence_stream")), "text would be run as SSML or audio"
-                synthesizer = say["synthesizer"]
-                document.say(say["text"], synthesizer["language"], synthesizer.get("voice"), say is not verb)
-            document.pauses |= verb["verb"] == "pause"
+                document.say(say["text"], synthesizer.get("language"), synthesizer.get("voice"), say is not verb)
+            if play := verb if verb["verb"] == "play" else verb.get("play"):
+                self.assert_known(play, "verbs/play")
+                document.play(play["url"], play is not verb)
+            if verb["verb"] == "pause":
+                document.pause(verb["length"])
             if verb["verb"] == "gather":
                 # jambonz starts the timer between keys only from `minDigits` on.
                 assert (verb["minDigits"], verb["interDigitTimeout"]) == (1, verb["timeout"])
@@ -322,18 +349,18 @@ class Bandwidth(Platform):
         root, document = etree.fromstring(body), Document()
         # `to_bxml` would turn escaped text into SSML.
         assert_same(root, self.rebuild(root)._generate_xml().getroot())
-        assert_speaks_first([verb.tag for verb in root], "SpeakSentence", "Gather", "Redirect", "Hangup")
-        for say in root.iter("SpeakSentence"):
-            document.say(say.text, say.get("locale"), say.get("voice"), say.getparent() is not root)
+        document.read_xml(root, "SpeakSentence", "PlayAudio", "Pause")
         for verb in root.iter("Gather", "Redirect"):
             document.extra = {name: verb.get(name) for name in ("username", "password") if name in verb.attrib}
+            document.fallback = verb.get(verb.tag.lower() + "FallbackUrl")
+            if document.fallback:
+                document.fallback_extra = {name: verb.attrib["fallback" + name.title()] for name in document.extra}
             if verb.tag == "Gather":
                 document.action, document.digits = verb.get("gatherUrl"), int(verb.get("maxDigits"))
                 document.hash_ends_entry = "#" in verb.get("terminatingDigits", "")
             else:
                 document.next = verb.get("redirectUrl")
         assert self.credentials["password"].encode() not in body
-        document.pauses = root.find("Pause") is not None
         return document
 
 
@@ -354,13 +381,23 @@ class VoiceXML(Platform):
 
     def read(self, body: bytes) -> Document:
         root, document = self.validate(body), Document()
+        if root.find(".//{*}block/{*}return[@event]") is None:
+            (handler,) = root.findall(".//{*}catch[@event='error']")
+            assert handler.find("{*}return") is not None, "an error would end the call"
+            handler.getparent().remove(handler)
         for block in root.iter("{*}block"):
             assert_speaks_first([etree.QName(verb).localname for verb in block], "prompt", "submit", "return")
         for prompt in root.iter("{*}prompt"):
             language, voice = prompt.get("{http://www.w3.org/XML/1998/namespace}lang"), prompt.find("{*}voice")
             is_interruptible = prompt.getparent().get("name") == "digits" and prompt.get("bargein") != "false"
             name = None if voice is None else voice.get("name")
-            document.say("".join(prompt.itertext()), language, name, is_interruptible)
+            for pause in prompt.iter("{*}break"):
+                document.pause(pause.get("time").removesuffix("s"))
+            if (audio := prompt.find("{*}audio")) is not None:
+                assert "".join(audio.itertext()), "a recording has no words to fall back on"
+                document.play(audio.get("src"), is_interruptible)
+            else:
+                document.say("".join(prompt.itertext()), language, name, is_interruptible)
         for submit in root.iter("{*}submit"):
             if etree.QName(submit.getparent()).localname == "catch":
                 document.extra = {"hangup": submit.get("next")}
@@ -370,7 +407,7 @@ class VoiceXML(Platform):
                 document.next = submit.get("next")
         properties = {each.get("name"): each.get("value") for each in root.iter("{*}property")}
         if document.action:
-            length = root.find(".//{*}field").get("type") or root.find(".//{*}item").get("repeat")
+            length = root.find(".//{*}field").get("type") or root.find(".//{*}item[@repeat]").get("repeat")
             document.digits = int(length.removeprefix("digits?length="))
             document.hash_ends_entry = properties.get("termchar", "#") == "#"
         else:
