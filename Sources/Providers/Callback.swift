@@ -114,9 +114,9 @@ package struct NormalizedCallback: Sendable {
         return callback
     }
 
-    /// Both origins as the log records them.
+    /// Both origins as the log records them; the first is empty for relative URLs.
     var origins: String? {
-        publicOrigin.map { own in fallbackOrigin.map { "\(own.text) \($0.text)" } ?? own.text }
+        fallbackOrigin.map { "\(publicOrigin?.text ?? "") \($0.text)" } ?? publicOrigin?.text
     }
 }
 

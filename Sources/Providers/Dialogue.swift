@@ -268,15 +268,12 @@ package struct Dialogue {
                 )
             )
         }
-        let base =
-            links.origin.map { "\($0)/v1/callbacks" }
-            ?? (links.attempt == nil ? "../callbacks" : "..")
         let path = links.attempt.map { "\(provider.name)/\($0.text)" } ?? provider.name
         let pairs = query.map {
             "\($0)=\($0 == StepQuery.call ? PercentEncoding.encode($1.utf8) : $1)"
         }
         let overrides = traits.takesConnectionOverrides ? flow.call?.connectionOverrides ?? "" : ""
-        return "\(base)/\(path)?\(pairs.joined(separator: "&"))"
+        return "\(links.base)/\(path)?\(pairs.joined(separator: "&"))"
             + (overrides.isEmpty ? "" : "#\(overrides)")
     }
 }
@@ -284,20 +281,29 @@ package struct Dialogue {
 /// Where a document's URLs lead: without an attempt to the fixed URL, and without an origin to the same node.
 private struct Links {
     let attempt: AttemptID?
-    let origin: String?
+    private let origin: String?
     private let fallbackOrigin: String?
 
     /// `origins` is in the form of `Callback.publicOrigin`.
     init(attempt: AttemptID? = nil, origins: String? = nil) {
-        let parts = origins?.split(separator: " ").map(String.init) ?? []
-        (self.attempt, origin, fallbackOrigin) = (attempt, parts.first, parts.dropFirst().first)
+        let parts = (origins ?? "").split(separator: " ", omittingEmptySubsequences: false).map {
+            $0.isEmpty ? nil : String($0)
+        }
+        (self.attempt, origin, fallbackOrigin) = (
+            attempt, parts[0], parts.count > 1 ? parts[1] : nil
+        )
+    }
+
+    /// What comes before the platform's name.
+    var base: String {
+        origin.map { "\($0)/v1/callbacks" } ?? (attempt == nil ? "../callbacks" : "..")
     }
 
     func fallbackURLs(of verbs: [CallScript.Verb]) -> [String: String] {
-        guard let origin, let fallbackOrigin else { return [:] }
+        guard let fallbackOrigin else { return [:] }
         var urls: [String: String] = [:]
         for url in verbs.compactMap(\.ownURL) {
-            urls[url] = "\(fallbackOrigin)\(url.dropFirst(origin.count))&fallback=1"
+            urls[url] = "\(fallbackOrigin)/v1/callbacks\(url.dropFirst(base.count))&fallback=1"
         }
         return urls
     }

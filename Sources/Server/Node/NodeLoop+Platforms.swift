@@ -141,7 +141,7 @@ extension NodeLoop {
             if provider.traits.takesFallbackURLs, level >= .three, received.wantsDocument {
                 received.fallbackOrigin = failover.standby(
                     after: configuration.node,
-                    besides: received.publicOrigin
+                    besides: received.publicOrigin ?? configuration.publicOrigins.first
                 )
             }
             if received.wantsDocument, received.isAuthentic { failover.noteCall(at: now) }
