@@ -96,7 +96,9 @@ extension ClusterTests {
             // Standard input is empty.
             let call = try cluster.play(provider, ["--attempt", attempt])
             #expect(!call.passed && call.transcript.count { $0.kind == "silence" } == 4, "\(call)")
-            let prompts = Set(call.heard).subtracting(["Please wait a moment."])
+            let prompts = Set(call.heard).subtracting([
+                "Please wait a moment.", "Thank you. Goodbye.",
+            ])
             #expect(prompts == ["This is a verification call. Press 1 to hear your code."])
 
             let person = try cluster.play(provider, ["--flow", "otp", "--keys", "1,1"])

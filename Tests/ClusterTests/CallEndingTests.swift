@@ -26,7 +26,7 @@ extension ClusterTests {
         func closingPrompts() throws {
             try withFlows { cluster in
                 for provider in providerNames {
-                    let body = #"{"flow":"plain","expires_in":1,"challenge":{"generate":true}}"#
+                    let body = #"{"flow":"plain","expires_in":10,"challenge":{"generate":true}}"#
                     #expect(try cluster.open("va_\(provider)", at: 1, body: body).status == 201)
                 }
                 for provider in providerNames {

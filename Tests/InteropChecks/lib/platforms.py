@@ -229,8 +229,8 @@ def check_stray_keys(cluster: Cluster, platform: Platform) -> None:
 def check_other_call(cluster: Cluster, platform: Platform) -> None:
     named = str(uuid.uuid4())
     attempt = open_transfer(cluster, platform, call=named, targets={"verified": TARGET})
-    assert_ends(Call(attempt).start(), "turned_away", "call")
-    assert_ends(Call(attempt).arrive_with("1"), "turned_away", "call")
+    assert_ends(Call(attempt).start(), "turned_away", "Anruf")
+    assert_ends(Call(attempt).arrive_with("1"), "turned_away", "Anruf")
     attempt.assert_state("open")
     call = Call(attempt, named)
     call.start()
@@ -280,7 +280,6 @@ def check_endings(cluster: Cluster, platform: Platform) -> None:
         call.start()
         return call
 
-    late = Attempt(cluster, platform, "recorded", challenge={"digits": CODE}, expires_in=1)
     call = start("recorded")
     assert call.document.played == [RECORDING], call.document
     assert_ends(call.press(CODE), "verified", RECORDING)
@@ -300,8 +299,10 @@ def check_endings(cluster: Cluster, platform: Platform) -> None:
         call.stay_silent()
     assert_ends(call.document, "open", "Goodbye")
 
-    wait_until("the attempt expires", lambda: late.api("GET", "", role="read")["state"] == "expired")
-    assert_ends(Call(late).start(), "expired", "Too late.")
+
+def check_expired(attempt: Attempt) -> None:
+    wait_until("the attempt expires", lambda: attempt.api("GET", "", role="read")["state"] == "expired")
+    assert_ends(Call(attempt).start(), "expired", "Too late.")
 
 
 def check_step_fallback(cluster: Cluster, platform: Platform) -> None:
@@ -356,6 +357,7 @@ def main() -> None:
         cluster.configure({"flows: {": "flows: {" + flows})
         cluster.start(1, 2, 3)
         wait_until("feature level 3 is active", lambda: has_level_three(cluster))
+        expiring = [Attempt(cluster, each, "recorded", challenge={"digits": CODE}, expires_in=10) for each in platforms]
         for platform in platforms:
             for check in (
                 check_code,
@@ -374,6 +376,8 @@ def main() -> None:
             ):
                 print(platform.name, check.__name__, flush=True)
                 check(cluster, platform)
+        for attempt in expiring:
+            check_expired(attempt)
         check_holds(cluster, platforms)
         print("All platforms have passed.")
 

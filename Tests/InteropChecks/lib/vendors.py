@@ -61,6 +61,7 @@ class Document:
     digits: int = 0
     hash_ends_entry: bool = False
     next: str | None = None
+    # That of the first verb that has one.
     fallback: str | None = None
     fallback_extra: dict[str, Any] = field(default_factory=dict)
     extra: dict[str, Any] = field(default_factory=dict)
@@ -352,8 +353,9 @@ class Bandwidth(Platform):
         document.read_xml(root, "SpeakSentence", "PlayAudio", "Pause")
         for verb in root.iter("Gather", "Redirect"):
             document.extra = {name: verb.get(name) for name in ("username", "password") if name in verb.attrib}
-            document.fallback = verb.get(verb.tag.lower() + "FallbackUrl")
-            if document.fallback:
+            fallback = verb.get(verb.tag.lower() + "FallbackUrl")
+            if fallback and not document.fallback:
+                document.fallback = fallback
                 document.fallback_extra = {name: verb.attrib["fallback" + name.title()] for name in document.extra}
             if verb.tag == "Gather":
                 document.action, document.digits = verb.get("gatherUrl"), int(verb.get("maxDigits"))

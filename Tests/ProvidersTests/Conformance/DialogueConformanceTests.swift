@@ -159,14 +159,17 @@ import Verification
     @Test("a code is read out only after a key press", arguments: Platform.allCases)
     func speak(platform: Platform) throws {
         let stage = try Stage(platform, kind: .speak)
-        let digits = stage.code.map(String.init).joined(separator: ", ")
+        let digits = stage.code.map(String.init).joined(separator: ", 1s ")
         let first = try stage.send(.answer)
         var document = try stage.stayQuiet(at: first)
         #expect(first.gatherLength == 1 && first.spoken + document.spoken == ["First.", "First."])
         // More presses than tries; the code itself proves nothing in the call that reads it out.
         for keys in ["1", "1", "7", stage.code] {
             document = try stage.press(keys, at: document)
-            #expect(document.spoken == ["Your code is \(digits). Press 1 to hear it again."])
+            #expect(
+                document.played.joined(separator: " ")
+                    == "Your code is \(digits). Press 1 to hear it again."
+            )
         }
         try stage.hangUp(at: document)
         stage.pass(seconds: 120)

@@ -84,6 +84,22 @@ struct ToleranceConformanceTests {
         )
     }
 
+    @Test("a Bandwidth document has relative URLs and an absolute fallback")
+    func namedFallback() throws {
+        let stage = try Stage(.bandwidth)
+        var received = try stage.receive(stage.request(.answer))
+        received.fallbackOrigin = PublicOrigin(Stage.otherOrigin)
+        let hold = try stage.hold(received, at: stage.url)
+        let moved = try #require(hold.next).replacing(Example.originText, with: Stage.otherOrigin)
+        #expect(
+            hold.fallbackURL == moved + "&fallback=1" && !hold.text.contains(Example.originText)
+        )
+        #expect(
+            try stage.send(.proceed, to: hold.fallbackURL, login: hold.fallbackLogin).gatherURL
+                != nil
+        )
+    }
+
     @Test("Bandwidth's code verifies at the fallback URL of its step")
     func stepFallback() throws {
         let stage = try Stage(.bandwidth)
