@@ -64,12 +64,15 @@ struct KeyConformanceTests {
         arguments: Platform.allCases
     )
     func lateReport(platform: Platform) throws {
-        let stage = try Stage(platform, kind: .speak) { $0.speakHasFraudKey = true }
+        let stage = try Stage(platform, kind: .speak) {
+            $0.speakHasFraudKey = true
+            $0[.lateFraud] = Speech("Too late.")
+        }
         let code = try stage.press("1", at: stage.send(.answer))
         try stage.report(digits: stage.code)
         #expect(stage.view?.outcome?.verifiedCall == "CA1")
         let last = try stage.press("9", at: code)
-        #expect(last.endsCall && last.spoken == [stage.flow.speech(.lateFraud).text])
+        #expect(last.endsCall && last.spoken == ["Too late."])
         #expect(!last.text.contains("'verified'") && stage.view?.fraudReportedAt != nil)
     }
 
