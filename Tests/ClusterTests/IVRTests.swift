@@ -91,6 +91,58 @@ extension ClusterTests {
             }
         }
 
+        @Test(
+            "a speak flow reads its code out after one key, and the agent's key and event decide nothing"
+        )
+        func speakAndAgent() throws {
+            try withCluster(starts: false) { cluster in
+                let agent = Phone.verifiedTarget + "/agent"
+                try cluster.start(
+                    flows: "helped: { kind: 'speak', agent_url: '\(agent)', agent_key: '*' }"
+                )
+                let same = try cluster.post(
+                    "va_1",
+                    form: "flow=helped&targets.verified=\(agent)",
+                    at: 1
+                )
+                #expect(same.problem?.field == "targets.verified")
+                #expect(try cluster.post("va_1", form: "flow=helped&call=c1", at: 1).status == 201)
+                func report(_ form: String, at node: Int = 1) throws -> String {
+                    try cluster.post("va_1/callbacks", form: "call=c1&\(form)", at: node).text
+                }
+                for event in ["answered", "poll"] {
+                    #expect(
+                        try report("event=\(event)").hasSuffix(
+                            #""digits":1,"tries_left":3,"step":1}}"#
+                        )
+                    )
+                }
+                let spoken = try report("event=digits&sequence=1&digits=1")
+                let code = try #require(
+                    spoken.firstMatch(of: /"tries_left":3,"step":2,"code":"(\d{6})"/)
+                ).1
+                #expect(try report("event=digits&sequence=1&digits=1", at: 2) == spoken)
+
+                for form in ["event=digits&sequence=2&digits=*", "event=agent"] {
+                    #expect(
+                        try report(form, at: 3).hasSuffix(
+                            #""url":"\#(agent)"},"agent":true,"call_verified":false}"#
+                        )
+                    )
+                }
+                let timeline = try cluster.get("/v1/attempts/va_1/timeline", at: 2).text
+                #expect(
+                    timeline.ranges(of: #""transferred":true"#).count == 2
+                        && !timeline.contains("\"\(code)\"")
+                )
+                #expect(
+                    try report("event=digits&channel=web&sequence=3&digits=\(code)").hasSuffix(
+                        #""call_verified":true}"#
+                    )
+                )
+            }
+        }
+
         @Test("requests with a hold limit are answered while an older one without is still held")
         func holdLimit() throws {
             try withCluster(timers: LocalCluster.quickTimers + ", request_hold_ms: 10000") {

@@ -118,7 +118,7 @@ struct ConfigurationCallTests {
         lines[8] = "peer: '127.0.0.1:9101',"
         #expect(try ConfigurationFixture.read(lines).warnings(with: SecretsFixture.read()).isEmpty)
         lines[18] =
-            "language: 'de-DE', voice: 'Polly.Vicki', prompt: 'Code?', hold_prompt: 'Moment.', proof: true,"
+            "language: 'nl-NL', voice: 'Polly.Lotte', prompt: 'Code?', hold_prompt: 'Moment.', proof: true,"
         let configuration = try ConfigurationFixture.read(lines)
         let fields = configuration.warnings(with: try SecretsFixture.read()).map {
             $0.split(separator: ": ")[1]
@@ -127,11 +127,12 @@ struct ConfigurationCallTests {
             fields
                 == [
                     "retry_prompt", "incomplete_prompt", "other_call_prompt", "error_prompt",
+                    "verified_prompt", "rejected_prompt", "expired_prompt", "goodbye_prompt",
                     "proof",
                 ].map { "flows.login.\($0)" }
         )
         let flow = try #require(configuration.flow(named: "login")).definition
-        #expect(flow.speech(.retry) == Speech("Code?", language: "de-DE", voice: "Polly.Vicki"))
+        #expect(flow.speech(.retry) == Speech("Code?", language: "nl-NL", voice: "Polly.Lotte"))
         #expect(flow.speech(.otherCall) == Speech("This call could not be verified. Goodbye."))
     }
 

@@ -92,14 +92,11 @@ struct ConfigurationPlatformTests {
         #expect(german.digits == 8 && german.call?.timeoutSeconds == 20)
         #expect(german.call?.voices == [])
         #expect(german.speech(.hold) == Speech("Moment.", language: "de-DE", voice: "Polly.Hans"))
-        #expect(german.speech(.retry) == german.speech(.first))
-        #expect(german.speech(.error).language == "en-US" && german.speech(.error).voice.isEmpty)
+        #expect(german.speech(.retry).text.hasPrefix("Dieser Code ist nicht richtig."))
         #expect(
-            warnings
-                == ["retry", "incomplete", "other_call", "error"].map {
-                    "flows.app.languages.de-DE.\($0)_prompt"
-                }
+            german.speech(.error).language == "de-DE" && german.speech(.error).voice == "Polly.Hans"
         )
+        #expect(warnings == [])
     }
 
     @Test("a translation with other variables is reported")
@@ -152,13 +149,28 @@ struct ConfigurationPlatformTests {
     @Test(
         "a missing translation is reported only for prompts that the kind plays",
         arguments: [
-            ("confirm", ["retry", "hold", "other_call", "error"]),
-            ("speak", ["hold", "other_call", "error", "code"]),
-            ("approve", ["hold", "other_call", "error", "approved", "fraud", "late_fraud"]),
+            (
+                "confirm",
+                ["retry", "hold", "other_call", "error", "verified", "rejected", "expired"]
+            ),
+            (
+                "speak",
+                [
+                    "hold", "other_call", "error", "code", "verified", "rejected", "expired",
+                    "goodbye",
+                ]
+            ),
+            (
+                "approve",
+                [
+                    "hold", "other_call", "error", "approved", "fraud", "late_fraud", "rejected",
+                    "expired", "goodbye",
+                ]
+            ),
         ]
     )
     func missingTranslations(kind: String, prompts: [String]) throws {
-        let warnings = try flow("kind: '\(kind)', language: 'fr-FR', prompt: 'Bonjour.'").warnings
+        let warnings = try flow("kind: '\(kind)', language: 'nl-NL', prompt: 'Hallo.'").warnings
         #expect(warnings == prompts.map { "flows.app.\($0)_prompt" })
     }
 
@@ -187,7 +199,7 @@ struct ConfigurationPlatformTests {
             ("kind: 'speak', languages: { de: { prompt: '{code}' } }", "languages.de.prompt"),
             ("kind: 'code', voice: { nexmo: 'a' }", "voice.nexmo"),
             ("kind: 'code', voice: { plivo: 'a<' }", "voice.plivo"),
-            ("kind: 'code', languages: { de: {} }", "languages.de.prompt"),
+            ("kind: 'code', languages: { nl: {} }", "languages.nl.prompt"),
             ("kind: 'code', languages: { de_DE: { prompt: 'a' } }", "languages.de_DE"),
             ("kind: 'code', languages: { 'EN-us': { prompt: 'a' } }", "languages.EN-us"),
             ("kind: 'code', languages: { de: { prompt: 'a', digits: 4 } }", "languages.de.digits"),

@@ -1,0 +1,132 @@
+import Configuration
+import Testing
+import Verification
+
+@Suite("prompts and agents in the configuration")
+struct ConfigurationPromptTests {
+    private func read(_ flows: String) throws -> NodeConfiguration {
+        var lines = ConfigurationFixture.lines
+        (lines[8], lines[21]) = ("peer: '127.0.0.1:9101',", flows)
+        return try ConfigurationFixture.read(lines)
+    }
+
+    private func flow(_ settings: String) throws -> FlowSettings {
+        try #require(read("app: { \(settings) },").flow(named: "app"))
+    }
+
+    @Test(
+        "a flow in a built-in language has no English prompt",
+        arguments: ["es-MX", "fr", "de-DE", "pt-BR", "it-IT", "ja-JP", "HI-in"],
+        ["code", "confirm", "speak", "approve"]
+    )
+    func builtIn(language: String, kind: String) throws {
+        let settings = "kind: '\(kind)'" + (kind == "speak" ? ", fraud_key: '9'" : "")
+        let english = try flow(settings).definition
+        let own = try flow("\(settings), language: '\(language)'").definition
+        #expect(try flow("\(settings), languages: { '\(language)': {} }").translations == [own])
+        for prompt in Prompt.allCases {
+            let (speech, original) = (own.speech(prompt), english.speech(prompt).text)
+            #expect(speech.language == language && !speech.text.isEmpty && speech.text != original)
+            #expect(PromptTemplate.names(in: speech.text) == PromptTemplate.names(in: original))
+        }
+    }
+
+    @Test("another language asks again with its prompt, and is warned of the English ones")
+    func otherLanguage() throws {
+        let configuration = try read("app: { kind: 'code', language: 'nl-NL', prompt: 'Code?' },")
+        let dutch = try #require(configuration.flow(named: "app")).definition
+        #expect(
+            dutch.speech(.retry) == dutch.speech(.first)
+                && dutch.speech(.verified).language == "en-US"
+        )
+        let warnings = configuration.warnings(with: try SecretsFixture.read())
+        #expect(warnings.contains { $0.contains("flows.app.verified_prompt: has no translation") })
+    }
+
+    @Test("flows have the fingerprints that release 0.2.0 gives them")
+    func fingerprints() throws {
+        let found = try read(
+            """
+            g: { kind: 'code', language: 'de-DE', languages: { 'fr-FR': { prompt: 'Code ?' }, 'nl-NL': { prompt: 'Code?' } } },
+            s: { kind: 'speak', language: 'es', prompt: 'Hola', voice: 'alice' },
+            a: { kind: 'approve', language: 'ja', languages: { 'en-GB': { prompt: 'Press' } } },
+            c: { kind: 'confirm' },
+            """
+        ).fingerprints
+        #expect(
+            ["g", "s", "a", "c", "default"].map { found["flows.\($0)"] } == [
+                "e54073d2413a825d", "50969f8bb93d78bb", "10a56b776ea1dabe", "74bb8a5cc284119a",
+                "c55f1edca5344e54",
+            ]
+        )
+    }
+
+    @Test(
+        "each new setting changes the flow's fingerprint",
+        arguments: [
+            "verified_prompt: 'Yes.'", "agent_url: 'https://bank.example/ivr/help'",
+            "speech_label: 'main'",
+            "prompt: { audio: 'https://a.example/1.mp3', text: 'Please enter your code.' }",
+        ]
+    )
+    func newSettings(setting: String) throws {
+        let flows = try ["", setting].map {
+            try read("app: { kind: 'code', \($0) },").fingerprints["flows.app"]
+        }
+        #expect(flows[0] != flows[1])
+    }
+
+    @Test("a recording keeps its text, and an approval repeats it")
+    func recording() throws {
+        let settings =
+            "kind: 'approve', prompt: { audio: 'https://a.example/1.mp3', text: 'Press {approve_key}.' }"
+        let flow = try flow(settings).definition
+        #expect(flow.speech(.retry).audio == "https://a.example/1.mp3")
+        #expect(flow.words(.first, variables: []) == "Press 1.")
+        #expect(flow.reduced(to: .two).speech(.first).audio.isEmpty)
+    }
+
+    @Test(
+        "bad input names its field",
+        arguments: [
+            (
+                "kind: 'code', prompt: { audio: 'https://a.example/1', text: 'Pay {amount}.' }",
+                "prompt.text: must not contain {amount}"
+            ),
+            (
+                "kind: 'speak', code_prompt: { audio: 'https://a.example/1', text: '{code}' }",
+                "code_prompt.text: must not contain {code}"
+            ),
+            (
+                "kind: 'code', prompt: { audio: 'https://a.example/{{From}}', text: 'Code?' }",
+                "prompt.audio: is not a plain"
+            ),
+            ("kind: 'code', prompt: { audio: 'https://a.example/1' }", "prompt.text: is missing"),
+            (
+                "kind: 'code', agent_url: 'https://other.example/'",
+                "agent_url: is not under any of the allowed targets"
+            ),
+            ("kind: 'code', agent_key: '*'", "agent_key: needs agent_url"),
+            (
+                "kind: 'code', agent_url: 'https://bank.example/ivr/a', agent_key: '#'",
+                "agent_key: must be one digit or *"
+            ),
+            (
+                "kind: 'approve', agent_url: 'https://bank.example/ivr/a', agent_key: '9'",
+                "agent_key: is a key that has another meaning"
+            ),
+            (
+                "kind: 'code', agent_url: 'https://bank.example/ivr/a', targets: { verified: 'https://bank.example/ivr/a' }",
+                "targets.verified: must differ"
+            ),
+            (
+                "kind: 'code', prompt: 'Code?', languages: { de: {} }",
+                "languages.de.prompt: is required"
+            ),
+        ]
+    )
+    func badInput(settings: String, finding: String) {
+        let findings = ConfigurationFixture.findings([22: "app: { \(settings) },"])
+        #expect(findings.contains("flows.app.\(finding)"), "\(findings)")
+    }
+}
