@@ -92,6 +92,8 @@ final class Host {
 
     /// Its directory was replaced or its disk damaged, ever.
     var hasLost = false
+    /// It was removed while `hasLost` held, so nobody repairs its disk.
+    var leftWithDamage = false
     var wasKilledInGap = false
     /// Its directory was emptied or is an older copy, and it does not count again yet.
     var isOut = false

@@ -14,7 +14,7 @@ extension World {
             do throws(JournalError) {
                 if host.hasKeptState { try checkEvidence(host, disk) }
                 // Damage may lie where nobody has looked yet.
-                if host.hasLost { continue }
+                if host.hasLost || host.leftWithDamage { continue }
                 let checkpoint = host.process?.replica.checkpoint?.index ?? .zero
                 if let damage = try LogInspection(&disk, after: checkpoint).damage.first {
                     checker.fail(
