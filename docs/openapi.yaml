@@ -1703,7 +1703,7 @@ components:
             digits: { type: integer, description: With gather. }
             tries_left: { type: integer, description: With gather. }
             step: { type: integer, description: With gather; the gather's number. }
-            code: { type: string, description: With gather in a speak flow; the code to read out. Never in a timeline. }
+            code: { type: string, description: With gather in a speak flow; the code to read out. Needs the scope speak or decide. }
             seconds: { type: integer, description: With wait. }
         reason: { type: string, enum: [fraud], description: A fraud report decided the attempt. }
         fraud_reported: { const: true, description: This call has reported fraud in time or late. }

@@ -4,7 +4,7 @@ package import Verification
 
 /// What a token allows.
 package enum Scope: String, Hashable, Sendable, CaseIterable {
-    case open, report, decide, read, operate
+    case open, report, decide, speak, read, operate
 
     /// Those of `tokens.ingest`.
     package static let ingest: Set<Scope> = [.open, .report, .decide]
@@ -30,6 +30,9 @@ package struct APIClient: Sendable {
 
     /// How long before its expiry a client is warned of, in milliseconds: 14 days.
     private static let expiryWarning: UInt64 = 14 * 86_400_000
+
+    /// Whether it is told the code of a `speak` flow, with which `report` can verify the attempt.
+    package var mayReadOutCodes: Bool { scopes.contains(.speak) || scopes.contains(.decide) }
 
     /// Findings that do not keep a node from starting, as `FIELD: PROBLEM`.
     package func warnings(flows configured: [String], at now: WallTime) -> [String] {

@@ -30,8 +30,13 @@ extension FlowSettings {
 extension FlowDefinition {
     /// What is wrong with the verified target, if calls that go to the agent would reach it too.
     package func agentProblem(with targets: [Target]) -> String? {
-        guard let agentURL, let verified = targets.first(where: { $0.state == .verified }),
-            verified.url.prefix(while: { $0 != "#" }) == agentURL.prefix(while: { $0 != "#" })
+        guard let agent = agentURL.flatMap(TargetURL.init),
+            let verified = targets.first(where: { $0.state == .verified }).flatMap({
+                TargetURL($0.url)
+            }),
+            (agent.origin, agent.path, agent.query ?? "") == (
+                verified.origin, verified.path, verified.query ?? ""
+            )
         else { return nil }
         return "must differ from agent_url, which callers reach without being verified"
     }

@@ -96,6 +96,7 @@ extension ClusterTests {
         )
         func speakAndAgent() throws {
             try withCluster(starts: false) { cluster in
+                try cluster.add(clients: ["web": "scopes: ['report']"])
                 let agent = Phone.verifiedTarget + "/agent"
                 try cluster.start(
                     flows: "helped: { kind: 'speak', agent_url: '\(agent)', agent_key: '*' }"
@@ -122,6 +123,21 @@ extension ClusterTests {
                     spoken.firstMatch(of: /"tries_left":3,"step":2,"code":"(\d{6})"/)
                 ).1
                 #expect(try report("event=digits&sequence=1&digits=1", at: 2) == spoken)
+
+                // Without the scope speak, neither a repeat nor a new key gets the code.
+                for (step, tries) in [(1, 3), (9, 2)] {
+                    let key = #"{"event":"digits","call":"c1","sequence":\#(step),"digits":"1"}"#
+                    let answer = try cluster.send(
+                        as: "web",
+                        "POST",
+                        "/v1/attempts/va_1/callbacks",
+                        key
+                    ).text
+                    #expect(
+                        answer.contains(#""digits":6,"tries_left":\#(tries)"#)
+                            && !answer.contains("code")
+                    )
+                }
 
                 for form in ["event=digits&sequence=2&digits=*", "event=agent"] {
                     #expect(

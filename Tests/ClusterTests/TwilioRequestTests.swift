@@ -198,10 +198,7 @@ extension ClusterTests {
                         """
                 )
                 let checked = try cluster.command("check-config", cluster.configuration(of: 1))
-                #expect(
-                    checked.status == 0
-                        && checked.errors.contains("flows.ja.retry_prompt: has no translation")
-                )
+                #expect(checked.status == 0 && !checked.errors.contains("has no translation"))
 
                 let target = Phone.verifiedTarget + "#rc=2&rp=ct,rt"
                 let body =
@@ -217,7 +214,7 @@ extension ClusterTests {
                 )
                 #expect(gather.redirect == "../twilio/va_1?poll=1#rc=2&rp=ct,rt")
                 caller.origin = "https://ivr.example"
-                #expect(try caller.press("000000").text.contains("\(say)コード</Say>"))
+                #expect(try caller.press("000000").text.contains("\(say)コードが正しくありません"))
                 #expect(try caller.press(LocalCluster.digits).redirect == target)
                 #expect(
                     try Phone(cluster, "va_1", call: "CA2").post().text.contains(

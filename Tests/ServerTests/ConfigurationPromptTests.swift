@@ -76,6 +76,17 @@ struct ConfigurationPromptTests {
         #expect(flows[0] != flows[1])
     }
 
+    @Test("a prompt can name the agent's key")
+    func agentKey() throws {
+        let settings =
+            "kind: 'approve', prompt: 'Help: {agent_key}', agent_url: 'https://bank.example/ivr/a', agent_key: '0'"
+        let flow = try flow(settings).definition
+        #expect(
+            flow.words(.first, variables: []) == "Help: 0"
+                && PromptTemplate.variables(of: flow).isEmpty
+        )
+    }
+
     @Test("a recording keeps its text, and an approval repeats it")
     func recording() throws {
         let settings =
@@ -116,7 +127,7 @@ struct ConfigurationPromptTests {
                 "agent_key: is a key that has another meaning"
             ),
             (
-                "kind: 'code', agent_url: 'https://bank.example/ivr/a', targets: { verified: 'https://bank.example/ivr/a' }",
+                "kind: 'code', agent_url: 'https://bank.example/ivr/a', targets: { verified: 'https://BANK.example:443/ivr/a?#rc=2' }",
                 "targets.verified: must differ"
             ),
             (

@@ -62,6 +62,33 @@ struct AgentTests {
         #expect(script.send(retry)?.answer == answer)
     }
 
+    @Test("an agent's outcome that names no call lets no other caller through")
+    func otherCaller() {
+        var script = Script.withAgent(.code)
+        _ = script.report(.agent)
+        _ = script.report(.ended) { $0.status = .completed }
+        script.call("CA2")
+        script.send(script.callback(.outcome, attempt: Script.id(1), call: nil, outcome: .verified))
+        #expect(script.first?.state == .verified && script.first?.outcome?.verifiedCall == nil)
+    }
+
+    @Test("a key that arrives after its call's end transfers nobody")
+    func lateKey() {
+        var script = Script.withAgent(.code)
+        _ = script.report(.ended) { $0.status = .completed }
+        #expect(script.key(star)?.next == NextStep.none)
+    }
+
+    @Test("a poll repeats the fallback that its call was given")
+    func fallback() {
+        var script = Script.withAgent(.code)
+        _ = script.report(.answered) { $0.publicOrigin = " https://b.example" }
+        #expect(
+            script.machine.pollAnswer(for: Script.id(1), call: "CA1")?.publicOrigin
+                == " https://b.example"
+        )
+    }
+
     @Test("a key that could be the whole code is a guess")
     func oneDigitCode() {
         var script = Script.withAgent(.code, key: "0") { $0.codeShape = DigitsShape(rawValue: 1) }
@@ -124,6 +151,8 @@ struct AgentTests {
         #expect(press("CA1", length: 1)?.spokenCode != nil && script.first?.triesLeft == 9)
         #expect(press("CA1", length: 6)?.spokenCode == nil && script.first?.triesLeft == 8)
         // A platform plays this call.
-        #expect(press("CA2", length: 1)?.spokenCode == nil && script.first?.triesLeft == 7)
+        for _ in 1...2 {
+            #expect(press("CA2", length: 1)?.spokenCode == nil && script.first?.triesLeft == 8)
+        }
     }
 }

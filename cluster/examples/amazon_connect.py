@@ -108,7 +108,8 @@ def follow(answer: dict[str, Any], memo: Memo) -> dict[str, str]:
     if answer.get("agent"):
         return memo.output("agent")
     if step["action"] not in ("gather", "wait"):
-        return memo.output("refused")
+        # After the last reading of a code, the attempt can still be verified.
+        return memo.output("refused" if "call_verified" in answer else "silent")
     if memo.silences == 3:
         return memo.output("silent")
     if step["action"] == "wait":

@@ -161,7 +161,7 @@ package struct BandwidthProvider: Provider {
                         "gatherUrl": gather.action, "gatherMethod": "POST",
                         "username": Self.stepUser,
                         "password": script.password, "maxDigits": "\(gather.digits)",
-                        "terminatingDigits": gather.endsAtHash ? "#" : nil,
+                        "terminatingDigits": gather.takesSymbols ? nil : "#",
                         "firstDigitTimeout": timeout, "interDigitTimeout": timeout,
                         "gatherFallbackUrl": fallback,
                         "fallbackUsername": fallback.map { _ in Self.stepUser },

@@ -94,7 +94,8 @@ package struct JambonzProvider: Provider {
             if let url = speech.recording { return json.member("url", url) }
             json.member(
                 "text",
-                Self.startsLikeURL(speech.text) ? ". " + speech.text : speech.plainText
+                script.level >= .three && Self.startsLikeURL(speech.text)
+                    ? ". " + speech.text : speech.plainText
             )
             // Only a `say` without a synthesizer inherits the label of the application's credential.
             let inherits =
@@ -130,7 +131,7 @@ package struct JambonzProvider: Provider {
                 // Without both, `timeout` limits the whole entry and a short one is taken for silence.
                 json.member("minDigits", UInt8(1))
                 json.member("interDigitTimeout", gather.timeout ?? 10)
-                if gather.endsAtHash { json.member("finishOnKey", "#") }
+                if !gather.takesSymbols { json.member("finishOnKey", "#") }
                 json.member("dtmfBargein", true)
                 json.member("actionHook", gather.action)
                 if let prompt = gather.prompt { json.member(verbName(prompt)) { say(prompt, &$0) } }

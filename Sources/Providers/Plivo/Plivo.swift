@@ -123,7 +123,7 @@ package struct PlivoProvider: Provider {
                     [
                         "action": gather.action, "method": "POST", "numDigits": "\(gather.digits)",
                         "timeout": timeout, "digitTimeout": timeout,
-                        "finishOnKey": gather.endsAtHash ? nil : "none",
+                        "finishOnKey": gather.takesSymbols ? "none" : nil,
                         // Plivo would write the digits to its logs.
                         "log": "false",
                     ]

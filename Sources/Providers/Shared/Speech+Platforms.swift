@@ -16,11 +16,6 @@ extension Speech {
     }
 }
 
-extension CallScript.Gather {
-    /// Whether `#` may end the entry, which leaves it out of the digits.
-    var endsAtHash: Bool { !takesSymbols && agentKey != "#" }
-}
-
 extension JSONText {
     mutating func object(_ members: (inout JSONText) -> Void) {
         beginObject()

@@ -7,8 +7,8 @@ enum StepQuery {
     static let token = "t"
     /// For a held request to the fallback URL: the start of the hash of the URL that failed.
     static let failed = "failed"
-    /// The caller has been silent too often, and the flow has an agent.
-    static let agent = "agent"
+    /// The caller has been silent too often, and the flow has an agent; call centres use `agent` themselves.
+    static let agent = "verdict_agent"
     private static let names = [
         "step", "silent", "poll", "digest", "shape", "held", failed, call, agent,
     ]

@@ -44,7 +44,7 @@ enum TwiML {
                         "input": "dtmf", "numDigits": "\(gather.digits)",
                         "timeout": gather.timeout.map { "\($0)" },
                         // By default `#` ends the entry and is left out of it.
-                        "finishOnKey": gather.endsAtHash ? nil : "",
+                        "finishOnKey": gather.takesSymbols ? "" : nil,
                         "action": link(gather.action), "method": "POST",
                     ]
                 ) { if let prompt = gather.prompt { say(prompt, &$0) } }

@@ -12,8 +12,6 @@ struct VoiceXMLDocument {
 
     private let script: CallScript
     private var prompts: [Prompt] = []
-    /// Played if the gather gets no entry.
-    private var laterPrompts: [Prompt] = []
     /// A pause that no words follow.
     private var pause: UInt8?
     private var gather: CallScript.Gather?
@@ -25,8 +23,7 @@ struct VoiceXMLDocument {
         for verb in script.verbs {
             switch verb {
             case .say(let speech):
-                let prompt = Prompt(speech: speech, pause: pause)
-                if gather == nil { prompts.append(prompt) } else { laterPrompts.append(prompt) }
+                prompts.append(Prompt(speech: speech, pause: pause))
                 pause = nil
             case .pause(let seconds): pause = seconds
             case .gather(let asked): gather = asked
@@ -39,7 +36,6 @@ struct VoiceXMLDocument {
         if gather != nil || next == nil && script.level >= .three {
             for index in prompts.indices { prompts[index].allowsBargeIn = false }
         }
-        for index in laterPrompts.indices { laterPrompts[index].allowsBargeIn = false }
         if let speech = gather?.prompt { prompts.append(Prompt(speech: speech, pause: pause)) }
     }
 
@@ -103,7 +99,7 @@ struct VoiceXMLDocument {
             xml.empty("property", ["name": "timeout", "value": timeout])
             xml.empty("property", ["name": "interdigittimeout", "value": timeout])
             if let gather, hasGrammar {
-                if !gather.endsAtHash { xml.empty("property", ["name": "termchar", "value": ""]) }
+                if gather.takesSymbols { xml.empty("property", ["name": "termchar", "value": ""]) }
                 grammar(gather, &xml)
             }
             play(prompts, &xml)
@@ -161,7 +157,6 @@ struct VoiceXMLDocument {
 
     /// Goes to the next step, or else returns to the calling page.
     private func proceed(_ xml: inout XMLText) {
-        play(laterPrompts, &xml)
         if let next { submit(next, &xml) } else { returnResult(&xml) }
     }
 

@@ -33,7 +33,7 @@ enum NCCO {
                     json.member("dtmf") {
                         $0.member("maxDigits", gather.digits)
                         $0.member("timeOut", min(gather.timeout ?? 10, 10))
-                        $0.member("submitOnHash", gather.endsAtHash)
+                        $0.member("submitOnHash", !gather.takesSymbols)
                     }
                     post(to: gather.action, &json)
                 }

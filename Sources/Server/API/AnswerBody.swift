@@ -1,3 +1,4 @@
+import Configuration
 package import HTTP
 import Providers
 package import Verification
@@ -81,10 +82,16 @@ extension Answer {
     /// Adapts the answer for an IVR that plays a `speak` flow itself: its call is asked for one key, not for the code.
     ///
     /// - Returns: the code, if the call is to read it out.
-    mutating func prepare(forCall call: String?, of flow: FlowDefinition?, keys: AttemptKeys)
+    mutating func prepare(
+        for client: APIClient?,
+        call: String?,
+        of flow: FlowDefinition?,
+        keys: AttemptKeys
+    )
         -> String?
     {
-        guard call != nil, let flow, flow.kind == .speak, flow.level >= .three, prompt != .retry,
+        guard client?.mayReadOutCodes == true, call != nil, let flow, flow.kind == .speak,
+            flow.level >= .three, prompt != .retry,
             case .gather(_, let triesLeft, let step) = next
         else { return nil }
         next = .gather(digits: 1, triesLeft: triesLeft, step: step)

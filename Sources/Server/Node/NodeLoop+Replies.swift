@@ -83,7 +83,12 @@ extension NodeLoop {
         do {
             let proof = try signer.sign(&disclosed.answer)
             let flow = replica.machine.flow(disclosed.answer.flow)
-            let code = disclosed.answer.prepare(forCall: callback.call, of: flow, keys: bodies.keys)
+            let code = disclosed.answer.prepare(
+                for: exchange.client,
+                call: callback.call,
+                of: flow,
+                keys: bodies.keys
+            )
             return AnswerBody.response(disclosed, proof: proof, code: code)
         } catch {
             return error.response
@@ -102,7 +107,7 @@ extension NodeLoop {
         }
         guard let (provider, received) = exchange.platform else {
             let call = exchange.handler?.callback?.call
-            let code = answer.prepare(forCall: call, of: flow, keys: bodies.keys)
+            let code = answer.prepare(for: exchange.client, call: call, of: flow, keys: bodies.keys)
             return json(AnswerBody.bytes(answer, proof: proof, code: code))
         }
         return Dialogue(

@@ -64,6 +64,7 @@ extension NodeLoop {
                         throw .upgradeNotFinished(.three, field: "event")
                     }
                     callback.origin.client = exchange.client?.name
+                    if exchange.client?.mayReadOutCodes != true { callback.shape = nil }
                     return .callback(callback, .init(requiredOpener: opener))
                 }
             case .platformCallback: try servePlatform(route.name, route.attempt, request, exchange)

@@ -26,6 +26,12 @@ extension AttemptRecord {
         callbacks.contains { $0.reply == .agent && $0.call == call }
     }
 
+    /// Whether an outcome that names no call may come from an agent who spoke to another caller.
+    func mayBeAboutAnother(_ callback: Callback, than call: String?) -> Bool {
+        callback.event == .outcome && callback.call == nil
+            && callbacks.contains { $0.reply == .agent && $0.call != call }
+    }
+
     /// An agent may report the outcome after the call, so its end starts no grace time.
     var awaitsAgent: Bool {
         flow.definition.agentURL != nil && callbacks.contains { $0.reply == .agent }

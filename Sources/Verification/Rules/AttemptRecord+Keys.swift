@@ -31,10 +31,15 @@ extension AttemptRecord {
         flow.definition.kind == .speak && callback.event == .digits && isFromKeypad(callback)
     }
 
-    /// On the JSON API, only a single key from a call that got its prompt there; longer digits are the typed code.
+    /// On the JSON API, only a single key in a call; longer digits, and those of another channel, are the typed code.
     private func isFromKeypad(_ callback: Callback) -> Bool {
-        callback.isFromPlatform
-            || callback.shape?.length == 1 && callback.channel == "voice" && answersPrompt(callback)
+        if callback.isFromPlatform { return true }
+        guard callback.shape?.length == 1, callback.call != nil else { return false }
+        return callback.channel == "voice" && codeShape?.length != 1
+            || callbacks.contains {
+                $0.gavePrompt && $0.call == callback.call && $0.channel == callback.channel
+                    && $0.provider == callback.provider
+            }
     }
 
     /// Whether digits are a key that needs a prompt, as opposed to a code.
@@ -70,8 +75,11 @@ extension AttemptRecord {
 
     /// Whether the response to a new callback has the flow's first prompt.
     func givesPrompt(_ callback: Callback, _ check: DigitsCheck?, _ reply: Reply) -> Bool {
-        level >= .three && callback.call != nil && !callback.isNotification
-            && (callback.event == .answered || check == .ignored)
+        // A service that passes typed digits on must not be led to the code by them.
+        let asksAgain =
+            check == .ignored && (callback.isFromPlatform || flow.definition.kind != .speak)
+        return level >= .three && callback.call != nil && !callback.isNotification
+            && (callback.event == .answered || asksAgain)
             && reply == (flow.definition.kind == .confirm ? .wait : .gather)
     }
 

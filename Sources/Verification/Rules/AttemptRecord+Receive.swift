@@ -68,6 +68,7 @@ extension AttemptRecord {
             )
             if level > .one, state == .verified {
                 verifiedCall = callToVerify(by: callback, knowsAllCalls: hasRoomForCall)
+                if mayBeAboutAnother(callback, than: verifiedCall) { verifiedCall = nil }
                 if callback.call != nil, callback.call != verifiedCall { reply = .turnedAway }
             }
             if state != .open, !isEntitled(callback.call) { reply = .turnedAway }
@@ -303,7 +304,8 @@ extension AttemptRecord {
         let hasHungUp = callback.status != nil
         if check == .ignored { return hasHungUp ? .nothing : step(after: callback) }
         if check == .agentKey {
-            return hasHungUp ? .nothing : transfer(callback) ?? step(after: callback)
+            guard !hasHungUp, calls[call].progress.isLive else { return .nothing }
+            return transfer(callback) ?? step(after: callback)
         }
         if check == .keyPress {
             guard !hasHungUp else { return .nothing }

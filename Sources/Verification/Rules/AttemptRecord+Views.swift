@@ -50,6 +50,10 @@ extension AttemptRecord {
             triesUsed: triesUsed,
             lines: callbacks.count
         )
+        // A poll is not recorded, so it repeats the fallback that the call was last given.
+        answer.publicOrigin =
+            callbacks.last { $0.call == call && $0.publicOrigin?.contains(" ") == true }?
+            .publicOrigin
         answer.offersAgent = offersAgent(to: call)
         return answer
     }

@@ -4,6 +4,7 @@ package enum PromptTemplate {
     package static let code = "code"
     fileprivate static let approveKey = "approve_key"
     fileprivate static let fraudKey = "fraud_key"
+    fileprivate static let agentKey = "agent_key"
 
     package static func isName(_ bytes: some Collection<UInt8>) -> Bool {
         (1...32).contains(bytes.count)
@@ -86,6 +87,7 @@ extension FlowDefinition {
         switch name {
         case PromptTemplate.approveKey where kind == .approve: call?.approveKey
         case PromptTemplate.fraudKey: fraudKey
+        case PromptTemplate.agentKey: agentKey
         default: nil
         }
     }

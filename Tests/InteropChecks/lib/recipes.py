@@ -228,7 +228,7 @@ def endings(cluster: Cluster, recipe: Recipe) -> None:
 def main() -> None:
     with local_cluster() as cluster:
         clients = {
-            "ivr": {"tokens": [TOKEN], "scopes": ["report"]},
+            "ivr": {"tokens": [TOKEN], "scopes": ["report", "speak"]},
             "pbx": {"tokens": [OPENER_TOKEN], "scopes": ["open", "report"]},
         }
         secrets = substitute(cluster.secrets, {"digest_key:": f"clients: {json.dumps(clients)}, digest_key:"})

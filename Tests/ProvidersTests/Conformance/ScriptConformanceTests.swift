@@ -69,7 +69,7 @@ import Verification
         #expect(bare.played.isEmpty && bare.next == Self.step)
     }
 
-    @Test("the agent key can be entered alone", arguments: Platform.allCases, ["*", "0", "#"])
+    @Test("the agent key can be entered alone", arguments: Platform.allCases, ["*", "0"])
     func agentKey(platform: Platform, key: String) throws {
         let document = try render([gather(Speech("Code?"), agentKey: key)], on: platform)
         #expect(document.gatherLength == 6)
@@ -80,7 +80,7 @@ import Verification
             [#"finishOnKey="""#, #"finishOnKey="none""#, #""submitOnHash":false"#, "termchar"]
             .contains { document.text.contains($0) }
             || [.jambonz, .bandwidth].contains(platform) && !document.text.contains("\"#\"")
-        #expect(keepsHash == (key == "#"))
+        #expect(!keepsHash)
     }
 
     @Test(
