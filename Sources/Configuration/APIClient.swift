@@ -4,10 +4,10 @@ package import Verification
 
 /// What a token allows.
 package enum Scope: String, Hashable, Sendable, CaseIterable {
-    case open, report, decide, speak, read, operate
+    case open, report, decide, speak, dial, read, operate
 
     /// Those of `tokens.ingest`.
-    package static let ingest: Set<Scope> = [.open, .report, .decide]
+    package static let ingest: Set<Scope> = [.open, .report, .decide, .dial]
 
     /// The scope that may report an event.
     package init(reporting event: EventKind) {

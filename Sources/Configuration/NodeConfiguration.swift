@@ -118,6 +118,8 @@ package struct NodeConfiguration: Sendable {
     package var allowedTargets: TargetAllowList
     /// Sorted by name.
     package var webhooks: [WebhookSettings]
+    /// `nil` if this node places no calls.
+    package var dialing: DialSettings?
     package var timers: Timers
     package var limits: Limits
     package var state: State

@@ -14,6 +14,8 @@ package struct Secrets: Sendable, CustomStringConvertible, CustomReflectable {
     package var providers: [String: any Provider] = [:]
     /// By endpoint name.
     package var webhooks: [String: WebhookCredentials] = [:]
+    /// By the names in `dialing.carriers`.
+    package var carriers: [String: any Carrier] = [:]
     /// For comparing nodes, by setting; they reveal nothing of the secrets.
     package var fingerprints: [String: String] = [:]
 

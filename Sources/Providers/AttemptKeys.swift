@@ -21,6 +21,9 @@ package struct AttemptKeys: Sendable {
 
     /// The digits of a generated code; the log has only the salt.
     package func digits(of code: GeneratedCode, _ attempt: AttemptID) -> String {
+        if let sealed = code.sealed {
+            return open(sealed, as: "code", of: attempt, code.salt) ?? ""
+        }
         var text = Array("code of \(attempt.text) ".utf8)
         code.salt.encode(into: &text)
         // 128 bits for at most 16 digits leave no measurable bias.
@@ -31,6 +34,46 @@ package struct AttemptKeys: Sendable {
             number /= 10
         }
         return digits
+    }
+
+    package func sealed(code: String, of attempt: AttemptID, _ salt: Salt) -> [UInt8] {
+        AESGCM.seal(Array(code.utf8), oneTimeKey: oneTimeKey(for: "code", of: attempt, salt))
+    }
+
+    package func destination(_ number: String, of attempt: AttemptID, _ salt: Salt) -> Destination {
+        Destination(
+            digest: Array(key.authenticate(Array("phone number \(number)".utf8)).prefix(16)),
+            sealed: AESGCM.seal(
+                Array(number.utf8),
+                oneTimeKey: oneTimeKey(for: "number", of: attempt, salt)
+            )
+        )
+    }
+
+    /// Returns `nil` if it was encrypted under another `digest_key`.
+    package func number(_ destination: Destination, of attempt: AttemptID, _ salt: Salt) -> String?
+    {
+        open(destination.sealed, as: "number", of: attempt, salt)
+    }
+
+    private func open(_ sealed: [UInt8], as use: String, of attempt: AttemptID, _ salt: Salt)
+        -> String?
+    {
+        AESGCM.open(sealed, oneTimeKey: oneTimeKey(for: use, of: attempt, salt)).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+    }
+
+    /// Each open draws a new salt, so no key encrypts twice.
+    private func oneTimeKey(for use: String, of attempt: AttemptID, _ salt: Salt) -> [UInt8] {
+        var text = Array("key for the \(use) of \(attempt.text) ".utf8)
+        salt.encode(into: &text)
+        return key.authenticate(text)
+    }
+
+    /// The value of a URL's parameter that names a dial; only Verdict and the carrier know it.
+    package func dialMark(_ dial: UInt8, of attempt: AttemptID) -> String {
+        "\(dial)-\(token("dial \(dial) of \(attempt.text)"))"
     }
 
     /// The `url_token` of the attempt's open.

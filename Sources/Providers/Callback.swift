@@ -48,6 +48,8 @@ package struct NormalizedCallback: Sendable {
     package var publicOrigin: PublicOrigin?
     /// Another node's origin, if the response can name a fallback.
     package var fallbackOrigin: PublicOrigin?
+    /// The dial whose URL was called.
+    package var dial: UInt8?
     /// False at the fixed URL while the attempt that its only credential is bound to is unknown.
     package var isAuthentic = true
 
@@ -109,6 +111,7 @@ package struct NormalizedCallback: Sendable {
         callback.shape = shape
         callback.answeredBy = answeredBy
         callback.isFallback = isFallback
+        callback.dial = dial
         callback.isNotification = !wantsDocument
         callback.publicOrigin = origins
         return callback

@@ -151,6 +151,10 @@ package struct Dialogue {
             hasUsedFallback: received.isLastResort || received.hold?.hasUsedFallback == true
         )
         query.append(("held", history.text))
+        // The request may not have been recorded, and only this says that Verdict placed the call.
+        if let dial = received.dial, let attempt = callback?.attempt {
+            query.append((StepQuery.dial, keys.dialMark(dial, of: attempt)))
+        }
         let links = Links(
             attempt: callback?.attempt,
             origins: destination?.text ?? received.origins

@@ -13,6 +13,8 @@ package struct RequestHandler {
         case checkLevel(Client = Client())
         /// Includes polls.
         case callback(Callback, Client)
+        /// Asks for another call.
+        case dial(key: String, DialTerms, Origin)
         case attempt(isLocal: Bool)
         case timeline(isLocal: Bool)
     }
@@ -75,8 +77,9 @@ package struct RequestHandler {
     private let flows: Set<String>?
     private var client = Client()
     private var isOpenerChecked = false
-    /// Kept apart from the callback, which drops it below level 3: the level can rise while the request waits.
+    /// Kept apart from the callback, which drops both below level 3: the level can rise while the request waits.
     private var isNotification = false
+    private var dial: UInt8?
     private var state = State.idle
 
     package init(
@@ -133,13 +136,36 @@ package struct RequestHandler {
             return read(.level, &replica, now)
         case .callback(let callback, let client):
             self.client = client
-            isNotification = callback.isNotification
+            (isNotification, dial) = (callback.isNotification, callback.dial)
             self.callback = callback
             guard callback.event == .poll else { return take(callback, shouldMove, &replica, now) }
             if replica.machine.hasFinalAnswer(for: attempt, call: callback.call) {
                 return finish(.poll, &replica, now)
             }
             return shouldMove ? .reply(.unavailable(.undecided)) : read(.poll, &replica, now)
+        case .dial(let key, let terms, let origin):
+            if let known = replica.machine.dial(of: attempt, key: key) {
+                return .reply(.dialled(attempt, known, isNew: false))
+            }
+            guard let flow = replica.machine.flow(of: attempt) else {
+                return hasCheckedLevel
+                    ? .reply(.notFound(.unknownAttempt)) : read(.level, &replica, now)
+            }
+            guard flow.level >= .three else { return .reply(.refused(.dialConflict(.notDialled))) }
+            guard replica.clusterRoom(at: now) == .enough else {
+                return .reply(.unavailable(.diskFull))
+            }
+            return submit(
+                .dial(
+                    DialCommand(
+                        .again(key: key, flow: flow.name, terms),
+                        of: attempt,
+                        origin: origin
+                    )
+                ),
+                &replica,
+                now
+            )
         case .attempt(let isLocal):
             return isLocal || isTerminal(&replica)
                 ? finish(.attempt, &replica, now) : read(.attempt, &replica, now)
@@ -297,6 +323,7 @@ package struct RequestHandler {
         callback.level = replica.machine.level
         if callback.level == .one { callback.origin.client = nil }
         callback.isNotification = callback.level >= .three && isNotification
+        callback.dial = callback.level >= .three ? dial : nil
         if flows != nil { callback.requiredFlow = replica.machine.flow(of: attempt)?.name }
         let callback = callback
         self.callback = callback
@@ -381,6 +408,8 @@ package struct RequestHandler {
         case .timedOut: return undecided(.undecided, as: callback?.origin.request, &replica, now)
         case .applied(.opened(let isNew, let view)): return .reply(.opened(view, isNew: isNew))
         case .applied(.decided(let decision)): return .reply(.decided(decision))
+        case .applied(.dialled(let isNew, let dial)):
+            return .reply(.dialled(attempt, dial, isNew: isNew))
         case .applied(.refused(let refusal)):
             // The attempt can record no more, but its calls still need their next step.
             let isFull = [.tooManyCalls, .tooManyCallbacks, .tooManyBytes].contains(refusal.kind)

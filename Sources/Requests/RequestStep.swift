@@ -23,6 +23,8 @@ package enum RequestWait: Hashable, Sendable {
 
 package enum RequestReply {
     case opened(AttemptView, isNew: Bool)
+    /// The number of the dial that a client has asked for.
+    case dialled(AttemptID, UInt8, isNew: Bool)
     /// The log has the callback.
     case decided(Decision)
     /// The callback is durable in the intake; it has a decision if its attempt is terminal already.

@@ -13,6 +13,9 @@ package enum RefusalKind: Int, Hashable, Sendable, CaseIterable {
     case subjectLocked
     case attemptLimit
     case callInUse
+    case numberLimit
+    case hourlyDialLimit
+    case dialConflict
 
     /// The name used in metrics.
     package var name: String {
@@ -30,6 +33,9 @@ package enum RefusalKind: Int, Hashable, Sendable, CaseIterable {
         case .subjectLocked: "subject_locked"
         case .attemptLimit: "attempt_limit"
         case .callInUse: "call_in_use"
+        case .numberLimit: "dial_limit_number"
+        case .hourlyDialLimit: "dial_limit_hour"
+        case .dialConflict: "dial_conflict"
         }
     }
 }
@@ -50,6 +56,9 @@ extension Refusal {
         case .subjectLocked: .subjectLocked
         case .attemptLimit: .attemptLimit
         case .callInUse: .callInUse
+        case .dialLimit(.perNumber, _): .numberLimit
+        case .dialLimit(.perHour, _): .hourlyDialLimit
+        case .dialConflict: .dialConflict
         }
     }
 }

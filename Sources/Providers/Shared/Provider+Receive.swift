@@ -20,6 +20,7 @@ extension Provider {
         callback.isAuthentic = isAuthentic
         if context.attempt == nil { callback.failedAttempt = reader.failedAttempt }
         callback.signer = report.signer
+        callback.dial = reader.dial
         callback.level = context.level
         if context.level > .one { callback.answeredBy = report.answeredBy }
         if traits.needsAbsoluteURLs, callback.wantsDocument {
@@ -84,6 +85,20 @@ private struct CallbackReader {
                 )
             }
         return constantTimeEqual(token, Array(expected.utf8))
+    }
+
+    /// The dial that the request's URL names with a valid mark, or else the URL that has failed.
+    var dial: UInt8? {
+        guard let attempt = context.attempt else { return nil }
+        for query in [request.query.map { Array($0.utf8) }, failedURL?.query] {
+            guard let query, query.count > StepQuery.dial.utf8.count + 32,
+                let mark = (try? Form(query))?.first(StepQuery.dial),
+                let dial = UInt8(String(asciiOnly: mark.prefix { $0 != UInt8(ascii: "-") })),
+                constantTimeEqual(Array(mark), Array(context.keys.dialMark(dial, of: attempt).utf8))
+            else { continue }
+            return dial
+        }
+        return nil
     }
 
     /// The path and the query of the URL that has failed.

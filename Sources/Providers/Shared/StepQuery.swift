@@ -9,6 +9,8 @@ enum StepQuery {
     static let failed = "failed"
     /// The caller has been silent too often, and the flow has an agent; call centres use `agent` themselves.
     static let agent = "verdict_agent"
+    /// In the URLs that Verdict gives a carrier; it has a token of its own, and is no step.
+    static let dial = "verdict_dial"
     private static let names = [
         "step", "silent", "poll", "digest", "shape", "held", failed, call, agent,
     ]

@@ -7,19 +7,19 @@ package enum AttemptBody {
     /// The answer to `GET`: the attempt as it is.
     ///
     /// Once its retention time is over only what is kept for ever is shown, and `details` is false.
-    package static func bytes(_ view: AttemptView) -> [UInt8] {
+    package static func bytes(_ view: AttemptView, keys: AttemptKeys) -> [UInt8] {
         var json = JSONText()
-        write(view, to: &json)
+        write(view, keys: keys, to: &json)
         return json.bytes
     }
 
     /// One page of a search; `next` is the cursor of the following page.
-    static func page(_ views: [AttemptView], next: String?) -> [UInt8] {
+    static func page(_ views: [AttemptView], next: String?, keys: AttemptKeys) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
         json.key("attempts")
         json.beginArray()
-        for view in views { write(view, to: &json) }
+        for view in views { write(view, keys: keys, to: &json) }
         json.endArray()
         json.key("next")
         if let next { json.string(next) } else { json.null() }
@@ -27,7 +27,7 @@ package enum AttemptBody {
         return json.bytes
     }
 
-    private static func write(_ view: AttemptView, to json: inout JSONText) {
+    private static func write(_ view: AttemptView, keys: AttemptKeys, to json: inout JSONText) {
         guard !view.isCompact else { return writeCompact(view, to: &json) }
         json.beginObject()
         json.member("attempt", view.attempt.text)
@@ -45,6 +45,7 @@ package enum AttemptBody {
             for variable in view.variables { json.member(variable.name, variable.value) }
             json.endObject()
         }
+        DialBody.write(view, keys: keys, to: &json)
         writeResults(of: view, to: &json)
         json.key("counts")
         json.beginObject()
@@ -85,6 +86,7 @@ package enum AttemptBody {
         json.member("index", outcome.index.number)
         json.member("decided_at", milliseconds: outcome.decidedAt.milliseconds)
         if outcome.isFraud { json.member("reason", DigitsCheck.fraud.name) }
+        if outcome.isNotPlaced { json.member("reason", DialBody.notPlaced) }
         if let channel = outcome.channel { json.member("channel", channel) }
         if let call = outcome.call { json.member("call", call) }
         if let region = outcome.region { json.member("region", region) }
@@ -114,6 +116,7 @@ package enum AttemptBody {
             json.member("digits", keys.digits(of: code, view.attempt))
             json.endObject()
         }
+        DialBody.write(view, keys: keys, to: &json)
         if view.level > .one { json.member("url_token", keys.urlToken(of: view.attempt)) }
         json.endObject()
         return json.bytes

@@ -29,6 +29,8 @@ package struct BodyReader {
     package struct Opening: Sendable {
         package var open: OpenAttempt
         package var flow: FlowDefinition
+        /// The number to call; the node still has to allow it and add it to `open`.
+        package var dial: String?
     }
 
     /// Reads the body that opens an attempt; an empty one leaves everything to the flow.
@@ -83,6 +85,10 @@ package struct BodyReader {
         if definition.level < .three, configured.needsLevelThree {
             throw .upgradeNotFinished(.three, field: "flow")
         }
+        let givesSpokenCode = definition.kind == .speak && body.challenge?.digits != nil
+        if definition.level < .three, body.dial != nil || givesSpokenCode {
+            throw .upgradeNotFinished(.three, field: givesSpokenCode ? "challenge.digits" : "dial")
+        }
         if configured.protections.requiresSubject, subject.isBlank {
             throw .invalid(field: "subject", "is required by the flow")
         }
@@ -104,6 +110,7 @@ package struct BodyReader {
         }
         var stated: OpenAttempt.Stated = []
         if body.proof == true { stated.insert(.proof) }
+        if givesSpokenCode { stated.insert(.spokenCode) }
         if generates { stated.insert(.generate) }
         if body.expiresIn != nil { stated.insert(.expiresIn) }
         if body.challenge?.maxTries != nil { stated.insert(.maxTries) }
@@ -132,11 +139,14 @@ package struct BodyReader {
             open.variables = body.variables
             open.fraudKey = definition.fraudKey.map { keys.digest(Array($0.utf8), of: attempt) }
             open.agentKey = definition.agentKey.map { keys.digest(Array($0.utf8), of: attempt) }
+            if givesSpokenCode, let code {
+                open.sealedCode = keys.sealed(code: code, of: attempt, salt)
+            }
             open.flowLimits = configured.protections.limits
         } else {
             open.origin.client = nil
         }
-        return Opening(open: open, flow: definition)
+        return Opening(open: open, flow: definition, dial: body.dial)
     }
 
     /// The digits that verify the attempt: the sender's, generated ones, or the key that approves.
@@ -160,11 +170,14 @@ package struct BodyReader {
         guard BodyLimits.isDigits(digits) else {
             throw .invalid(field: "challenge.digits", "must be 1 to 32 characters of 0-9 * #")
         }
-        guard !generates, flow.kind == .code || flow.kind == .confirm else {
+        guard !generates, flow.kind != .approve else {
             throw .invalid(
                 field: "challenge.digits",
-                "is not allowed with challenge.generate, or in a flow of kind speak or approve"
+                "is not allowed with challenge.generate, or in a flow of kind approve"
             )
+        }
+        guard flow.kind != .speak || digits.utf8.allSatisfy(\.isDigit) else {
+            throw .invalid(field: "challenge.digits", "must have only 0-9 in a flow of kind speak")
         }
         return digits
     }
@@ -247,7 +260,7 @@ package struct BodyReader {
     }
 
     /// The key that the caller chose, with or without quotes; `nil` if there is no such header.
-    private static func idempotencyKey(_ headers: Headers) throws(Problem) -> CallbackKey? {
+    static func idempotencyKey(_ headers: Headers) throws(Problem) -> CallbackKey? {
         guard let value = headers.first("idempotency-key") else { return nil }
         guard headers.count("idempotency-key") == 1 else {
             throw .invalid(field: "Idempotency-Key", "must appear only once")

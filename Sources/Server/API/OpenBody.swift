@@ -14,6 +14,8 @@ struct OpenBody {
     var proof: Bool?
     var language: String?
     var variables: [Variable] = []
+    /// The number to call.
+    var dial: String?
 
     static let none = OpenBody()
     private init() {}
@@ -23,7 +25,7 @@ struct OpenBody {
             body,
             members: [
                 "flow", "subject", "expires_in", "challenge", "targets", "call", "proof",
-                "language", "variables",
+                "language", "variables", "dial",
             ]
         )
         flow = try object.string("flow")
@@ -38,6 +40,13 @@ struct OpenBody {
         targets = try object.object("targets", members: Targets.names)
             .map(Targets.init)
         call = try object.string("call")
+        if let dial = try object.object("dial", members: ["to"]) {
+            guard let number = try dial.string("to"), E164.isValid(number) else {
+                throw .invalid(field: "dial.to", "must be \(E164.form)")
+            }
+            guard call == nil else { throw .invalid(field: "call", "is not allowed with dial") }
+            self.dial = number
+        }
         proof = try object.flag("proof")
         language = try object.string("language")
         if let language, !LanguageTag.isValid(language) {

@@ -23,6 +23,13 @@ extension Problem.Kind {
     static let subjectLocked = Self("subject-locked", 429, "The subject is locked")
     static let attemptLimit = Self("attempt-limit", 429, "Too many attempts for this subject")
     static let callInUse = Self("call-in-use", 409, "The call belongs to another attempt")
+    static let destinationNotAllowed = Self(
+        "destination-not-allowed",
+        403,
+        "The number may not be called"
+    )
+    static let dialLimit = Self("dial-limit", 429, "Too many calls")
+    static let dialConflict = Self("dial-conflict", 409, "The attempt cannot be called again now")
     static let notWaiting = Self("not-waiting", 409, "The node does not wait to be let in")
     static let otherNode = Self("other-node", 409, "Another node has to be asked")
     static let stateNeeded = Self("state-needed", 409, "This node's state is needed")
@@ -75,7 +82,7 @@ extension Problem.Kind {
         diskFull, intakeFull, unknownBackup, noBackupNow, notHandedOver, stateNeeded, malformed,
         upgradeNotFinished, upgradeRefused, noSigningKey, subjectLocked, notDecided, noEvidence,
         unknownMember, memberRefused, memberUnreachable, changePending, notCaughtUp, attemptLimit,
-        callInUse,
+        callInUse, destinationNotAllowed, dialLimit, dialConflict,
     ]
 }
 
@@ -453,6 +460,8 @@ extension Problem {
             )
         case .subjectLocked(let lock): self.init(lock, at: time)
         case .attemptLimit(let window, let end): self.init(window, endingAt: end, at: time)
+        case .dialLimit(let limit, let end): self.init(limit, endingAt: end, at: time)
+        case .dialConflict(let conflict): self.init(conflict)
         case .callInUse:
             self.init(
                 .callInUse,

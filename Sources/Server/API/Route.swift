@@ -14,6 +14,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case beginBackup, showBackup, endBackup, backupFile, backupLog
     case livez, readyz, routez, metrics
     case console, consoleFile
+    case dial, carriers
 
     private var declaration: Row {
         switch self {
@@ -34,6 +35,8 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
             Row("platform_callback", [.get, .post], "/v1/callbacks/{provider}/{attempt}", [])
         case .timeline:
             Row("timeline", [.get], "/v1/attempts/{attempt}/timeline", [.read], holdLimit: true)
+        case .dial: Row("dial", [.post], "/v1/attempts/{attempt}/dials", [.dial], holdLimit: true)
+        case .carriers: Row("carriers", [.get], "/v1/carriers", [.read])
         case .inboundCallback:
             Row("inbound_callback", [.get, .post], "/v1/callbacks/{provider}", [])
         case .feed: Row("feed", [.get], "/v1/feed", [.read], holdLimit: true)

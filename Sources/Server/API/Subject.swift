@@ -95,7 +95,7 @@ extension Problem {
 
 extension LogTime {
     /// Rounded up, and at least 1.
-    fileprivate func seconds(after time: LogTime) -> UInt32 {
+    func seconds(after time: LogTime) -> UInt32 {
         max(1, UInt32(clamping: (milliseconds - min(milliseconds, time.milliseconds) + 999) / 1000))
     }
 }

@@ -41,6 +41,8 @@ package enum TimelineBody {
         if let key = entry.key { json.member("key", key.text) }
         if let call = entry.call { json.member("call", call) }
         json.member("event", name(entry.what))
+        if case .dial(let dial) = entry.what { DialBody.write(dial, to: &json) }
+        if entry.what == .notPlaced { json.member("reason", DialBody.notPlaced) }
         if let sequence = entry.sequence { json.member("sequence", sequence) }
         if let channel = entry.channel { json.member("channel", channel) }
         if let status = entry.status { json.member("status", status.name) }
@@ -80,7 +82,8 @@ package enum TimelineBody {
         case .opened: "opened"
         case .callback(let kind): kind.name
         case .deadline: "deadline"
-        case .decided: "decided"
+        case .decided, .notPlaced: "decided"
+        case .dial: "dial"
         }
     }
 }

@@ -81,6 +81,19 @@ struct CallFailover {
         return (others.first { $0.node.number > node.number } ?? others.first)?.publicOrigin
     }
 
+    /// Where a dial's callbacks go: to the node that received it if that is up, else to this one; and to a second node.
+    func origins(
+        forDialOf receiver: NodeID,
+        own: (node: NodeID, origin: PublicOrigin?),
+        isUp: (NodeID) -> Bool
+    ) -> (PublicOrigin, fallback: PublicOrigin?)? {
+        let others = peers.map(\.settings).filter { isUp($0.node) }
+        let all =
+            (others.filter { $0.node == receiver }.map(\.publicOrigin) + [own.origin]
+            + others.map(\.publicOrigin)).compactMap(\.self)
+        return all.first.map { first in (first, all.first { $0 != first }) }
+    }
+
     var destination: Destination {
         let ready = peers.filter { $0.health == .ready }
         if let origin = ready.compactMap(\.settings.publicOrigin).first { return .node(origin) }

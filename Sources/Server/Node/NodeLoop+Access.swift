@@ -45,6 +45,10 @@ extension NodeLoop {
         return nil
     }
 
+    func require(_ scopes: [Scope], _ exchange: Exchange) throws(Problem) {
+        if let client = exchange.client { try require(scopes, of: client, exchange) }
+    }
+
     private func require(_ scopes: [Scope], of client: APIClient, _ exchange: Exchange)
         throws(Problem)
     {

@@ -33,7 +33,7 @@ extension NodeLoop {
     func reloadChangedCertificates() {
         guard tls.watch.isDue(at: now) else { return }
         var errors: [ConfigurationError] = []
-        do { try tls.webhooks.load() } catch { errors.append(error) }
+        do { try tls.outbound.load() } catch { errors.append(error) }
         do { use(try tls.read(tls.settings)) } catch { errors.append(error) }
         tls.watch.hasFailed = !errors.isEmpty
         for error in errors {
@@ -51,12 +51,12 @@ extension NodeLoop {
     {
         let watch = FileWatch(configuration.pemFiles + newer.pemFiles)
         let hasNewWebhooks = configuration.settingsNeedingRestart(in: newer).contains("webhooks")
-        if hasNewWebhooks { _ = try WebhookTrust(newer.webhooks) }
+        if hasNewWebhooks { _ = try OutboundTrust(newer) }
         var kept: [ConfigurationError.Finding] = []
         do throws(ConfigurationError) {
             let credentials = try tls.read(newer.tls)
             do throws(ConfigurationError) {
-                try tls.webhooks.load()
+                try tls.outbound.load()
             } catch {
                 // A removed webhook runs until the restart, but its files may be gone.
                 guard hasNewWebhooks else { throw error }

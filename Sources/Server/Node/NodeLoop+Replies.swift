@@ -19,6 +19,10 @@ extension NodeLoop {
                 response.status = 201
             }
             answer(exchange, response)
+        case .dialled(let attempt, let dial, let isNew):
+            var response = json(DialBody.asked(dial, of: attempt))
+            if isNew { response.status = 201 }
+            answer(exchange, response)
         case .decided(let decision), .queued(let decision?):
             answer(exchange, response(decision, exchange))
         case .queued(nil):

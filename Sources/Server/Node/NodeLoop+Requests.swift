@@ -1,5 +1,6 @@
 import Configuration
 import HTTP
+import Providers
 import Raft
 import Replica
 import Requests
@@ -85,7 +86,7 @@ extension NodeLoop {
     {
         var origin = makeOrigin()
         origin.client = exchange.client?.name
-        if let repeated = repeatedOpen(attempt, request, origin) { return repeated }
+        if let repeated = try repeatedOpen(attempt, request, origin, exchange) { return repeated }
         do {
             var opening = try bodies.open(
                 attempt,
@@ -99,6 +100,14 @@ extension NodeLoop {
             if opening.open.level >= .three {
                 opening.open.isClientLimited = exchange.client?.flows != nil
             }
+            if let number = opening.dial {
+                try require([.dial], exchange)
+                guard let terms = try dialTerms(for: number, exchange) else { return .checkLevel() }
+                opening.open.dial = FirstDial(
+                    to: bodies.keys.destination(number, of: attempt, opening.open.salt),
+                    terms
+                )
+            }
             return .open(opening.open, opening.flow)
         } catch {
             guard exchange.handler?.hasCheckedLevel == false else { throw error }
@@ -106,18 +115,62 @@ extension NodeLoop {
             // Another node, with another configuration, may have opened the attempt just now.
             guard let field = error.field, replica.canCommit,
                 replica.machine.state(of: attempt) == nil,
-                field == "flow" || field == "proof" || field.hasPrefix("targets.")
+                ["flow", "proof", "dial", "dial.to"].contains(field) || field.hasPrefix("targets.")
             else { throw error }
             return .checkLevel()
         }
     }
 
+    /// Reads a request for another call.
+    func redial(_ request: Request, _ exchange: Exchange) throws(Problem)
+        -> RequestHandler.Operation
+    {
+        guard let key = try BodyReader.idempotencyKey(request.headers) else {
+            throw .invalid(
+                field: "Idempotency-Key",
+                "is required, so that a repeat does not ring again"
+            )
+        }
+        if !request.body.isEmpty { _ = try StrictObject(FormBody.parse(request), members: []) }
+        var origin = makeOrigin()
+        origin.client = exchange.client?.name
+        let number = exchange.route.flatMap { replica.machine.attempt($0.attempt) }.flatMap {
+            $0.number(keys: bodies.keys)
+        }
+        guard let terms = try dialTerms(for: number, exchange) else { return .checkLevel() }
+        return .dial(key: key.text, terms, origin)
+    }
+
+    /// - Returns: `nil` if this node has to catch up first.
+    private func dialTerms(for number: String?, _ exchange: Exchange) throws(Problem) -> DialTerms?
+    {
+        guard let settings = configuration.dialing else {
+            throw .destinationNotAllowed(
+                field: "dial",
+                "this node's configuration has no dialing section"
+            )
+        }
+        guard number.map(settings.allows) ?? true else {
+            throw .destinationNotAllowed(
+                field: "dial.to",
+                "the number is not under dialing.allowed_prefixes, or is under blocked_prefixes"
+            )
+        }
+        if let origin = replica.machine.feed.origin { return settings.terms(feedOrigin: origin) }
+        guard exchange.handler?.hasCheckedLevel == true else { return nil }
+        throw replica.machine.level < .three
+            ? .upgradeNotFinished(.three, field: nil) : problem(.undecided)
+    }
+
     /// The open, if it repeats a known one: its flow, targets or signing key may have left the configuration since.
     ///
     /// The handler answers it from the local state, so these unchecked values never reach the log.
-    private func repeatedOpen(_ attempt: AttemptID, _ request: Request, _ origin: Origin)
-        -> RequestHandler.Operation?
-    {
+    private func repeatedOpen(
+        _ attempt: AttemptID,
+        _ request: Request,
+        _ origin: Origin,
+        _ exchange: Exchange
+    ) throws(Problem) -> RequestHandler.Operation? {
         guard let flow = replica.machine.flow(of: attempt) else { return nil }
         let reader = BodyReader(
             flow: {
@@ -127,10 +180,16 @@ extension NodeLoop {
             allowsTarget: { _ in true },
             keys: bodies.keys
         )
-        guard
-            let opening = try? reader.open(attempt, request, origin: origin, signingKey: ""),
-            replica.machine.knownAnswer(to: opening.open) != nil
+        guard var opening = try? reader.open(attempt, request, origin: origin, signingKey: "")
         else { return nil }
+        if let number = opening.dial {
+            try require([.dial], exchange)
+            opening.open.dial = FirstDial(
+                to: bodies.keys.destination(number, of: attempt, salts.next()),
+                DialSettings().terms(feedOrigin: 0)
+            )
+        }
+        guard replica.machine.knownAnswer(to: opening.open) != nil else { return nil }
         return .open(opening.open, flow)
     }
 }

@@ -67,6 +67,16 @@ extension NodeLoop {
                     if exchange.client?.mayReadOutCodes != true { callback.shape = nil }
                     return .callback(callback, .init(requiredOpener: opener))
                 }
+            case .dial:
+                try handle(route.attempt, request, exchange) { () throws(Problem) in
+                    try redial(request, exchange)
+                }
+            case .carriers:
+                guard replica.isServing else { throw problem(.notServing) }
+                answer(
+                    exchange,
+                    json(DialBody.carriers(dialer.carriers, replica.machine.dialLedger))
+                )
             case .platformCallback: try servePlatform(route.name, route.attempt, request, exchange)
             case .inboundCallback: try serveInbound(route.name, request, exchange)
             case .evidence:

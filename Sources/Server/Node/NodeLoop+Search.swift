@@ -12,7 +12,10 @@ extension NodeLoop {
             guard case .attempts(let views, let next) = reply else {
                 return answer(exchange, problem(reply).response)
             }
-            answer(exchange, json(AttemptBody.page(views, next: next.map(search.encode))))
+            answer(
+                exchange,
+                json(AttemptBody.page(views, next: next.map(search.encode), keys: bodies.keys))
+            )
         }
     }
 

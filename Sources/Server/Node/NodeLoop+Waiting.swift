@@ -39,7 +39,7 @@ extension NodeLoop {
     /// Answers with an attempt, or holds the request while the attempt is open.
     func answerOrWait(_ view: AttemptView, _ exchange: Exchange) {
         guard !view.state.isTerminal, mayWait(exchange), let request = exchange.request else {
-            return answer(exchange, json(AttemptBody.bytes(view)))
+            return answer(exchange, json(AttemptBody.bytes(view, keys: bodies.keys)))
         }
         do {
             try admitReader(.attempt(view.attempt), request, exchange)

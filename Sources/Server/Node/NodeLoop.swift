@@ -43,6 +43,7 @@ final class NodeLoop {
     let http: HTTPServer
     let peers: PeerTransport
     let webhooks: WebhookSender
+    let dialer: Dialer
     var exchanges = ExchangeTable()
 
     private(set) var now: Instant
@@ -114,7 +115,14 @@ final class NodeLoop {
         )
         webhooks = try WebhookSender(
             configuration,
-            trust: tls.webhooks,
+            trust: tls.outbound,
+            poller: poller,
+            mailbox: mailbox,
+            log: log
+        )
+        dialer = Dialer(
+            configuration.dialing,
+            trust: tls.outbound,
             poller: poller,
             mailbox: mailbox,
             log: log
@@ -180,7 +188,7 @@ final class NodeLoop {
     private func timeout() -> UInt64 {
         if needsTurn { return 0 }
         let deadline = min(replica.nextDeadline(at: now, wall: wall), nextSweepAt, peers.deadline)
-        return min(deadline, webhooks.deadline).nanoseconds(since: now)
+        return min(deadline, webhooks.deadline, dialer.deadline).nanoseconds(since: now)
     }
 
     private func turn() {
@@ -190,6 +198,13 @@ final class NodeLoop {
         applyCommitted()
         driveMemberChange()
         webhooks.dispatch(&replica, at: now, wall: wall)
+        dialer.dispatch(
+            &replica,
+            keys: bodies.keys,
+            origin: makeOrigin(),
+            isStopping: shutdown.deadline != nil,
+            at: now
+        )
         let start = Clock.monotonic()
         if replica.turn(at: now, wall: wall) { needsTurn = true }
         metrics.replicaTurned(nanoseconds: Clock.monotonic() - start + mailTime)
@@ -212,6 +227,15 @@ final class NodeLoop {
         if webhooks.send(secrets, itemCount: replica.machine.itemCount, at: now) {
             needsTurn = true
         }
+        let hasDialled = dialer.send(secrets, keys: bodies.keys, at: now, wall: wall) {
+            failover.origins(
+                forDialOf: $0,
+                own: (configuration.node, configuration.publicOrigins.first)
+            ) { node in
+                replica.peerStates.contains { $0.node == node && replica.isReachable($0, at: now) }
+            }
+        }
+        if hasDialled || dialer.isDue(replica, at: now) { needsTurn = true }
         if nextSweepAt <= now { sweep() }
         takePeerEvents()
         takeAbandoned()
@@ -248,6 +272,7 @@ final class NodeLoop {
         case .peerInbound: peers.readInbound(token: event.token)
         case .peerOutbound: peers.linkIsReady(event)
         case .webhook: webhooks.handle(event, at: now)
+        case .carrier: dialer.handle(event, at: now)
         case nil: log.error("node", "event of an unknown kind")
         }
         takePeerEvents()
@@ -303,6 +328,8 @@ final class NodeLoop {
                 takePeerEvents()
             case .webhookResolved(let slot, let result):
                 webhooks.resolved(slot: slot, result, at: now)
+            case .carrierResolved(let slot, let result):
+                dialer.resolved(slot: slot, result, at: now)
             case .probed(let node, let result): failover.probed(node, result, at: now)
             }
         }
@@ -400,6 +427,7 @@ enum LoopMessage: Sendable {
     /// Where the peer of this link is.
     case resolved(slot: Int, Result<[ResolvedAddress], SystemError>)
     case webhookResolved(slot: Int, Result<[ResolvedAddress], SystemError>)
+    case carrierResolved(slot: Int, Result<[ResolvedAddress], SystemError>)
     /// What a peer's `/readyz` said.
     case probed(NodeID, Probe.Result)
 }

@@ -15,6 +15,7 @@ enum PollToken {
         case peerInbound = 6
         case peerOutbound = 7
         case webhook = 8
+        case carrier = 9
     }
 
     static let generationMask: UInt64 = 0xff_ffff

@@ -21,6 +21,7 @@ package final class OutboundClient {
         package var timeAfterStatus = Duration.seconds(15)
         /// A longer response body is cut off.
         package var bodyBytes = 64 * 1024
+        package var reusesConnections = true
 
         package init() {}
     }
@@ -113,7 +114,8 @@ package final class OutboundClient {
         let job = Job(id: id, request: request, deadline: now.advanced(by: limits.time))
         let idle = connections.filter { $0.phase == .idle }
         let reusable = idle.last {
-            $0.addresses.first == known?.first && $0.tls === tls && now < $0.reusableUntil
+            limits.reusesConnections && $0.addresses.first == known?.first && $0.tls === tls
+                && now < $0.reusableUntil
         }
         if let reusable {
             reusable.job = job

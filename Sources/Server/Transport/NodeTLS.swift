@@ -17,7 +17,7 @@ package final class NodeTLS {
 
     private static let warningSeconds = 30 * 24 * 3600
 
-    let webhooks: WebhookTrust
+    let outbound: OutboundTrust
     var watch: FileWatch
     private let cluster: String
     private let node: NodeID
@@ -32,7 +32,7 @@ package final class NodeTLS {
         cluster = configuration.cluster
         node = configuration.node
         watch = FileWatch(configuration.pemFiles)
-        webhooks = try WebhookTrust(configuration.webhooks)
+        outbound = try OutboundTrust(configuration)
         current = try read(configuration.tls)
     }
 

@@ -104,7 +104,7 @@ final class WebhookEndpoint {
     }
 
     /// - Returns: whether work is left that no event will announce.
-    func send(_ secrets: Secrets, trust: WebhookTrust, at now: Instant) -> Bool {
+    func send(_ secrets: Secrets, trust: OutboundTrust, at now: Instant) -> Bool {
         guard !queue.isEmpty, let time, let credentials = secrets.webhooks[settings.name] else {
             return false
         }

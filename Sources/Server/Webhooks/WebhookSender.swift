@@ -11,7 +11,7 @@ final class WebhookSender {
     private static let budget: UInt64 = 2_000_000
 
     let endpoints: [WebhookEndpoint]
-    private let trust: WebhookTrust
+    private let trust: OutboundTrust
     /// The number of items that the dispatchers have seen.
     private var dispatchedCount: UInt64 = 0
 
@@ -22,7 +22,7 @@ final class WebhookSender {
 
     init(
         _ configuration: NodeConfiguration,
-        trust: WebhookTrust,
+        trust: OutboundTrust,
         poller: Poller,
         mailbox: Mailbox<LoopMessage>,
         log: Log

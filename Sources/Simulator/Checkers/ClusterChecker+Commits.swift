@@ -295,6 +295,7 @@ extension Command {
         switch self {
         case .open(let open): open.attempt
         case .callback(let callback): callback.attempt
+        case .dial(let command): command.attempt
         case .defineFlow, .repeats, .tick, .readmit, .checkDigest, .settings, .feedOrigin, .unlock,
             .webhook, .cosigner:
             nil

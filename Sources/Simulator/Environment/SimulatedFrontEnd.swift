@@ -281,6 +281,7 @@ extension World {
     private func render(_ reply: RequestReply, _ request: Request, _ process: Process) -> Reply {
         switch reply {
         case .opened(let view, _): return .opened(view)
+        case .dialled: return .unavailable
         case .decided(let decision): return .decided(decision)
         case .queued(let decision): return decision.map { .late($0) } ?? .takenIn
         case .polled(let answer): return .polled(answer)

@@ -133,6 +133,7 @@ struct DomainModel {
             kept.settings = settings
             kept.pass(time)
             return .noted
+        case .dial: return .noted
         case .unlock(let unlock):
             apply(unlock, index, time)
             return .noted

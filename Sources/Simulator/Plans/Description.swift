@@ -139,6 +139,7 @@ extension World {
             case .readmit(let readmission): "let node \(readmission.node) in"
             case .feedOrigin: "feed origin"
             case .cosigner(let cosigner): "keys of node \(cosigner.node)"
+            case .dial(let command): "dial of \(command.attempt): \(command.action)"
             case .unlock(let unlock): "unlock \(unlock.subject)"
             case .webhook(let command): "webhook \(command.name): \(command.action)"
             case .checkDigest(let mark): "digest of \(mark?.index.number ?? 0)"

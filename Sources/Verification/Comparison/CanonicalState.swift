@@ -172,7 +172,10 @@ extension StateMachine {
             for cosigner in cosigners { cosigner.encode(into: &bytes) }
             bytes.append(counted: membership)
         }
-        if level >= .three { alerts.encode(into: &bytes) }
+        if level >= .three {
+            alerts.encode(into: &bytes)
+            dialLedger.encode(into: &bytes)
+        }
         guard isForManifest else { return }
         var digest: [UInt8] = []
         self.digest.save(into: &digest)
@@ -239,7 +242,10 @@ extension StateMachine {
             }
             membership = Array(try reader.counted())
         }
-        if level >= .three { alerts = try Feed(from: &reader) }
+        if level >= .three {
+            alerts = try Feed(from: &reader)
+            dialLedger = try DialLedger(from: &reader)
+        }
         digest = try StateDigest(saved: Array(try reader.counted()))
         switch try reader.byte() {
         case 0: break

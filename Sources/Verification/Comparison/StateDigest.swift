@@ -170,6 +170,9 @@ extension AttemptRecord {
         bytes.append(optionalText: verifiedCall)
         bytes.append(isFraud ? 1 : 0)
         if level >= .three { bytes.append(varint: firstFraudReport?.milliseconds ?? 0) }
+        guard let dialing else { return }
+        bytes += [dialing.newest.number, dialing.newest.status.rawValue]
+        bytes.append(optionalText: dialing.servedCall)
     }
 }
 
@@ -197,6 +200,7 @@ extension Applied {
         case .flowDefined: bytes.append(4)
         case .refused(let refusal): bytes.append(16 + UInt8(refusal.kind.rawValue))
         case .noted: bytes.append(5)
+        case .dialled(let isNew, let dial): bytes += [isNew ? 6 : 7, dial]
         }
     }
 }

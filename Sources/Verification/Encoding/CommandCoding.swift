@@ -22,6 +22,9 @@ extension Command {
         case unlock = 11
         case webhook = 12
         case cosigner = 13
+        case dial = 14
+        /// A kind of its own, so that other opens need not be searched for a number.
+        case openAndDial = 15
     }
 
     /// Appends the command's bytes.
@@ -29,8 +32,13 @@ extension Command {
         bytes.append(level.number)
         switch self {
         case .open(let open):
-            bytes.append(Kind.open.rawValue)
+            bytes.append((open.dial == nil ? Kind.open : .openAndDial).rawValue)
             open.encode(into: &bytes)
+            open.dial?.destination.encode(into: &bytes)
+            open.dial?.terms.encode(into: &bytes)
+        case .dial(let command):
+            bytes.append(Kind.dial.rawValue)
+            command.encode(into: &bytes)
         case .callback(let callback):
             bytes.append(Kind.callback.rawValue)
             callback.encode(into: &bytes)
@@ -97,6 +105,12 @@ extension Command {
         let kind = try reader.byte()
         switch Kind(rawValue: kind) {
         case .open: self = .open(try OpenAttempt(level: version, from: &reader))
+        case .openAndDial:
+            guard version >= .three else { throw .unknownCommand(kind) }
+            var open = try OpenAttempt(level: version, from: &reader)
+            open.dial = FirstDial(to: try Destination(from: &reader), try DialTerms(from: &reader))
+            self = .open(open)
+        case .dial: self = .dial(try DialCommand(from: &reader))
         case .callback: self = .callback(try Callback(level: version, from: &reader))
         case .defineFlow:
             let digest = FlowDigest(bytes: Array(try reader.counted()))
@@ -131,7 +145,7 @@ extension Command {
 }
 
 extension Command {
-    /// Where the ID of the attempt stands that an encoded open or callback names.
+    /// Where the ID of the attempt stands that an encoded open, callback or dial names.
     ///
     /// For looking ahead, without decoding: `nil` too if the bytes are no such command.
     package static func attemptID(in bytes: [UInt8]) -> ArraySlice<UInt8>? {
@@ -139,7 +153,7 @@ extension Command {
         else { return nil }
         let at: Int
         switch Kind(rawValue: bytes[1]) {
-        case .open: at = 2
+        case .open, .openAndDial, .dial: at = 2
         case .callback: at = 3
         default: return nil
         }
@@ -164,7 +178,7 @@ extension Command {
         var reader = ByteReader(bytes[...])
         _ = try reader.level()
         switch Kind(rawValue: try reader.byte()) {
-        case .open:
+        case .open, .openAndDial:
             let (subject, call) = try OpenAttempt.names(from: &reader)
             return (subject.isEmpty ? nil : subject, call, nil)
         case .callback:
@@ -173,6 +187,10 @@ extension Command {
         case .unlock: return (try reader.counted(), nil, nil)
         default: return (nil, nil, nil)
         }
+    }
+
+    static func isAboutDial(_ bytes: [UInt8]) -> Bool {
+        bytes.count > 1 && (bytes[1] == Kind.dial.rawValue || bytes[1] == Kind.openAndDial.rawValue)
     }
 
     /// The readmission that encoded bytes are; `nil` if they are another command, or none.
@@ -230,6 +248,7 @@ extension OpenAttempt {
         flowLimits.encode(into: &bytes)
         bytes.append(isClientLimited ? 1 : 0)
         bytes.append(counted: agentKey ?? [])
+        bytes.append(counted: sealedCode ?? [])
     }
 
     /// Skips through `encode`'s fields.
@@ -286,6 +305,7 @@ extension OpenAttempt {
         flowLimits = try FlowLimits(from: &reader)
         isClientLimited = try reader.flag("limited client")
         agentKey = try reader.bytesOrEmpty()
+        sealedCode = try reader.bytesOrEmpty()
     }
 }
 
@@ -339,7 +359,7 @@ extension Callback {
         bytes.append(text: origin.client ?? "")
         bytes.append(optionalText: requiredFlow)
         bytes.append(optionalText: publicOrigin)
-        if level >= .three { bytes.append(isNotification ? 1 : 0) }
+        if level >= .three { bytes += [isNotification ? 1 : 0, dial ?? 0] }
     }
 
     /// Skips through `encode`'s fields.
@@ -395,7 +415,10 @@ extension Callback {
         origin.client = try reader.textOrEmpty("client")
         requiredFlow = try reader.optionalText("required flow")
         publicOrigin = try reader.optionalText("public origin")
-        if level >= .three { isNotification = try reader.flag("notification") }
+        guard level >= .three else { return }
+        isNotification = try reader.flag("notification")
+        let number = try reader.byte()
+        dial = number == 0 ? nil : number
     }
 }
 

@@ -53,6 +53,9 @@ extension AttemptRecord {
         bytes.append(optional: firstFraudReport) { $0.append(fixed: $1.milliseconds) }
         bytes.append(varint: UInt64(fraudLockSeconds))
         bytes.append(counted: agentKey ?? [])
+        bytes.append(counted: sealedCode ?? [])
+        bytes.append(isNotPlaced ? 1 : 0)
+        bytes.append(optional: dialing) { $1.encode(into: &$0) }
         for at in callbacks.indices { bytes.append(callbacks[at].gavePrompt ? 1 : 0) }
     }
 
@@ -165,6 +168,9 @@ extension AttemptRecord {
             }
             fraudLockSeconds = try reader.number("fraud lock")
             agentKey = try reader.bytesOrEmpty()
+            sealedCode = try reader.bytesOrEmpty()
+            isNotPlaced = try reader.flag("not placed")
+            if try reader.flag("dials") { dialing = try Dialing(from: &reader) }
             for at in callbacks.indices { callbacks[at].gavePrompt = try reader.flag("prompt") }
         }
         guard reader.remaining == 0 else { throw .trailingBytes(reader.remaining) }

@@ -12,6 +12,8 @@ package struct FeedItem: Hashable, Sendable {
     package var decidedAt: LogTime
     /// A fraud report caused the outcome or the lock; no part of the leaf.
     package var isFraud = false
+    /// No carrier took the call; no part of the leaf either.
+    package var isNotPlaced = false
     /// `nil` for an outcome.
     package var alert: AlertType?
     /// The item as a Merkle leaf; docs/internals/formats.md has its bytes.
@@ -128,9 +130,10 @@ struct FeedEntry {
     /// Empty in an alert.
     let commitment: ArraySlice<UInt8>
     let isFraud: Bool
+    let isNotPlaced: Bool
     let alert: AlertType?
 
-    /// From level 3 on, the state's byte also has the alert's type in bits 4 to 6, and fraud in bit 7.
+    /// From level 3 on, the state's byte also has `isNotPlaced` in bit 3, the alert's type in bits 4 to 6, and fraud in bit 7.
     static func encode(
         _ record: AttemptRecord,
         alert: AlertType? = nil,
@@ -140,7 +143,8 @@ struct FeedEntry {
     ) {
         bytes.append(varint: moment.index.number)
         bytes.append(fixed: moment.time.milliseconds)
-        bytes.append(record.state.rawValue | (alert?.rawValue ?? 0) << 4 | (isFraud ? 0x80 : 0))
+        let reason: UInt8 = isFraud ? 0x80 : record.isNotPlaced && alert == nil ? 0x08 : 0
+        bytes.append(record.state.rawValue | (alert?.rawValue ?? 0) << 4 | reason)
         bytes.append(varint: UInt64(record.flow.number))
         bytes.append(text: record.id.text)
         bytes.append(counted: alert == nil ? record.commitment : [])
@@ -153,7 +157,8 @@ struct FeedEntry {
         )
         let byte = try reader.byte()
         (isFraud, alert) = (byte & 0x80 != 0, AlertType(rawValue: byte >> 4 & 7))
-        guard let state = AttemptState(rawValue: byte & 0x0f), alert != nil || byte & 0x70 == 0
+        isNotPlaced = byte & 0x08 != 0
+        guard let state = AttemptState(rawValue: byte & 0x07), alert != nil || byte & 0x70 == 0
         else { throw .invalid(field: "state") }
         self.state = state
         flow = try reader.number("flow")
@@ -304,6 +309,7 @@ extension FeedItem {
             index: entry.moment.index,
             decidedAt: entry.moment.time,
             isFraud: entry.isFraud,
+            isNotPlaced: entry.isNotPlaced,
             alert: entry.alert,
             leaf: leaf
         )

@@ -4,7 +4,9 @@ extension AttemptRecord {
     ///
     /// A key that could be the whole code is a guess: otherwise the agent's reply would test it for free.
     func isAgentKey(_ callback: Callback) -> Bool {
-        guard agentKey != nil, callback.digits == agentKey, callback.call != nil else {
+        guard agentKey != nil, callback.digits == agentKey, callback.call != nil,
+            isEntitled(callback.call)
+        else {
             return false
         }
         guard flow.definition.kind == .code else { return isKey(callback) && !isIgnored(callback) }

@@ -19,14 +19,21 @@ package enum AnsweredBy: UInt8, Hashable, Sendable, CaseIterable {
 /// The rules on which call gets through.
 extension AttemptRecord {
     /// Whether the attempt serves a call: where keys are no secrets, the open's call is the only one.
+    ///
+    /// A dialled attempt serves only the call of its newest dial.
     func isEntitled(_ call: String?) -> Bool {
-        call == nil || namedCall == nil || call == namedCall || !needsPromptBeforeKey
+        if let dialing { return call == nil || call == dialing.servedCall }
+        return call == nil || namedCall == nil || call == namedCall || !needsPromptBeforeKey
     }
 
     /// The call that a verifying callback lets through; the callback is not recorded yet.
     ///
     /// Without `knowsAllCalls` there may be live calls that were not recorded.
     func callToVerify(by callback: Callback, knowsAllCalls: Bool) -> String? {
+        let namedCall = dialing?.servedCall ?? namedCall
+        if dialing != nil, !needsPromptBeforeKey || namedCall == nil {
+            return isEntitled(callback.call) && !hangsUp(on: namedCall) ? namedCall : nil
+        }
         guard needsPromptBeforeKey else {
             return knowsAllCalls
                 ? callToVerify(named: callback.call, at: callbacks.count)

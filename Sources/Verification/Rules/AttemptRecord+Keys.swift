@@ -2,6 +2,8 @@
 package struct GeneratedCode: Hashable, Sendable {
     package var salt: Salt
     package var length: UInt8
+    /// Set if the client gave the code, which is then decrypted instead.
+    package var sealed: [UInt8]?
 
     package init(salt: Salt, length: UInt8) {
         self.salt = salt
@@ -50,7 +52,9 @@ extension AttemptRecord {
 
     /// Whether a key means nothing: its call was not asked, or is being ended.
     func isIgnored(_ callback: Callback) -> Bool {
-        isKey(callback)
+        // Its digits use no try, so they must not be compared.
+        if dialing != nil, callback.isFromPlatform, !isEntitled(callback.call) { return true }
+        return isKey(callback)
             && (!answersPrompt(callback) || hangsUp(after: callback)
                 || hasUsedUpReadings(callback.call))
     }
@@ -119,7 +123,10 @@ extension AttemptRecord {
 
     var generatedCode: GeneratedCode? {
         guard stated.contains(.generate) || flow.definition.kind == .speak else { return nil }
-        return codeShape.map { GeneratedCode(salt: salt, length: $0.length) }
+        guard let codeShape else { return nil }
+        var code = GeneratedCode(salt: salt, length: codeShape.length)
+        code.sealed = sealedCode
+        return code
     }
 
     /// Whether a repeated open asks for another challenge; the flow's kind may have changed since the first one.
@@ -133,6 +140,7 @@ extension AttemptRecord {
 extension OpenAttempt.Stated {
     /// The challenge if the client gave it; `nil` for a code or key that Verdict chose.
     fileprivate func challenge(_ digest: [UInt8]?, in kind: FlowKind) -> [UInt8]? {
-        contains(.generate) || kind == .speak || kind == .approve ? nil : digest
+        contains(.generate) || kind == .speak && !contains(.spokenCode) || kind == .approve
+            ? nil : digest
     }
 }

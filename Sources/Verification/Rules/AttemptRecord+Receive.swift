@@ -13,6 +13,7 @@ extension AttemptRecord {
         limits: VerificationLimits,
         isSubjectLocked: Bool = false
     ) -> Receipt {
+        identifyCall(by: callback)
         let callback = identified(callback, limits: limits)
         if let first = position(of: callback.key) {
             let differs = callbacks[first].differences(from: callback)
@@ -91,10 +92,15 @@ extension AttemptRecord {
 
     /// The reply to a callback that must not move an open attempt or its calls; `nil` for any other.
     private func reply(toOutsider callback: Callback, _ check: DigitsCheck?) -> Reply? {
-        guard needsPromptBeforeKey, callback.event.isOfCall else { return nil }
+        guard needsPromptBeforeKey || dialing != nil, callback.event.isOfCall else { return nil }
+        // An earlier dial's call may have been prompted, and its report counts.
+        if check == .fraud, dialing != nil { return nil }
         if check == .ignored, callback.call == nil { return .gather }
         // A code that was typed elsewhere is judged, whichever call its report names.
-        guard !isEntitled(callback.call), callback.event != .digits || isKey(callback) else {
+        guard !isEntitled(callback.call),
+            callback.event != .digits || isKey(callback)
+                || dialing != nil && callback.isFromPlatform
+        else {
             return nil
         }
         return [.answered, .digits, .agent].contains(callback.event) ? .turnedAway : .nothing

@@ -167,6 +167,9 @@ extension AttemptRecord {
         if stated.contains(.generate) { view.generatedCode = generatedCode }
         if language != nil { view.language = flow.definition.language }
         view.variables = variables
+        view.dialing = dialing.map {
+            DialingView(destination: $0.destination, salt: salt, dials: [])
+        }
         return view
     }
 
@@ -178,6 +181,9 @@ extension AttemptRecord {
         view.counts = counts
         view.isCompact = isCompact
         view.fraudReportedAt = fraudReportedAt
+        view.dialing = dialing.map {
+            DialingView(destination: $0.destination, salt: salt, dials: $0.dials)
+        }
         return view
     }
 
@@ -194,6 +200,7 @@ extension AttemptRecord {
         )
         outcome.verifiedCall = verifiedCall
         outcome.isFraud = isFraud
+        outcome.isNotPlaced = isNotPlaced
         return outcome
     }
 
@@ -213,6 +220,7 @@ extension AttemptRecord {
             lines.append(line(of: position))
         }
         if let deadline { lines.append(deadlineLine(deadline)) }
+        addDials(to: &lines)
         return lines
     }
 
@@ -248,7 +256,7 @@ extension AttemptRecord {
         TimelineEntry(
             index: moment.index,
             at: moment.time,
-            what: .deadline,
+            what: isNotPlaced ? .notPlaced : .deadline,
             stateBefore: .open,
             stateAfter: state
         )

@@ -89,6 +89,11 @@ struct AttemptRecord: Sendable {
     /// Only at level 3, where it outlasts the retention time; read `fraudReportedAt`.
     var firstFraudReport: LogTime?
     var fraudLockSeconds: UInt32 = 0
+    var sealedCode: [UInt8]?
+    /// `nil` unless Verdict places its calls.
+    var dialing: Dialing?
+    /// It is unreachable because no carrier took its call; outlasts the retention time.
+    var isNotPlaced = false
     /// Has the record passed by address; otherwise each call of a nonmutating method copies it (Swift 6.3).
     private var place: (any Sendable)?
 
@@ -117,15 +122,16 @@ struct AttemptRecord: Sendable {
         language = open.language
         variables = open.variables
         fraudLockSeconds = open.flowLimits.fraudLockSeconds
+        sealedCode = open.sealedCode
+        dialing = open.dial.map { Dialing($0, by: open.origin, at: moment) }
     }
 
     var triesLeft: UInt8 { maxTries > triesUsed ? maxTries - triesUsed : 0 }
 
-    /// The earlier of expiry and the end of grace; `nil` once decided.
+    /// The earlier of expiry and the end of grace, or of the wait for a dialled call; `nil` once decided.
     var deadline: LogTime? {
         guard state == .open else { return nil }
-        guard let graceEnds else { return expiresAt }
-        return min(expiresAt, graceEnds)
+        return (graceEnds ?? dialDeadline).map { min(expiresAt, $0) } ?? expiresAt
     }
 
     /// Decides an open attempt whose deadline has passed.
@@ -133,6 +139,9 @@ struct AttemptRecord: Sendable {
     /// Where both deadlines have passed the earlier one decides; on a tie it is the expiry.
     mutating func passDeadline(at moment: Moment) {
         invariant(state == .open, "\(id): a deadline passed in state \(state.name)")
+        if graceEnds == nil, let dialDeadline, dialDeadline < expiresAt {
+            return giveUpDialing(at: moment)
+        }
         var decided = AttemptState.expired
         if let graceEnds, graceEnds < expiresAt {
             let call = calls[lastEnded]
@@ -154,6 +163,7 @@ struct AttemptRecord: Sendable {
         verdict = Verdict(moment: moment, callback: callback)
         graceEnds = nil
         calls = []
+        settlePendingDial()
     }
 
     /// Drops all that the retention time was for.
@@ -170,6 +180,8 @@ struct AttemptRecord: Sendable {
         previousOfSubject = nil
         fraudKey = nil
         agentKey = nil
+        sealedCode = nil
+        dialing = nil
         fraudLockSeconds = 0
         language = nil
         variables = []
@@ -188,7 +200,7 @@ struct AttemptRecord: Sendable {
     }
 
     /// Roughly what it takes in memory, in bytes.
-    var memoryCost: Int { 640 + 2 * bytes + 320 * callbacks.count }
+    var memoryCost: Int { 640 + 2 * bytes + 320 * (callbacks.count + (dialing?.dials.count ?? 0)) }
 
     /// Counts an open of the same meaning.
     mutating func countRepeatedOpen(_ origin: Origin) {
@@ -208,6 +220,7 @@ struct AttemptRecord: Sendable {
         if hasOtherChallenge(than: other, of: otherFlow.definition.kind) {
             names.append("challenge")
         }
+        if dialing?.destination.digest != other.dial?.destination.digest { names.append("dial") }
         let changed = stated.symmetricDifference(other.stated)
         if changed.contains(.expiresIn)
             || stated.contains(.expiresIn) && expiresInSeconds != other.expiresInSeconds

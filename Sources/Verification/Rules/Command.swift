@@ -21,6 +21,7 @@ package enum Command: Hashable, Sendable {
     case webhook(WebhookCommand)
     /// Replaces a node's public keys for cosignatures.
     case cosigner(Cosigner)
+    case dial(DialCommand)
 
     /// The lowest level that has this command, and its format version.
     package var level: FeatureLevel {
@@ -30,6 +31,7 @@ package enum Command: Hashable, Sendable {
         case .defineFlow(let flow): flow.level
         case .repeats, .tick, .settings, .readmit, .checkDigest: .one
         case .feedOrigin, .unlock, .webhook, .cosigner: .two
+        case .dial: .three
         }
     }
 }
@@ -193,6 +195,10 @@ package struct OpenAttempt: Hashable, Sendable {
     package var isClientLimited = false
     /// The keyed digest of the key that asks for an agent.
     package var agentKey: [UInt8]?
+    /// The client's code for a `speak` flow, encrypted; a repeated open is compared by `challenge`.
+    package var sealedCode: [UInt8]?
+    /// A repeated open is compared by the number's digest alone.
+    package var dial: FirstDial?
 
     package init(
         attempt: AttemptID,
@@ -226,6 +232,8 @@ package struct OpenAttempt: Hashable, Sendable {
         package static let proof = Stated(rawValue: 1 << 2)
         /// The caller asked for a generated code, and is told it.
         package static let generate = Stated(rawValue: 1 << 3)
+        /// The caller gave the code that a `speak` flow reads out.
+        package static let spokenCode = Stated(rawValue: 1 << 4)
         /// The target of one state.
         package static func target(_ state: AttemptState) -> Stated {
             Stated(rawValue: 1 << (8 + UInt16(state.rawValue)))
@@ -438,6 +446,8 @@ package struct Callback: Hashable, Sendable {
     package var publicOrigin: String?
     /// The sender only gets an acknowledgement, so no caller hears the answer; needs level 3.
     package var isNotification = false
+    /// The dial whose URL the platform has called; needs level 3.
+    package var dial: UInt8?
 
     /// The provider of callbacks in Verdict's own form.
     package static let ownProvider = "verdict"

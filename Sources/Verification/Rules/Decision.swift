@@ -127,6 +127,9 @@ package enum Refusal: Hashable, Sendable {
     case attemptLimit(FlowLimits.Window, until: LogTime)
     /// An open attempt of another client and flow has named the call.
     case callInUse
+    /// No further call may be asked for until this time.
+    case dialLimit(DialLimit, until: LogTime)
+    case dialConflict(DialConflict)
 }
 
 /// The result of applying one command.
@@ -135,6 +138,8 @@ package enum Applied: Hashable, Sendable {
     case opened(isNew: Bool, AttemptView)
     case decided(Decision)
     case flowDefined(FlowDigest)
+    /// Another call was asked for, now or earlier under the same key.
+    case dialled(isNew: Bool, dial: UInt8)
     case refused(Refusal)
     /// Ticks, batches of repeats, and settings.
     case noted
@@ -152,6 +157,8 @@ package struct Outcome: Hashable, Sendable {
     package var verifiedCall: String?
     /// The caller reported fraud.
     package var isFraud = false
+    /// No carrier took the call.
+    package var isNotPlaced = false
     package init(
         state: AttemptState,
         index: EntryIndex,
@@ -199,6 +206,8 @@ package struct AttemptView: Hashable, Sendable {
     package var language: String?
     package var variables: [Variable] = []
     package var fraudReportedAt: LogTime?
+    /// `nil` unless Verdict places its calls; without dials in the answer to an open.
+    package var dialing: DialingView?
 
     package init(
         attempt: AttemptID,
@@ -232,6 +241,9 @@ package struct TimelineEntry: Hashable, Sendable {
         case deadline
         /// The decision, of which no more is kept: the attempt's retention time is over.
         case decided
+        case dial(Dial)
+        /// The decision that no carrier takes the call.
+        case notPlaced
     }
     package var index: EntryIndex
     package var at: LogTime

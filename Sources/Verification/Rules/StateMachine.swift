@@ -34,6 +34,9 @@ package struct StateMachine: ~Copyable {
     package internal(set) var webhooks: [WebhookState] = []
     /// The nodes that have published keys, in the order of publication.
     package internal(set) var cosigners: [Cosigner] = []
+    package internal(set) var dialLedger = DialLedger()
+    /// Grows whenever `pendingDials` may have changed; no part of the replicated state.
+    package internal(set) var dialChanges: UInt64 = 0
     /// The payload of the newest configuration entry, for checkpoints to carry; no part of the digest.
     package var membership: [UInt8] = []
     /// Collects the attempts that entries decide, unless it is `nil`; no part of the replicated state.
@@ -47,6 +50,7 @@ package struct StateMachine: ~Copyable {
     var attempts = AttemptSlab()
     var positions = AttemptIndex()
     var deadlines = DeadlineHeap()
+    var pendingDialPositions: Set<Int> = []
     /// The entry that is about to be applied, if some deadlines that it brings were passed already.
     var deadlinesPassedFor: EntryIndex?
     var reporters = RepeatReporters()
@@ -87,6 +91,7 @@ package struct StateMachine: ~Copyable {
         switch command {
         case .open(let open): applied = apply(open, at: moment)
         case .callback(let callback): applied = apply(callback, at: moment)
+        case .dial(let command): applied = apply(command, at: moment)
         case .defineFlow(let flow): applied = apply(flow)
         case .repeats(let batch):
             apply(batch)
@@ -246,7 +251,8 @@ package struct StateMachine: ~Copyable {
         }
     }
 
-    private mutating func noteDecision(of position: Int) {
+    mutating func noteDecision(of position: Int) {
+        trackDial(of: position)
         counters.decide(attempts[position].state)
         newlyDecided?.append(attempts[position].id)
         observe(\.decidedEvent, of: position)
@@ -291,8 +297,13 @@ package struct StateMachine: ~Copyable {
         }
         var record = AttemptRecord(open, ordinal: openedCount, flow: flow, at: moment)
         guard !isCallTaken(from: open, flow: flow) else { return .refused(.callInUse) }
+        if let dial = open.dial, let refusal = refusal(ofCallTo: dial.destination, dial.terms) {
+            return .refused(refusal)
+        }
         if let refusal = link(&record, as: open) { return .refused(refusal) }
+        if let dial = open.dial { countCall(to: dial.destination, dial.terms) }
         let position = insert(record)
+        trackDial(of: position)
         if let call = open.call { indexCall(call, of: position, takesOver: open.level >= .three) }
         openedCount += 1
         willChange(position)
@@ -322,6 +333,7 @@ package struct StateMachine: ~Copyable {
         willChange(position)
         let (state, deadline) = (attempts[position].state, attempts[position].deadline)
         let (tries, isLocked) = (attempts[position].triesUsed, isLockedOut(callback, at: position))
+        defer { trackDial(of: position) }
         let wasReported = attempts[position].fraudReportedAt != nil
         let newCall = callback.call.flatMap { attempts[position].names(call: $0) ? nil : $0 }
         switch attempts[position].receive(

@@ -52,9 +52,13 @@ extension StateMachine {
     /// Whether a callback's digits must not be judged.
     func isLockedOut(_ callback: Callback, at position: Int) -> Bool {
         callback.event == .digits && attempts[position].state == .open
-            && attempts[position].level > .one
-            && subjectRecord(attempts[position].subject, at: time)?
-                .lock(of: attempts[position].flow.definition.name) != nil
+            && attempts[position].level > .one && lock(ofAttemptAt: position) != nil
+    }
+
+    func lock(ofAttemptAt position: Int) -> SubjectLock? {
+        subjectRecord(attempts[position].subject, at: time)?.lock(
+            of: attempts[position].flow.definition.name
+        )
     }
 
     /// Counts a wrong code, or resets the flow's count after a verification; only an operator or time ends a lock.

@@ -1,4 +1,4 @@
-/// A subject, a call or a page of the feed, in the form in which a data file holds it.
+/// A subject, a call, a phone number or a page of the feed, in the form in which a data file holds it.
 ///
 /// The store has no tombstones. A record's time never decreases, so once it has expired, all its older versions have too.
 struct IndexRecord: Sendable {
@@ -40,6 +40,7 @@ struct IndexRecord: Sendable {
         switch kind {
         case .subject: _ = try SubjectRecord(from: &reader)
         case .call: _ = try CallAttempts(from: &reader)
+        case .number: _ = try NumberRecord(from: &reader)
         case .feedPage, .alertPage:
             _ = try FeedPageHead(from: &reader)
             while reader.remaining > 0 { _ = try FeedEntry(from: &reader) }

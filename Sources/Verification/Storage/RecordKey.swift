@@ -13,6 +13,7 @@ struct IndexKey: Sendable {
         case call = 2
         case feedPage = 3
         case alertPage = 4
+        case number = 5
 
         var isPage: Bool { self == .feedPage || self == .alertPage }
     }
@@ -24,6 +25,7 @@ struct IndexKey: Sendable {
         IndexKey(kind: .subject, bytes: Array(text.utf8))
     }
     static func call(_ text: String) -> IndexKey { IndexKey(kind: .call, bytes: Array(text.utf8)) }
+    static func number(_ digest: [UInt8]) -> IndexKey { IndexKey(kind: .number, bytes: digest) }
     static func page(_ number: UInt64, of stream: FeedStream) -> IndexKey {
         var bytes: [UInt8] = []
         bytes.append(varint: number)

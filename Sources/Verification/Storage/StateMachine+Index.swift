@@ -70,6 +70,7 @@ extension StateMachine {
         guard index.unloadedCount > 0, let names = try? Command.indexedNames(in: payload) else {
             return
         }
+        if Command.isAboutDial(payload) { unloadedIndex(forDial: payload, into: &places) }
         if let call = names.call { index.unloaded(hash(.call, call), into: &places) }
         if let subject = names.subject { index.unloaded(hash(.subject, subject), into: &places) }
         // An open attempt is always in memory. A decided one, whose fraud report can lock, has to be loaded first.

@@ -241,6 +241,7 @@ extension StateMachine {
         attempts.residences[position].keptUntil = paging.turn + 2
         if record.state == .open {
             deadlines.set(record.deadline, of: position)
+            trackDial(of: position)
         } else {
             cache(position)
         }

@@ -109,10 +109,10 @@ struct AnswerBodyTests {
     @Test("an attempt is shown as the contract has it")
     func attemptBody() {
         #expect(
-            Fixture.text(AttemptBody.bytes(decided()))
+            Fixture.text(AttemptBody.bytes(decided(), keys: Fixture.keys))
                 == #"{"attempt":"va_1","flow":"login","subject":"user-8472","state":"verified","terminal":true,"opened_at":"2026-11-23T17:52:06.562Z","expires_at":"2026-11-23T18:02:06.562Z","tries_left":2,"outcome":{"state":"verified","index":42,"decided_at":"2026-11-23T17:52:10.000Z","channel":"voice","call":"CA5ef8","region":"us-east"},"counts":{"callbacks":5,"repeated":3,"mismatched":0,"late":1,"contradicted":0,"stale":0}}"#
         )
-        #expect(!Fixture.text(AttemptBody.bytes(view())).contains("outcome"))
+        #expect(!Fixture.text(AttemptBody.bytes(view(), keys: Fixture.keys)).contains("outcome"))
     }
 
     @Test("opening again gives the same bytes, also after the attempt was decided")

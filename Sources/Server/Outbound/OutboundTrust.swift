@@ -1,15 +1,20 @@
 import Configuration
 internal import TLS
 
-/// The authorities that each HTTPS endpoint is verified against, and the client certificate that it is shown.
-final class WebhookTrust {
-    private let endpoints: [WebhookSettings]
+/// The authorities that each HTTPS webhook and carrier is verified against, and the client certificate that it is shown.
+final class OutboundTrust {
+    private let endpoints: [(name: String, authority: String?, keyPair: TLSSettings.KeyPair?)]
     private var contexts: [String: TLSContext] = [:]
     /// Loaded once, because reading the system's bundle would stall the loop.
     private var system: TLSContext?
 
-    init(_ endpoints: [WebhookSettings]) throws(ConfigurationError) {
-        self.endpoints = endpoints.filter(\.origin.isSecure)
+    init(_ configuration: NodeConfiguration) throws(ConfigurationError) {
+        let carriers = (configuration.dialing?.carriers ?? []).filter(\.origin.isSecure)
+        endpoints =
+            configuration.webhooks.filter(\.origin.isSecure).map {
+                ($0.name, $0.authority, $0.keyPair)
+            }
+            + carriers.map { ("carrier \($0.name)", $0.authority, nil) }
         try load()
     }
 
@@ -46,4 +51,7 @@ final class WebhookTrust {
 
     /// Nil for an `http` URL.
     func context(for endpoint: WebhookSettings) -> TLSContext? { contexts[endpoint.name] }
+    func context(for carrier: CarrierSettings) -> TLSContext? {
+        contexts["carrier \(carrier.name)"]
+    }
 }

@@ -1,0 +1,86 @@
+package import HTTP
+package import Verification
+
+/// A platform's API for placing calls, with one account's credentials.
+package protocol Carrier: Sendable {
+    /// The create-call request, without `Host` and `Content-Length`.
+    func request(for call: OutboundCall) -> Request
+
+    /// Reads a complete response.
+    func result(of response: Response) -> CarrierResult
+}
+
+/// What a carrier's response says.
+package struct CarrierResult: Hashable, Sendable {
+    package enum Kind: Hashable, Sendable {
+        /// `call` is the ID that the platform's callbacks will have, if the response names it.
+        case placed(call: String?)
+        /// It certainly made no call, and another carrier may.
+        case declined
+        /// The destination is invalid or blocked.
+        case blocked
+        case unknown
+    }
+
+    package let kind: Kind
+    /// For the log: the status and a numeric code at most, since a carrier's messages quote the number.
+    package let detail: String
+
+    package init(_ kind: Kind, detail: String = "") { (self.kind, self.detail) = (kind, detail) }
+}
+
+/// A call to place.
+package struct OutboundCall: Sendable {
+    /// In E.164 form.
+    package let to: String
+    package let attempt: AttemptID
+    /// Where the call asks for its first document, and reports its progress.
+    package let url: String
+    /// The same at another node; `nil` if there is none.
+    package let fallbackURL: String?
+    package var ringSeconds = 30
+    /// The longest that the call may last.
+    package var maxSeconds = 600
+    package var detectsMachine = false
+    /// For credentials that expire.
+    package var now = WallTime(milliseconds: 0)
+    /// For a platform that takes the credentials for Verdict's URLs from the request.
+    package let password: String
+
+    package init(
+        to number: String,
+        dial: UInt8,
+        of attempt: AttemptID,
+        on provider: any Provider,
+        origin: PublicOrigin,
+        fallback: PublicOrigin?,
+        keys: AttemptKeys
+    ) {
+        var target =
+            "/v1/callbacks/\(provider.name)/\(attempt.text)?\(StepQuery.dial)=\(keys.dialMark(dial, of: attempt))"
+        if provider.traits.authentication != .signedURL {
+            target += "&\(StepQuery.token)=\(keys.urlToken(of: attempt))"
+        }
+        (to, self.attempt, url) = (number, attempt, origin.text + target)
+        fallbackURL = fallback.map { "\($0.text)\(target)&fallback=1" }
+        password = keys.password(of: attempt)
+    }
+}
+
+/// Phone numbers in the international form.
+package enum E164 {
+    package static let form = "an E.164 number: + and 7 to 15 digits, the first not 0"
+
+    package static func isValid(_ text: String) -> Bool { text.utf8.count >= 8 && isPrefix(text) }
+
+    package static func isPrefix(_ text: String) -> Bool {
+        let digits = text.utf8.dropFirst()
+        return text.utf8.first == UInt8(ascii: "+") && (1...15).contains(digits.count)
+            && digits.allSatisfy(\.isDigit) && digits.first != UInt8(ascii: "0")
+    }
+
+    /// Hides all but the last four digits.
+    package static func masked(_ number: String) -> String {
+        "+" + String(repeating: "*", count: max(0, number.count - 5)) + number.suffix(4)
+    }
+}

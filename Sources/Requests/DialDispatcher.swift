@@ -1,0 +1,269 @@
+package import Raft
+package import Replica
+package import Verification
+
+/// Decides which requests this node sends to carriers, and commits their results; it performs no I/O.
+///
+/// The leader claims a dial in the log, and sends it once it has applied its own claim. Claims are remembered only in
+/// memory, and forgotten as they are used. So nothing sends a dial twice: to a new leader or process it is `unknown`.
+package struct DialDispatcher {
+    package struct Carrier: Sendable {
+        package let name: String
+        fileprivate let interval: Duration
+
+        package init(name: String, callsPerSecond: Int) {
+            (self.name, interval) = (name, .seconds(1) / callsPerSecond)
+        }
+    }
+
+    /// A request to send; it needs one `finish`.
+    package struct Order: Sendable {
+        package let id: UInt64
+        /// An index into the dispatcher's carriers.
+        package let carrier: Int
+        package let pending: PendingDial
+    }
+
+    package enum Outcome: Hashable, Sendable {
+        case placed(call: String?)
+        /// The carrier certainly made no call, and another one may.
+        case declined
+        /// The destination is invalid or blocked; another carrier would only bypass that.
+        case blocked
+        case unknown
+    }
+
+    /// Requests that one carrier may have open, with the claims for them.
+    package static let maxInFlight = 64
+    package static let requestTimeout = Duration.seconds(10)
+    /// A claim older than this is not used, so that its request ends before the dial is taken for unknown.
+    private static let claimSeconds: UInt32 = 5
+    /// After this time a claim's sender is taken for dead.
+    private static let abandonSeconds: UInt32 = 18
+    /// For commands that the state does not show yet.
+    private static let retryInterval = Duration.seconds(3)
+    private static let scanInterval = Duration.milliseconds(250)
+
+    private struct Key: Hashable {
+        let attempt: AttemptID
+        let dial: UInt8
+    }
+
+    /// What this node has done about one pending dial.
+    private struct Progress {
+        /// The carriers that may take it, in order of preference.
+        let route: [Int]
+        /// Submitted and not used.
+        var claims: [RequestID] = []
+        var result: DialCommand.Action?
+        var nextCommandAt = Instant(nanoseconds: 0)
+    }
+
+    private struct Pace {
+        var nextClaimAt = Instant(nanoseconds: 0)
+        /// Commits take varying times, so paced claims alone could bunch.
+        var nextSendAt = Instant(nanoseconds: 0)
+    }
+
+    private let carriers: [Carrier]
+    private let context: UInt64
+    private var paces: [Pace]
+    private var progress: [Key: Progress] = [:]
+    private var inFlight: [UInt64: (order: Order, hasNext: Bool)] = [:]
+    private var results: [(Key, DialCommand.Action)] = []
+    private var lastID: UInt64 = 0
+    private var seenChanges: UInt64?
+    /// A turn is due then.
+    package private(set) var deadline = Instant.distantFuture
+
+    /// Commands complete under `context`, and need no handling.
+    package init(carriers: [Carrier], context: UInt64) {
+        (self.carriers, self.context) = (carriers, context)
+        paces = carriers.map { _ in Pace() }
+    }
+
+    /// Whether a result is still to come, or to be committed.
+    package var isBusy: Bool {
+        !inFlight.isEmpty || !results.isEmpty || progress.values.contains { $0.result != nil }
+    }
+
+    package func isDue(_ replica: borrowing ReplicaNode, at now: Instant) -> Bool {
+        now >= deadline || seenChanges != replica.machine.dialChanges
+    }
+
+    /// Call it before each turn of the replica, if it `isDue`.
+    ///
+    /// `origin` is this node's, `route` gives the carriers that serve a dial's number, and `mayClaim` is false
+    /// while the node is stopping.
+    package mutating func turn(
+        _ replica: inout ReplicaNode,
+        origin: Origin,
+        at now: Instant,
+        mayClaim: Bool = true,
+        route: (PendingDial) -> [Int]
+    ) -> [Order] {
+        guard replica.isServing else {
+            deadline = .distantFuture
+            seenChanges = nil
+            return []
+        }
+        seenChanges = replica.machine.dialChanges
+        for (key, result) in results {
+            submit(result, for: key, origin, &replica, now)
+            progress[key]?.result = result
+            progress[key]?.nextCommandAt = now.advanced(by: Self.retryInterval)
+        }
+        results = []
+        let pending = replica.machine.pendingDials
+        deadline = pending.isEmpty ? .distantFuture : now.advanced(by: Self.scanInterval)
+        var known = progress
+        progress = [:]
+        var load = [Int](repeating: 0, count: carriers.count)
+        for (order, _) in inFlight.values { load[order.carrier] += 1 }
+        var orders: [Order] = []
+        for dial in pending {
+            let key = Key(attempt: dial.attempt, dial: dial.dial.number)
+            guard replica.isCurrentLeader || known[key] != nil else { continue }
+            var own =
+                known.removeValue(forKey: key)
+                ?? Progress(route: route(dial).filter { !dial.tried.contains(carriers[$0].name) })
+            defer { progress[key] = own }
+            let time = replica.agreedTime(at: now, wall: origin.receivedAt).map {
+                LogTime(milliseconds: $0.milliseconds)
+            }
+            guard let time = time.map({ max($0, replica.machine.time) }) else { continue }
+            if let carrier = own.route.first, !own.claims.isEmpty { load[carrier] += 1 }
+            if let order = send(dial, &own, at: time, now) { orders.append(order) }
+            guard now >= own.nextCommandAt else { continue }
+            if own.result != nil,
+                dial.dial.claim == nil || own.result?.claim != dial.dial.claim?.request
+            {
+                own.result = nil
+            }
+            let mayLead = replica.isCurrentLeader && mayClaim
+            let action =
+                own.result
+                ?? (mayLead
+                    ? nextStep(dial, own, load, replica.machine.feed.origin, at: time, now) : nil)
+            guard let action else { continue }
+            let request = submit(action, for: key, origin, &replica, now)
+            own.nextCommandAt = now.advanced(by: Self.retryInterval)
+            if case .claim = action, let request, let carrier = own.route.first {
+                own.claims.append(request)
+                load[carrier] += 1
+            }
+        }
+        return orders
+    }
+
+    /// Uses this node's claim, if the log has it.
+    private mutating func send(
+        _ pending: PendingDial,
+        _ own: inout Progress,
+        at time: LogTime,
+        _ now: Instant
+    ) -> Order? {
+        guard let claim = pending.dial.claim else { return nil }
+        guard own.claims.contains(claim.request), let carrier = own.route.first else {
+            own.claims = []
+            return nil
+        }
+        guard time < claim.time.advanced(bySeconds: Self.claimSeconds) else {
+            own.result = .finish(
+                dial: pending.dial.number,
+                claim: claim.request,
+                .notSent,
+                detail: ""
+            )
+            (own.claims, own.nextCommandAt) = ([], now)
+            return nil
+        }
+        guard now >= paces[carrier].nextSendAt else {
+            deadline = min(deadline, paces[carrier].nextSendAt)
+            return nil
+        }
+        paces[carrier].nextSendAt = now.advanced(by: carriers[carrier].interval)
+        own.claims = []
+        lastID += 1
+        let order = Order(id: lastID, carrier: carrier, pending: pending)
+        inFlight[order.id] = (order, own.route.count > 1)
+        return order
+    }
+
+    /// What the leader commits next about a dial, if anything.
+    private mutating func nextStep(
+        _ pending: PendingDial,
+        _ own: Progress,
+        _ load: [Int],
+        _ feedOrigin: UInt64?,
+        at time: LogTime,
+        _ now: Instant
+    ) -> DialCommand.Action? {
+        let dial = pending.dial
+        func finish(_ result: DialResult, _ detail: String) -> DialCommand.Action {
+            .finish(dial: dial.number, claim: dial.claim?.request, result, detail: detail)
+        }
+        guard let feedOrigin else { return nil }
+        guard dial.terms.feedOrigin == feedOrigin else {
+            return finish(.unknown, "asked for before a restore")
+        }
+        if let claim = dial.claim {
+            return time >= claim.time.advanced(bySeconds: Self.abandonSeconds)
+                ? finish(.unknown, "its sender has not reported") : nil
+        }
+        guard let carrier = own.route.first else {
+            return finish(.refused(triesNext: false), "no carrier serves the number")
+        }
+        guard load[carrier] < Self.maxInFlight else { return nil }
+        // Claims that wait for their turn to be sent must not pile up.
+        let due = max(paces[carrier].nextClaimAt, paces[carrier].nextSendAt)
+        guard now >= due else {
+            deadline = min(deadline, due)
+            return nil
+        }
+        paces[carrier].nextClaimAt = now.advanced(by: carriers[carrier].interval)
+        return .claim(dial: dial.number, carrier: carriers[carrier].name)
+    }
+
+    /// Records how a request has ended; `detail` goes into the log.
+    package mutating func finish(_ id: UInt64, _ outcome: Outcome, detail: String) {
+        guard let (order, hasNext) = inFlight.removeValue(forKey: id) else { return }
+        let result: DialResult =
+            switch outcome {
+            case .placed(let call): .placed(call: call)
+            case .declined: .refused(triesNext: hasNext)
+            case .blocked: .refused(triesNext: false)
+            case .unknown: .unknown
+            }
+        let dial = order.pending.dial
+        let action = DialCommand.Action.finish(
+            dial: dial.number,
+            claim: dial.claim?.request,
+            result,
+            detail: detail
+        )
+        results.append((Key(attempt: order.pending.attempt, dial: dial.number), action))
+        seenChanges = nil
+    }
+
+    @discardableResult
+    private func submit(
+        _ action: DialCommand.Action,
+        for key: Key,
+        _ origin: Origin,
+        _ replica: inout ReplicaNode,
+        _ now: Instant
+    ) -> RequestID? {
+        let command = Command.dial(DialCommand(action, of: key.attempt, origin: origin))
+        guard case .taken(let id) = replica.submit(command, context: context, at: now) else {
+            return nil
+        }
+        return id
+    }
+}
+
+extension DialCommand.Action {
+    fileprivate var claim: RequestID? {
+        if case .finish(_, let claim, _, _) = self { claim } else { nil }
+    }
+}

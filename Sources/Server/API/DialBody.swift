@@ -1,0 +1,122 @@
+import Configuration
+import HTTP
+import Providers
+import Verification
+
+/// Dials and carriers, as the API shows them.
+enum DialBody {
+    static let notPlaced = "not_placed"
+
+    private static func object(_ members: (inout JSONText) -> Void) -> [UInt8] {
+        var json = JSONText()
+        json.beginObject()
+        members(&json)
+        json.endObject()
+        return json.bytes
+    }
+
+    /// The answer to a request for another call; a repeat gets the same bytes.
+    static func asked(_ dial: UInt8, of attempt: AttemptID) -> [UInt8] {
+        object {
+            $0.member("attempt", attempt.text)
+            $0.member("dial", dial)
+        }
+    }
+
+    /// Adds `dial_to` and `dials` to a dialled attempt; an open's answer has its dial as it was then.
+    static func write(_ view: AttemptView, keys: AttemptKeys, to json: inout JSONText) {
+        guard let dialing = view.dialing else { return }
+        if let number = view.number(keys: keys) { json.member("dial_to", E164.masked(number)) }
+        json.key("dials")
+        json.beginArray()
+        if dialing.dials.isEmpty {
+            json.beginObject()
+            json.member("dial", UInt8(1))
+            json.member("status", Dial.Status.pending.name)
+            json.endObject()
+        }
+        for dial in dialing.dials {
+            json.beginObject()
+            write(dial, to: &json)
+            if let call = dial.call { json.member("call", call) }
+            json.endObject()
+        }
+        json.endArray()
+    }
+
+    static func write(_ dial: Dial, to json: inout JSONText) {
+        json.member("dial", dial.number)
+        if let carrier = dial.claim?.carrier { json.member("carrier", carrier) }
+        json.member("status", dial.status.name)
+        if !dial.detail.isEmpty { json.member("detail", dial.detail) }
+    }
+
+    /// This node's carriers, each with the cluster's latest results, newest first.
+    static func carriers(_ carriers: [CarrierSettings], _ ledger: DialLedger) -> [UInt8] {
+        object { json in
+            json.key("carriers")
+            json.beginArray()
+            for carrier in carriers {
+                json.beginObject()
+                json.member("name", carrier.name)
+                json.member("provider", carrier.provider)
+                json.member("calls_per_second", carrier.callsPerSecond)
+                json.key("results")
+                json.beginArray()
+                for result in ledger.results.reversed() where result.carrier == carrier.name {
+                    json.beginObject()
+                    json.member("at", milliseconds: result.time.milliseconds)
+                    json.member("status", result.status.name)
+                    if !result.detail.isEmpty { json.member("detail", result.detail) }
+                    json.endObject()
+                }
+                json.endArray()
+                json.endObject()
+            }
+            json.endArray()
+        }
+    }
+}
+
+extension AttemptView {
+    func number(keys: AttemptKeys) -> String? {
+        dialing.flatMap { keys.number($0.destination, of: attempt, $0.salt) }
+    }
+}
+
+extension Problem {
+    static func destinationNotAllowed(field: String, _ detail: String) -> Problem {
+        var problem = Problem(.destinationNotAllowed, detail)
+        problem.field = field
+        return problem
+    }
+
+    init(_ reached: DialLimit, endingAt end: LogTime, at time: LogTime) {
+        let (count, rule) =
+            switch reached {
+            case .perNumber(let window):
+                (
+                    window.count,
+                    "max_calls allows one number \(window.count) calls in \(window.seconds) seconds"
+                )
+            case .perHour(let count):
+                (count, "max_calls_per_hour allows the cluster \(count) calls an hour")
+            }
+        self.init(
+            .dialLimit,
+            "dialing.\(rule); the next one can be placed at \(RFC3339.string(milliseconds: end.milliseconds))"
+        )
+        (limit, retryAfter) = (Int(count), end.seconds(after: time))
+    }
+
+    init(_ conflict: DialConflict) {
+        let detail =
+            switch conflict {
+            case .notDialled: "the attempt was opened without dial"
+            case .decided: "the attempt is decided"
+            case .pending: "an earlier dial is pending"
+            case .live: "the call of an earlier dial has not ended"
+            }
+        self.init(.dialConflict, detail)
+    }
+}

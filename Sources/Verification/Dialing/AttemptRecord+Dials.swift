@@ -1,0 +1,142 @@
+/// The rules for the dials of one attempt, and for which call it serves.
+extension AttemptRecord {
+    private var servedCallRecord: CallRecord? {
+        dialing?.servedCall.flatMap { call in calls.first { $0.id == call } }
+    }
+
+    /// A person who has the code, or has reached an agent, can still be verified without another call.
+    private var needsCall: Bool { !hasSpokenCode && !awaitsAgent }
+
+    /// When an open attempt ends as unreachable for want of any callback.
+    var dialDeadline: LogTime? {
+        guard let dialing, servedCallRecord == nil, needsCall else { return nil }
+        return dialing.deadline(graceSeconds: flow.definition.graceSeconds)
+    }
+
+    var pendingDial: PendingDial? {
+        guard state == .open, let dialing, dialing.newest.status == .pending else { return nil }
+        let first = dialing.dials.lastIndex { !$0.isFailover } ?? 0
+        return PendingDial(
+            attempt: id,
+            dial: dialing.newest,
+            destination: dialing.destination,
+            salt: salt,
+            tried: dialing.dials[first...].dropLast().compactMap(\.claim?.carrier),
+            expiresAt: expiresAt,
+            hangsUpOnMachine: flow.definition.call?.hangsUpOnMachine == true
+        )
+    }
+
+    var redialConflict: DialConflict? {
+        guard state == .open else { return .decided }
+        guard let dialing else { return .notDialled }
+        if dialing.newest.status == .pending { return .pending }
+        // A placed call that has not reported yet may be ringing.
+        return dialing.newest.status == .placed && servedCallRecord?.progress != .ended
+            ? .live : nil
+    }
+
+    mutating func redial(key: String, _ terms: DialTerms, by origin: Origin, at moment: Moment) {
+        guard var dialing = dialing.take() else { return }
+        dialing.add(key: key, terms, by: origin, at: moment)
+        (self.dialing, graceEnds) = (dialing, nil)
+    }
+
+    mutating func claim(
+        _ number: UInt8,
+        for carrier: String,
+        by request: RequestID,
+        at moment: Moment
+    ) {
+        guard state == .open, var dialing, dialing.newest.number == number,
+            dialing.newest.status == .pending,
+            dialing.newest.claim == nil
+        else { return }
+        dialing.newest.claim = Dial.Claim(request: request, carrier: carrier, time: moment.time)
+        self.dialing = dialing
+    }
+
+    /// Records a result, unless a callback or an earlier result has settled the dial.
+    ///
+    /// - Returns: the dial, if it has changed.
+    mutating func finish(
+        _ number: UInt8,
+        claim: RequestID?,
+        _ result: DialResult,
+        detail: String,
+        at moment: Moment
+    ) -> Dial? {
+        guard var dialing, let place = dialing.dials.firstIndex(where: { $0.number == number })
+        else { return nil }
+        var dial = dialing.dials[place]
+        let isPending = dial.status == .pending
+        guard dial.claim?.request == claim, isPending || dial.status == .unknown && claim != nil
+        else { return nil }
+        switch result {
+        case .placed(let call):
+            (dial.status, dial.call) = (.placed, call)
+            if state == .open, place == dialing.dials.count - 1 { dialing.servedCall = call }
+        case .refused: dial.status = .refused
+        case .unknown where isPending: dial.status = .unknown
+        case .notSent where isPending: dial.claim = nil
+        case .unknown, .notSent: return nil
+        }
+        dial.detail = detail
+        dialing.dials[place] = dial
+        if isPending, result == .refused(triesNext: true), dialing.dials.count < UInt8.max {
+            dialing.add(key: nil, isFailover: true, dial.terms, by: dial.origin, at: moment)
+        }
+        self.dialing = dialing
+        if isPending, dialing.newest.status == .refused, needsCall { giveUpDialing(at: moment) }
+        return dial
+    }
+
+    /// Ends an attempt whose newest dial has led to no callback.
+    mutating func giveUpDialing(at moment: Moment) {
+        decide(.unreachable, at: moment, by: nil)
+        isNotPlaced = dialing?.newest.status == .refused
+    }
+
+    /// Leaves no dial pending in a decided attempt; a result that is on its way may still correct `unknown`.
+    mutating func settlePendingDial() {
+        guard var dialing, dialing.newest.status == .pending else { return }
+        dialing.newest.status = dialing.newest.claim == nil ? .refused : .unknown
+        dialing.newest.detail =
+            dialing.newest.claim == nil ? "not sent" : "no response before the outcome"
+        self.dialing = dialing
+    }
+
+    /// Takes a callback at a dial's URL as proof of its call, which may overtake the carrier's response.
+    mutating func identifyCall(by callback: Callback) {
+        guard let number = callback.dial, let call = callback.call, var dialing,
+            let place = dialing.dials.firstIndex(where: { $0.number == number })
+        else { return }
+        var dial = dialing.dials[place]
+        // The first call to report is the dial's; a second one is the carrier's mistake.
+        guard dial.claim != nil, dial.status != .refused,
+            dial.call == nil || !callbacks.contains(where: { $0.call == dial.call })
+        else { return }
+        (dial.status, dial.call, dial.detail) = (.placed, call, "")
+        dialing.dials[place] = dial
+        if state == .open, place == dialing.dials.count - 1 { dialing.servedCall = call }
+        self.dialing = dialing
+    }
+
+    /// Adds a line for each dial, at the entry that asked for it and with what is known of it by now.
+    func addDials(to lines: inout [TimelineEntry]) {
+        for dial in dialing?.dials ?? [] {
+            var line = TimelineEntry(
+                index: dial.asked.index,
+                at: dial.asked.time,
+                what: .dial(dial),
+                stateBefore: .open,
+                stateAfter: .open
+            )
+            (line.node, line.region, line.client) = (
+                dial.origin.node, dial.origin.region, dial.origin.client
+            )
+            line.call = dial.call
+            lines.insert(line, at: lines.firstIndex { $0.index > line.index } ?? lines.count)
+        }
+    }
+}

@@ -1,0 +1,109 @@
+/// One request to a carrier.
+package struct Dial: Hashable, Sendable {
+    package enum Status: UInt8, Hashable, Sendable, CaseIterable {
+        case pending = 1, placed, refused, unknown
+
+        package var name: String { "\(self)" }
+    }
+
+    /// The entry that gave a node the right to send the request.
+    package struct Claim: Hashable, Sendable {
+        package let request: RequestID
+        package let carrier: String
+        package let time: LogTime
+    }
+
+    /// Counted from 1.
+    package let number: UInt8
+    let asked: Moment
+    /// That of the client's request; callbacks go to its node.
+    package let origin: Origin
+    /// The client's idempotency key; `nil` for the open's dial, and for a failover.
+    package let key: String?
+    /// It follows a carrier's refusal, and so is no further call.
+    package let isFailover: Bool
+    package let terms: DialTerms
+    package internal(set) var claim: Claim?
+    package internal(set) var status = Status.pending
+    package internal(set) var call: String?
+    /// Why it was refused or is unknown.
+    package internal(set) var detail = ""
+}
+
+/// The calls that Verdict places for one attempt.
+struct Dialing: Sendable {
+    /// A dial that no carrier has room for in this time would ring too late to be of use.
+    private static let maxQueueSeconds: UInt32 = 120
+    /// For the request to the carrier, and for the callback's way back.
+    private static let marginSeconds: UInt32 = 20
+    static let maxDials = 64
+
+    let destination: Destination
+    /// At least one, oldest first; only the newest can be pending.
+    var dials: [Dial]
+    /// The call of the newest dial; it no longer changes once the attempt is decided.
+    var servedCall: String?
+
+    var newest: Dial {
+        get { dials[dials.count - 1] }
+        set { dials[dials.count - 1] = newValue }
+    }
+
+    mutating func add(
+        key: String?,
+        isFailover: Bool = false,
+        _ terms: DialTerms,
+        by origin: Origin,
+        at moment: Moment
+    ) {
+        let number = UInt8(dials.count + 1)
+        dials.append(
+            Dial(
+                number: number,
+                asked: moment,
+                origin: origin,
+                key: key,
+                isFailover: isFailover,
+                terms: terms
+            )
+        )
+        servedCall = nil
+    }
+
+    /// When the newest dial is given up, unless its call has reported.
+    func deadline(graceSeconds: UInt32) -> LogTime {
+        guard let claim = newest.claim else {
+            return newest.asked.time.advanced(bySeconds: Self.maxQueueSeconds)
+        }
+        return claim.time.advanced(
+            bySeconds: UInt32(newest.terms.ringSeconds) + graceSeconds + Self.marginSeconds
+        )
+    }
+}
+
+extension Dialing {
+    init(_ first: FirstDial, by origin: Origin, at moment: Moment) {
+        self.init(destination: first.destination, dials: [])
+        add(key: nil, first.terms, by: origin, at: moment)
+    }
+}
+
+/// An attempt's number and dials, as the API shows them.
+package struct DialingView: Hashable, Sendable {
+    package let destination: Destination
+    package let salt: Salt
+    package let dials: [Dial]
+}
+
+/// The newest dial of an open attempt, while it is pending.
+package struct PendingDial: Sendable {
+    package let attempt: AttemptID
+    package let dial: Dial
+    package let destination: Destination
+    package let salt: Salt
+    /// The carriers that have refused this call.
+    package let tried: [String]
+    /// The call need not last longer.
+    package let expiresAt: LogTime
+    package let hangsUpOnMachine: Bool
+}

@@ -1,0 +1,81 @@
+/// A phone number as the log holds it.
+package struct Destination: Hashable, Sendable {
+    /// Keyed, and the same in every attempt, so that calls to one number can be counted.
+    package let digest: [UInt8]
+    /// Encrypted under a key that is derived from the attempt and its salt.
+    package let sealed: [UInt8]
+
+    package init(digest: [UInt8], sealed: [UInt8]) { (self.digest, self.sealed) = (digest, sealed) }
+}
+
+/// What the receiving node adds to a request for a call, so that all replicas apply the same limits.
+package struct DialTerms: Hashable, Sendable {
+    package var ringSeconds: UInt8
+    package var callsPerNumber: FlowLimits.Window
+    package var callsPerHour: UInt32
+    /// A restored cluster has another one, and cannot know whether the dial was sent after its backup.
+    package var feedOrigin: UInt64
+
+    package init(
+        ringSeconds: UInt8,
+        callsPerNumber: FlowLimits.Window,
+        callsPerHour: UInt32,
+        feedOrigin: UInt64
+    ) {
+        (self.ringSeconds, self.callsPerNumber) = (ringSeconds, callsPerNumber)
+        (self.callsPerHour, self.feedOrigin) = (callsPerHour, feedOrigin)
+    }
+}
+
+/// The call that an open asks for.
+package struct FirstDial: Hashable, Sendable {
+    package var destination: Destination
+    package var terms: DialTerms
+
+    package init(to destination: Destination, _ terms: DialTerms) {
+        (self.destination, self.terms) = (destination, terms)
+    }
+}
+
+/// How a request to a carrier has ended.
+package enum DialResult: Hashable, Sendable {
+    /// Some carriers do not name the call.
+    case placed(call: String?)
+    /// There certainly is no call. With `triesNext`, a dial for the next carrier follows.
+    case refused(triesNext: Bool)
+    /// There may be a call.
+    case unknown
+    /// The claim was committed too late to be used, so the dial may be claimed again.
+    case notSent
+}
+
+/// A step in the life of an attempt's dials, after its open.
+package struct DialCommand: Hashable, Sendable {
+    package enum Action: Hashable, Sendable {
+        /// A client asks for another call; `key` makes that idempotent. `flow` is the one that it was authorized for.
+        case again(key: String, flow: String, DialTerms)
+        /// The first claim of a dial wins, and only its sender may send the request.
+        case claim(dial: UInt8, carrier: String)
+        /// `claim` is the one that the sender knows of; `detail` has no number and no credential.
+        case finish(dial: UInt8, claim: RequestID?, DialResult, detail: String)
+    }
+
+    package var attempt: AttemptID
+    package var action: Action
+    package var origin: Origin
+
+    package init(_ action: Action, of attempt: AttemptID, origin: Origin) {
+        (self.attempt, self.action, self.origin) = (attempt, action, origin)
+    }
+}
+
+/// The limit that has refused a call.
+package enum DialLimit: Hashable, Sendable {
+    case perNumber(FlowLimits.Window)
+    case perHour(UInt32)
+}
+
+/// Why an attempt cannot be called again.
+package enum DialConflict: Hashable, Sendable {
+    case notDialled, decided, pending, live
+}

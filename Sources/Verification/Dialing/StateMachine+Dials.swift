@@ -1,0 +1,126 @@
+/// Applies dial commands, and keeps the limits on calls.
+extension StateMachine {
+    /// In the order in which they were asked for.
+    package var pendingDials: [PendingDial] {
+        pendingDialPositions.compactMap { attempts[$0].pendingDial }.sorted {
+            $0.dial.asked.index < $1.dial.asked.index
+        }
+    }
+
+    /// The dial that a client has asked for under a key.
+    package func dial(of attempt: AttemptID, key: String) -> UInt8? {
+        look(attempt) { $0.dialing?.dials.first { $0.key == key }?.number } ?? nil
+    }
+
+    /// Call it after any change of an attempt that may have dials.
+    mutating func trackDial(of position: Int) {
+        guard let status = attempts[position].dialing?.newest.status else { return }
+        dialChanges &+= 1
+        if status == .pending {
+            pendingDialPositions.insert(position)
+        } else {
+            pendingDialPositions.remove(position)
+        }
+    }
+
+    mutating func apply(_ command: DialCommand, at moment: Moment) -> Applied {
+        guard let position = find(command.attempt) else { return .refused(.unknownAttempt) }
+        willChange(position)
+        let (state, deadline) = (attempts[position].state, attempts[position].deadline)
+        var applied = Applied.noted
+        switch command.action {
+        case .again(let key, let flow, let terms):
+            guard flow == attempts[position].flow.definition.name else {
+                return .refused(.unknownAttempt)
+            }
+            if let known = dial(of: command.attempt, key: key) {
+                return .dialled(isNew: false, dial: known)
+            }
+            if let refusal = admitRedial(of: position, terms) { return .refused(refusal) }
+            attempts[position].redial(key: key, terms, by: command.origin, at: moment)
+            applied = .dialled(isNew: true, dial: attempts[position].dialing?.newest.number ?? 0)
+        case .claim(let dial, let carrier):
+            attempts[position].claim(dial, for: carrier, by: command.origin.request, at: moment)
+        case .finish(let dial, let claim, let result, let detail):
+            if let dial = attempts[position].finish(
+                dial,
+                claim: claim,
+                result,
+                detail: detail,
+                at: moment
+            ) {
+                dialLedger.record(dial, at: moment.time)
+            }
+        }
+        if attempts[position].state != state { noteDecision(of: position) }
+        if attempts[position].deadline != deadline {
+            deadlines.set(attempts[position].deadline, of: position)
+        }
+        trackDial(of: position)
+        digest.fold(attempts[position])
+        return applied
+    }
+
+    /// Counts the call, unless it is refused.
+    private mutating func admitRedial(of position: Int, _ terms: DialTerms) -> Refusal? {
+        if let conflict = attempts[position].redialConflict { return .dialConflict(conflict) }
+        guard let dialing = attempts[position].dialing, dialing.dials.count < Dialing.maxDials
+        else {
+            return .tooManyCalls(limit: Dialing.maxDials)
+        }
+        if let lock = lock(ofAttemptAt: position) { return .subjectLocked(lock) }
+        if let refusal = refusal(ofCallTo: dialing.destination, terms) { return refusal }
+        countCall(to: dialing.destination, terms)
+        return nil
+    }
+
+    mutating func refusal(ofCallTo destination: Destination, _ terms: DialTerms) -> Refusal? {
+        let window = terms.callsPerNumber
+        let times = recentCalls(to: destination, within: window).times
+        if times.count >= window.count {
+            let oldest = times.suffix(Int(window.count)).first ?? time
+            return .dialLimit(.perNumber(window), until: oldest.advanced(bySeconds: window.seconds))
+        }
+        return dialLedger.endOfLimit(terms.callsPerHour, at: time).map {
+            .dialLimit(.perHour(terms.callsPerHour), until: $0)
+        }
+    }
+
+    mutating func countCall(to destination: Destination, _ terms: DialTerms) {
+        var record = recentCalls(to: destination, within: terms.callsPerNumber)
+        record.times.append(time)
+        putIndex(
+            .number(destination.digest),
+            time: time.advanced(bySeconds: terms.callsPerNumber.seconds),
+            record.encode
+        )
+        dialLedger.countCall(at: time)
+    }
+
+    private func recentCalls(to destination: Destination, within window: FlowLimits.Window)
+        -> NumberRecord
+    {
+        guard let value = indexValue(.number(destination.digest)) else { return NumberRecord() }
+        var record = decodeChecked(value, NumberRecord.init(from:))
+        record.times.removeAll { $0.advanced(bySeconds: window.seconds) <= time }
+        return record
+    }
+
+    /// The index records that a command which asks for a call may touch, besides those of an open.
+    func unloadedIndex(forDial payload: [UInt8], into places: inout [RecordPlace]) {
+        var destination: Destination?
+        switch try? Command(decoding: payload) {
+        case .open(let open): destination = open.dial?.destination
+        case .dial(let command):
+            guard case .again = command.action, let position = position(of: command.attempt),
+                attempts[position].state == .open
+            else { return }
+            destination = attempts[position].dialing?.destination
+            index.unloaded(hash(IndexKey.subject(attempts[position].subject)), into: &places)
+        default: return
+        }
+        if let destination {
+            index.unloaded(hash(IndexKey.number(destination.digest)), into: &places)
+        }
+    }
+}
