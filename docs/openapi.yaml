@@ -75,7 +75,7 @@ paths:
               schema: { $ref: "#/components/schemas/Opened" }
         "400": { $ref: "#/components/responses/Invalid" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
-        "403": { $ref: "#/components/responses/Forbidden" }
+        "403": { $ref: "#/components/responses/ForbiddenOrNotAllowed" }
         "405": { $ref: "#/components/responses/WrongMethod" }
         "409": { $ref: "#/components/responses/OpenedDifferently" }
         "410": { $ref: "#/components/responses/Gone" }
@@ -116,7 +116,7 @@ paths:
               schema: { $ref: "#/components/schemas/Opened" }
         "400": { $ref: "#/components/responses/Invalid" }
         "401": { $ref: "#/components/responses/Unauthenticated" }
-        "403": { $ref: "#/components/responses/Forbidden" }
+        "403": { $ref: "#/components/responses/ForbiddenOrNotAllowed" }
         "405": { $ref: "#/components/responses/WrongMethod" }
         "409": { $ref: "#/components/responses/OpenedDifferently" }
         "410": { $ref: "#/components/responses/Gone" }
@@ -162,6 +162,48 @@ paths:
         "415": { $ref: "#/components/responses/UnsupportedType" }
         "422": { $ref: "#/components/responses/Mismatched" }
         "429": { $ref: "#/components/responses/Bound" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+        "507": { $ref: "#/components/responses/NoRoom" }
+  /v1/attempts/{attempt}/dials:
+    parameters:
+      - $ref: "#/components/parameters/attempt"
+    post:
+      operationId: dial
+      summary: Call the attempt's number again
+      description: The body is empty, or an empty object. The response does not wait for the carrier.
+      security: [{ bearer: [dial] }]
+      parameters:
+        - name: Idempotency-Key
+          in: header
+          required: true
+          description: 1 to 255 printable ASCII characters, with or without quotes. One key rings at most once.
+          schema: { type: string }
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
+      responses:
+        "201":
+          description: The dial is committed.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Dialled" }
+        "200":
+          description: Already asked for with this key. The body is identical.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Dialled" }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/ForbiddenOrNotAllowed" }
+        "404": { $ref: "#/components/responses/UnknownAttempt" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/DialConflict" }
+        "413": { $ref: "#/components/responses/TooLarge" }
+        "415": { $ref: "#/components/responses/UnsupportedType" }
+        "429": { $ref: "#/components/responses/DialLimited" }
         "503": { $ref: "#/components/responses/Unavailable" }
         "507": { $ref: "#/components/responses/NoRoom" }
   /v1/attempts/{attempt}/timeline:
@@ -626,6 +668,23 @@ paths:
         "405": { $ref: "#/components/responses/WrongMethod" }
         "409": { $ref: "#/components/responses/NoEvidence" }
         "410": { $ref: "#/components/responses/ProofForgotten" }
+        "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/carriers:
+    get:
+      operationId: listCarriers
+      summary: This node's carriers and their recent results; possibly stale without a quorum
+      security: [{ bearer: [read] }]
+      responses:
+        "200":
+          description: The carriers, in order of preference.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Carriers" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
         "503": { $ref: "#/components/responses/Unavailable" }
   /v1/cluster:
     get:
@@ -1134,9 +1193,9 @@ components:
       type: http
       scheme: bearer
       description: >-
-        A token with the scope that the route names: open, report, decide, read or operate. The events outcome and
-        cancel need decide, and the others need report. With open, a client may cancel the attempts that it opened.
-        The ingest token has open, report and decide.
+        A token with the scope that the route names: open, report, decide, dial, read or operate. The events outcome
+        and cancel need decide, and the others need report. With open, a client may cancel the attempts that it opened.
+        An open with the member dial also needs the scope dial. The ingest token has open, report, decide and dial.
   parameters:
     attempt:
       name: attempt
@@ -1262,6 +1321,33 @@ components:
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         WWW-Authenticate: { $ref: "#/components/headers/WWW-Authenticate" }
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
+    ForbiddenOrNotAllowed:
+      description: >-
+        The problem forbidden (the token lacks a scope, or its client may not use the flow) or
+        destination-not-allowed (the node's dialing settings do not allow the number).
+      headers:
+        Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+        WWW-Authenticate: { $ref: "#/components/headers/WWW-Authenticate" }
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
+    DialConflict:
+      description: >-
+        The problem dial-conflict (the attempt is decided or was opened without dial, or its newest dial is
+        pending or has a live call) or upgrade-not-finished.
+      headers:
+        Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+      content:
+        application/problem+json:
+          schema: { $ref: "#/components/schemas/Problem" }
+    DialLimited:
+      description: The problem dial-limit (with limit and Retry-After), subject-locked or too-many-calls.
+      headers:
+        Retry-After: { $ref: "#/components/headers/Retry-After" }
+        Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
         application/problem+json:
           schema: { $ref: "#/components/schemas/Problem" }
@@ -1436,8 +1522,8 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     SubjectLimited:
       description: >-
-        The problem attempt-limit (with limit and Retry-After) or subject-locked (with locked_until and
-        Retry-After if the lock ends by itself).
+        The problem attempt-limit or dial-limit (with limit and Retry-After), or subject-locked (with locked_until
+        and Retry-After if the lock ends by itself).
       headers:
         Retry-After: { $ref: "#/components/headers/Retry-After" }
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
@@ -1508,6 +1594,13 @@ components:
           description: >-
             The fixed URL serves this attempt to that call. A speak or approve flow serves no other call. It can
             be the verified call if the verifying report names none.
+        dial:
+          type: [object, "null"]
+          description: Verdict places the call, and serves no other. Needs the scope dial, and excludes call.
+          additionalProperties: false
+          required: [to]
+          properties:
+            to: { type: string, pattern: "^[+][1-9][0-9]{6,14}$", description: An E.164 number. }
         proof:
           $ref: "#/components/schemas/Flag"
           description: Whether redirects carry a proof; the flow's setting if absent.
@@ -1522,7 +1615,9 @@ components:
           type: [object, "null"]
           additionalProperties: false
           properties:
-            digits: { $ref: "#/components/schemas/Digits" }
+            digits:
+              $ref: "#/components/schemas/Digits"
+              description: The expected code. A speak flow reads it out, and allows only 0-9.
             generate: { $ref: "#/components/schemas/Flag", description: Verdict draws the code; excludes digits. }
             max_tries: { type: [integer, string, "null"], pattern: "^[0-9]+$", minimum: 1, maximum: 10 }
         targets:
@@ -1554,6 +1649,8 @@ components:
           required: [digits]
           properties:
             digits: { type: string }
+        dial_to: { $ref: "#/components/schemas/MaskedNumber" }
+        dials: { type: array, items: { $ref: "#/components/schemas/Dial" }, description: With dial; always one pending dial. }
         url_token: { type: string, description: The parameter t of a platform's first URL; absent at feature level 1. }
     Attempt:
       type: object
@@ -1574,15 +1671,17 @@ components:
         tries_left: { type: integer }
         language: { type: string }
         variables: { type: object, additionalProperties: { type: string } }
+        dial_to: { $ref: "#/components/schemas/MaskedNumber" }
+        dials: { type: array, items: { $ref: "#/components/schemas/Dial" }, description: With dial; oldest first. }
         outcome:
           type: object
-          description: Present once the attempt is terminal; without channel, call and region if a deadline decided.
+          description: Present once the attempt is terminal; without channel, call and region if no callback decided.
           required: [state, index, decided_at]
           properties:
             state: { $ref: "#/components/schemas/State" }
             index: { type: integer }
             decided_at: { $ref: "#/components/schemas/Time" }
-            reason: { type: string, enum: [fraud] }
+            reason: { $ref: "#/components/schemas/Reason" }
             channel: { type: string }
             call: { type: string }
             region: { type: string }
@@ -1600,6 +1699,50 @@ components:
             late: { type: integer }
             contradicted: { type: integer }
             stale: { type: integer }
+    Reason:
+      type: string
+      enum: [fraud, not_placed]
+      description: A fraud report, or no carrier took the call.
+    MaskedNumber: { type: string, description: Only the last four digits are shown., examples: ["+*******0006"] }
+    Dial:
+      type: object
+      description: One request to a carrier.
+      required: [dial, status]
+      properties:
+        dial: { type: integer, minimum: 1 }
+        carrier: { type: string, description: Absent until the leader has claimed the dial. }
+        status: { type: string, enum: [pending, placed, refused, unknown] }
+        detail: { type: string, description: Why it was refused or is unknown. }
+        call: { type: string }
+    Dialled:
+      type: object
+      required: [attempt, dial]
+      properties:
+        attempt: { type: string }
+        dial: { type: integer, description: The number of the dial that this key asked for. }
+    Carriers:
+      type: object
+      required: [carriers]
+      properties:
+        carriers:
+          type: array
+          items:
+            type: object
+            required: [name, provider, calls_per_second, results]
+            properties:
+              name: { type: string }
+              provider: { type: string }
+              calls_per_second: { type: integer }
+              results:
+                type: array
+                description: Its part of the cluster's last 100 results, newest first.
+                items:
+                  type: object
+                  required: [at, status]
+                  properties:
+                    at: { $ref: "#/components/schemas/Time" }
+                    status: { type: string, enum: [placed, refused, unknown] }
+                    detail: { type: string }
     AttemptPage:
       type: object
       required: [attempts, next]
@@ -1747,15 +1890,19 @@ components:
                   - outcome
                   - cancel
                   - agent
+                  - dial
                   - deadline
                   - decided
               sequence: { type: integer }
               channel: { type: string }
-              status: { type: string }
+              dial: { type: integer, description: With the event dial; its number. }
+              carrier: { type: string }
+              detail: { type: string, description: Why the dial was refused or is unknown. }
+              status: { type: string, description: "How a call ended, or a dial's current status." }
               outcome: { type: string }
               client: { type: string, description: "The first sender: a client's name, or PROVIDER:KEY for a platform." }
               code: { type: string, enum: [right, wrong, incomplete, duplicate, locked, key_press, fraud, ignored, agent_key] }
-              reason: { type: string, enum: [fraud] }
+              reason: { $ref: "#/components/schemas/Reason" }
               answered_by: { type: string, enum: [human, machine, fax] }
               answer:
                 $ref: "#/components/schemas/Answer/properties/next"
@@ -1885,7 +2032,7 @@ components:
         attempt: { type: string }
         flow: { type: string }
         state: { $ref: "#/components/schemas/State" }
-        reason: { type: string, enum: [fraud], description: A fraud report decided the attempt. }
+        reason: { $ref: "#/components/schemas/Reason" }
         index: { type: integer, description: The log entry that decided the attempt. }
         decided_at: { $ref: "#/components/schemas/Time" }
         leaf: { type: string, contentEncoding: base64, description: The item as a Merkle leaf. }
@@ -2073,6 +2220,9 @@ components:
             - urn:verdict:problem:subject-locked
             - urn:verdict:problem:attempt-limit
             - urn:verdict:problem:call-in-use
+            - urn:verdict:problem:destination-not-allowed
+            - urn:verdict:problem:dial-limit
+            - urn:verdict:problem:dial-conflict
             - urn:verdict:problem:unknown-member
             - urn:verdict:problem:member-refused
             - urn:verdict:problem:member-unreachable
