@@ -32,6 +32,7 @@ struct MetricsPage {
         writeIntegrity(node.replica, peers: node.peers)
         writePeers(node.replica)
         writeWebhooks(node.webhookStatuses)
+        writeDials(node.dialer, node.replica)
         writeCredentials()
         writeProcess(.measure())
     }
@@ -160,7 +161,7 @@ struct MetricsPage {
         metrics.outcomes.write(to: &text)
         text.counter(
             "verdict_refusals_total",
-            "Commands refused by the state machine, by reason.",
+            "This node's requests that the state machine refused, by reason; sum over the nodes.",
             by: "reason",
             metrics.refusals.series(named: \.name)
         )
@@ -307,6 +308,27 @@ struct MetricsPage {
             text.sample([name, ("result", "delivered")], webhook.delivered)
             text.sample([name, ("result", "failed")], webhook.failed)
         }
+    }
+
+    private mutating func writeDials(_ dialer: Dialer, _ replica: borrowing ReplicaNode) {
+        text.begin(
+            "verdict_dials_total",
+            .counter,
+            help: "Requests to carriers that this node finished, by status; sum over the nodes."
+        )
+        for (carrier, counts) in zip(dialer.carriers, dialer.counts) {
+            for status in Dial.Status.allCases where status != .pending {
+                text.sample(
+                    [("carrier", carrier.name), ("status", status.name)],
+                    counts[status, default: 0]
+                )
+            }
+        }
+        text.gauge(
+            "verdict_dials_pending",
+            "Dials in the whole cluster that wait for their turn or for a carrier's response.",
+            replica.machine.pendingDials.count
+        )
     }
 
     private mutating func writeCredentials() {

@@ -546,3 +546,58 @@ tests:
         exp_samples: []
       - {eval_time: 4m, expr: *firing, exp_samples: [{labels: '{flow="payment"}', value: 1}]}
       - {eval_time: 20m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictDialLimitReached: a refusal at any node counts, and the other limit does not"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_refusals_total{reason="dial_limit_hour",job="verdict",instance="a"}', values: 4 4 0x21}
+      - {series: 'verdict_refusals_total{reason="dial_limit_hour",job="verdict",instance="b"}', values: 0 0 0 1x20}
+      - {series: 'verdict_refusals_total{reason="dial_limit_number",job="verdict",instance="a"}', values: 0+1x23}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: &firing 'count(ALERTS{alertname="VerdictDialLimitReached", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 4m, expr: *firing, exp_samples: [{labels: '{}', value: 1}]}
+      - {eval_time: 20m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictNumberLimitReached: a refusal at any node counts, and the other limit does not"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_refusals_total{reason="dial_limit_number",job="verdict",instance="a"}', values: 4 4 0x21}
+      - {series: 'verdict_refusals_total{reason="dial_limit_number",job="verdict",instance="b"}', values: 0 0 0 1x20}
+      - {series: 'verdict_refusals_total{reason="dial_limit_hour",job="verdict",instance="a"}', values: 0+1x23}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: &firing 'count(ALERTS{alertname="VerdictNumberLimitReached", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 4m, expr: *firing, exp_samples: [{labels: '{}', value: 1}]}
+      - {eval_time: 20m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictCarrierFailing: a large share counts, and a small share or a single refusal does not"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_dials_total{carrier="main",status="placed",job="verdict",instance="a"}', values: 0+10x45}
+      - {series: 'verdict_dials_total{carrier="main",status="refused",job="verdict",instance="b"}', values: 0x10 10+10x14 150x20}
+      - {series: 'verdict_dials_total{carrier="busy",status="placed",job="verdict",instance="a"}', values: 0+100x45}
+      - {series: 'verdict_dials_total{carrier="busy",status="refused",job="verdict",instance="a"}', values: 0+5x45}
+      - {series: 'verdict_dials_total{carrier="idle",status="refused",job="verdict",instance="a"}', values: 0x15 1x30}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: &firing 'count by (carrier) (ALERTS{alertname="VerdictCarrierFailing", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 25m, expr: *firing, exp_samples: [{labels: '{carrier="main"}', value: 1}]}
+      - {eval_time: 45m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictDialsUnknown: a small share counts, and refusals or a single timeout do not"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_dials_total{carrier="main",status="placed",job="verdict",instance="a"}', values: 0+10x45}
+      - {series: 'verdict_dials_total{carrier="main",status="unknown",job="verdict",instance="a"}', values: 0x10 1+1x14 15x20}
+      - {series: 'verdict_dials_total{carrier="spare",status="refused",job="verdict",instance="a"}', values: 0+10x45}
+      - {series: 'verdict_dials_total{carrier="idle",status="unknown",job="verdict",instance="a"}', values: 0x15 1x30}
+    promql_expr_test:
+      - eval_time: 10m
+        expr: &firing 'count by (carrier) (ALERTS{alertname="VerdictDialsUnknown", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 25m, expr: *firing, exp_samples: [{labels: '{carrier="main"}', value: 1}]}
+      - {eval_time: 45m, expr: *firing, exp_samples: []}

@@ -142,6 +142,47 @@ groups:
           summary: "A caller reported fraud in flow {{ $labels.flow }}."
           runbook_url: docs/troubleshooting.md#fraud-is-reported
 
+  - name: verdict-dialing
+    rules:
+      # Only the node that received a request counts its refusal, so the nodes are summed.
+      - alert: VerdictDialLimitReached
+        expr: sum by (job) (increase(verdict_refusals_total{reason="dial_limit_hour"}[10m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Calls are refused, because the cluster has reached dialing.max_calls_per_hour."
+          runbook_url: docs/troubleshooting.md#calls-are-not-placed
+
+      - alert: VerdictNumberLimitReached
+        expr: sum by (job) (increase(verdict_refusals_total{reason="dial_limit_number"}[10m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Calls to a number are refused, because it has reached dialing.max_calls."
+          runbook_url: docs/troubleshooting.md#calls-are-not-placed
+
+      # A few refusals are normal, since people mistype numbers.
+      - alert: VerdictCarrierFailing
+        expr: |
+          sum by (job, carrier) (increase(verdict_dials_total{status=~"refused|unknown"}[15m]))
+            / sum by (job, carrier) (increase(verdict_dials_total[15m])) > 0.25
+          and sum by (job, carrier) (increase(verdict_dials_total{status=~"refused|unknown"}[15m])) >= 5
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the dials through {{ $labels.carrier }} are refused or unknown."
+          runbook_url: docs/troubleshooting.md#calls-are-not-placed
+
+      # An unknown dial has no failover, so a smaller share matters.
+      - alert: VerdictDialsUnknown
+        expr: |
+          sum by (job, carrier) (increase(verdict_dials_total{status="unknown"}[15m]))
+            / sum by (job, carrier) (increase(verdict_dials_total[15m])) > 0.05
+          and sum by (job, carrier) (increase(verdict_dials_total{status="unknown"}[15m])) >= 3
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the dials through {{ $labels.carrier }} may have placed no call."
+          runbook_url: docs/troubleshooting.md#calls-are-not-placed
+
   - name: verdict-storage
     rules:
       - alert: VerdictDiskFull
