@@ -13,6 +13,7 @@
  * @property {number} [tries_left]
  * @property {string} [language]
  * @property {Record<string, string>} [variables]
+ * @property {string} [dial_to] the masked number, if Verdict places the calls
  * @property {string} [fraud_reported_at] also after a report that came too late to decide it
  * @property {{decided_at: string, index: number, reason?: string, verified_call?: string}} [outcome]
  */
@@ -39,6 +40,10 @@
  * @property {number} [sequence]
  * @property {string} [status]
  * @property {string} [outcome]
+ * @property {string} [reason]
+ * @property {number} [dial]
+ * @property {string} [carrier]
+ * @property {string} [detail] why a dial was refused or is unknown
  * @property {string} [code]
  * @property {string} [answered_by]
  * @property {boolean} [turned_away]
@@ -113,6 +118,14 @@
  * @property {number[]} dead_letter_sequences
  * @property {?string} last_error
  * @property {?string} last_error_at
+ */
+
+/**
+ * @typedef {object} Carrier
+ * @property {string} name
+ * @property {string} provider
+ * @property {number} calls_per_second
+ * @property {{at: string, status: string, detail?: string}[]} results newest first
  */
 
 const tokenKey = "verdict-token";

@@ -43,6 +43,7 @@ function about(attempt, kind) {
   return facts([
     ["State", attemptBadges(attempt)],
     ["Subject", link],
+    ["Number", attempt.dial_to],
     ["Flow", kind ? `${flow} (${kind})` : flow],
     ["Opened", opened && dayAndClock(opened)],
     ["Fraud reported", reported && dayAndClock(reported)],

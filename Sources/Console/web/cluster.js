@@ -1,5 +1,6 @@
 // The cluster as this node sees it, which needs no majority.
 import { request } from "./api.js";
+import { carrierSection } from "./carriers.js";
 import { diagram } from "./diagram.js";
 import { html, show } from "./dom.js";
 import { count, day } from "./format.js";
@@ -50,10 +51,12 @@ function card(member, cluster) {
 export function showCluster(view, signal) {
   view.append(html("h1", {}, "Cluster"));
   keepUpdated(view, signal, async (content) => {
-    /** @type {[Cluster, import("./api.js").Membership]} */
-    const [cluster, { changing }] = await Promise.all([
+    /** @type {[Cluster, import("./api.js").Membership, {carriers: import("./api.js").Carrier[]}]} */
+    const [cluster, { changing }, { carriers }] = await Promise.all([
       request("cluster", { signal, seconds: 5 }),
       request("cluster/members", { signal, seconds: 5 }),
+      // A node that does not serve refuses this, and its problems matter more.
+      request("carriers", { signal, seconds: 5 }).catch(() => ({ carriers: [] })),
     ]);
     const problems = findings(cluster, changing).map(({ tone, text, remedy, command }) =>
       notice(tone, html("strong", {}, text), " ", remedy, command && " ", command && html("code", {}, command)),
@@ -76,6 +79,7 @@ export function showCluster(view, signal) {
           cluster.nodes.map((member) => card(member, cluster)),
         ),
       ),
+      carrierSection(carriers),
     );
     return 1000;
   });

@@ -64,6 +64,14 @@ const dispositions = {
   mismatched: "It reused the key of another callback with different content, and was refused.",
 };
 
+/** @type {Record<string, {title: string, meaning: string}>} by a dial's status */
+const dials = {
+  pending: { title: "pending", meaning: "It waits for its turn at the carrier, or for the carrier's response." },
+  placed: { title: "placed", meaning: "The carrier took the call." },
+  refused: { title: "refused", meaning: "This dial placed no call." },
+  unknown: { title: "result unknown", meaning: "The carrier may have placed the call, so it is not sent again." },
+};
+
 /**
  * @param {Entry} entry
  * @returns {boolean}
@@ -87,6 +95,7 @@ function isUncompared({ kind, event, code, disposition }) {
  */
 export function effect(entry) {
   const { code, disposition = "", state_before: before } = entry;
+  if (entry.dial) return dials[entry.status || ""].meaning;
   if (decides(entry)) return "This callback decided the attempt.";
   if (disposition === "mismatched") return dispositions.mismatched;
   if (entry.turned_away && before === "open") return "The attempt is meant for another call, so it changed nothing.";
@@ -103,6 +112,8 @@ export function effect(entry) {
  * @returns {string}
  */
 export function title(entry) {
+  if (entry.dial) return `Dial ${entry.dial}: ${dials[entry.status || ""].title}`;
+  if (entry.reason === "not_placed") return "Call not placed";
   if (entry.code) return (codesByKind[entry.kind || ""] || {})[entry.code] || codes[entry.code] || entry.code;
   if (entry.event === "agent" && entry.provider !== "verdict") return "No key pressed";
   if (entry.event === "digits" && entry.kind === "approve") return "Key pressed";
@@ -127,6 +138,8 @@ export function remarks(entry, earlier) {
   const isOvertaken =
     occurred && earlier.some((other) => (other.occurred_at || "").slice(0, 19) > occurred.slice(0, 19));
   return [
+    entry.carrier && `through ${entry.carrier}`,
+    entry.detail,
     transit >= 3000 && `arrived after ${duration(transit)}`,
     wait >= 2000 && `waited ${duration(wait)} to commit`,
     isOvertaken && "out of order",
@@ -203,7 +216,7 @@ function input({ kind = "" }) {
  * @returns {string}
  */
 function expiry(entries) {
-  if (entries.length < 2) return "no call arrived";
+  if (entries.filter((entry) => !entry.dial).length < 2) return "no call arrived";
   if (entries.some((entry) => entry.transferred)) return "the agent reported no result in time";
   if (entries.some((entry) => entry.code === "key_press")) return "the code was read out, but not entered in time";
   const { kind } = entries[0];
@@ -212,13 +225,40 @@ function expiry(entries) {
 }
 
 /**
+ * What became of a dial, as a clause.
+ * @param {Entry} dial
+ * @returns {string}
+ */
+function dialResult({ status, carrier, detail }) {
+  const why = detail ? ` (${detail})` : "";
+  const who = carrier ? `carrier ${carrier}` : "a carrier";
+  if (status === "pending") return "the call is being placed";
+  if (status === "placed") return `${who} placed the call`;
+  if (status === "unknown") return `it is unknown whether ${who} placed the call${why}`;
+  return `${carrier ? `${who} did not take the call` : "no carrier was asked"}${why}`;
+}
+
+/**
+ * @param {Entry[]} entries
+ * @returns {Entry | undefined} the newest dial, unless its call has reported
+ */
+function silentDial(entries) {
+  const dial = entries.filter((entry) => entry.dial).pop();
+  return dial && !(dial.call && entries.some((entry) => !entry.dial && entry.call === dial.call)) ? dial : undefined;
+}
+
+/**
  * Why a decided attempt has its state.
  * @param {Attempt} attempt
  * @param {Entry[]} entries
  * @returns {string}
  */
-function cause({ state }, entries) {
+function cause({ state, outcome }, entries) {
   const deciding = entries.find(decides);
+  if (outcome && outcome.reason === "not_placed") {
+    const refusals = entries.filter((entry) => entry.dial && entry.status === "refused").map(dialResult);
+    return [": the call was not placed", ...new Set(refusals)].join("; ");
+  }
   if (!deciding || deciding.event === "decided") return "; its details are no longer kept";
   const before = entries.slice(0, entries.indexOf(deciding));
   if (deciding.event === "deadline") {
@@ -226,6 +266,8 @@ function cause({ state }, entries) {
     if (state === "abandoned")
       return `: the call ended${ended ? ` at ${clock(ended.at)}` : ""}, and no result followed`;
     if (state !== "unreachable") return `: ${expiry(before)}`;
+    const silent = silentDial(before);
+    if (silent) return `: ${dialResult(silent)}, and no callback arrived in time`;
     const { call, status = "" } = ended || deciding;
     const isMachine = before.some(
       (entry) => entry.call === call && ["machine", "fax"].includes(entry.answered_by || ""),
@@ -250,7 +292,9 @@ export function sentence(attempt, entries) {
   const transferred = transfer && `the caller was transferred to an agent at ${clock(transfer.at)}`;
   if (!attempt.outcome) {
     const last = entries[entries.length - 1];
-    const latest = last !== transfer && `the last event was “${title(last)}”, at ${clock(last.at)}`;
+    const latest = last.dial
+      ? dialResult(last)
+      : last !== transfer && `the last event was “${title(last)}”, at ${clock(last.at)}`;
     const progress = entries.length > 1 ? [transferred, latest].filter(Boolean).join("; ") : "no call has arrived";
     const others = `; ${count(turnedAway, "call was", "calls were")} turned away, as it is meant for another`;
     return `Open until ${clock(attempt.expires_at || 0)}; ${progress}${turnedAway ? others : ""}.`;

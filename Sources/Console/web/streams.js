@@ -34,7 +34,7 @@ export const outcomes = {
   kinds: [...outcomeSigns.keys()],
   kind: outcomeName,
   time: (item) => item.decided_at,
-  badges: (item) => stateBadges(item.state, item.reason === "fraud"),
+  badges: (item) => stateBadges(item.state, item.reason),
   overview: shares,
   summary: chart,
 };

@@ -123,9 +123,10 @@ function details(entry) {
   return html(
     "div",
     { class: "details" },
-    entry.disposition && html("p", {}, effect(entry)),
+    (entry.disposition || entry.dial) && html("p", {}, effect(entry)),
     facts([
       ["Answer", answer(entry)],
+      ["Carrier", entry.carrier],
       ["Key", entry.key && html("code", {}, entry.key)],
       ["Client", entry.client],
       ["Received by", entry.region && `node ${entry.node} in ${entry.region}`],

@@ -35,11 +35,17 @@ export function badge(state) {
 
 /**
  * @param {string} state
- * @param {boolean} isFraud
+ * @param {string} [reason]
  * @returns {HTMLElement}
  */
-export function stateBadges(state, isFraud) {
-  return html("span", { class: "badges" }, badge(state), isFraud && html("span", { class: "badge fraud" }, "fraud"));
+export function stateBadges(state, reason) {
+  return html(
+    "span",
+    { class: "badges" },
+    badge(state),
+    reason === "fraud" && html("span", { class: "badge fraud" }, "fraud"),
+    reason === "not_placed" && html("small", {}, "call not placed"),
+  );
 }
 
 /**
@@ -47,7 +53,7 @@ export function stateBadges(state, isFraud) {
  * @returns {HTMLElement}
  */
 export function attemptBadges({ state, outcome, fraud_reported_at: reported }) {
-  return stateBadges(state, Boolean(reported || (outcome && outcome.reason === "fraud")));
+  return stateBadges(state, reported ? "fraud" : outcome && outcome.reason);
 }
 
 /**
