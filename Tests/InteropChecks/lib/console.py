@@ -8,6 +8,7 @@ import subprocess
 import urllib.parse
 
 from browser import chromium
+from trial_carrier import DECLINED, FAILS_OVER, PLACED, UNKNOWN, carriers
 
 from cluster import NODES, local_cluster, new_webhook_secret, substitute, wait_until
 
@@ -292,6 +293,42 @@ class Check:
         self.go("attempts/va_11")
         page.sees("Agent requested", "transferred", within=".lane")
 
+    def dials(self) -> None:
+        page = self.page
+
+        def dial(attempt: str, number: str) -> None:
+            body = {"flow": "login", "challenge": {"digits": "482913"}, "dial": {"to": number}}
+            self.api("PUT", f"attempts/{attempt}", body)
+            self.go(f"attempts/{attempt}")
+            page.sees(f"Number\n+*******{number[-4:]}", within=".facts")
+            assert number[1:] not in page.text()
+
+        self.go("")
+        page.sees("No recent dials", within=".carrier")
+        dial("va_placed", PLACED)
+        page.sees("Open until", "carrier trial placed the call", within=".sentence")
+        dial("va_failover", FAILS_OVER)
+        page.sees("Dial 1: refused", "status 429", "Call CAdial1", "Dial 2: placed", "through spare", within=".lane")
+        self.report("va_failover", "answered", call="CAdial1")
+        self.report("va_failover", "digits", call="CAdial1", sequence=1, digits="482913")
+        page.sees("Verified at", "by call CAdial1", within=".sentence")
+        page.look("attempt-failover")
+        dial("va_declined", DECLINED)
+        page.sees("the call was not placed", "carrier spare did not take the call (status 429)", within=".sentence")
+        page.sees("Call not placed", within=".decided")
+        page.look("attempt-not-placed")
+        dial("va_unknown", UNKNOWN)
+        page.sees("it is unknown whether carrier trial placed the call (status 500)", within=".sentence")
+        page.press("Dial 1: result unknown")
+        page.sees("it is not sent again", within=".details")
+        self.report("va_unknown", "cancel")
+        page.press("Outcomes")
+        page.sees("call not placed", within="tbody")
+        page.press("Cluster")
+        page.sees("1 placed, 2 refused, 1 unknown", "1 placed, 1 refused, 0 unknown", "status 500", within=".carrier")
+        page.look("cluster-carriers")
+        assert page.run("return import('./carriers.js').then(module => module.carrierSection([]) === null)")
+
     def long_timeline(self):
         self.open("va_long")
         for sequence in range(256):
@@ -361,15 +398,16 @@ def main():
         cluster.configure({"payment: {": 'pin: {kind: "code", max_failures: 1}, payment: {fraud_lock_seconds: 3600,'})
         cluster.configure({"app: {": f'help: {{kind: "code", agent_key: "*", agent_url: "{AGENT}"}}, app: {{'})
         cluster.set_webhook_secrets({name: [new_webhook_secret()] for name in webhooks})
-        cluster.start(*NODES)
-        with chromium() as browser:
+        with carriers(cluster), chromium() as browser:
+            cluster.start(*NODES)
             check = Check(cluster, browser)
             wait_until(
                 "the webhooks are registered",
                 lambda: all(each["registered"] for each in check.api("GET", "webhooks", role="read")["webhooks"]),
             )
             steps = ("sign_in", "timeline", "evidence", "hostile_subject", "outcomes", "late_fraud", "late_digits")
-            for step in (*steps, "alerts", "webhooks", "other_kinds", "agent", "long_timeline", "paging", "failures"):
+            steps += ("alerts", "webhooks", "other_kinds", "agent", "dials", "long_timeline", "paging", "failures")
+            for step in steps:
                 getattr(check, step)()
                 assert not (errors := browser.errors()), errors
                 print("ok", step, flush=True)

@@ -4,10 +4,12 @@ import http.client
 import json
 import subprocess
 import urllib.parse
-from contextlib import closing
+from contextlib import ExitStack, closing
 from pathlib import Path
 
-from cluster import NODES, local_cluster, new_webhook_secret, substitute, wait_until
+from trial_carrier import PLACED, carriers
+
+from cluster import NODES, Cluster, local_cluster, new_webhook_secret, substitute, wait_until
 
 EXAMPLES = Path("cluster/examples")
 
@@ -31,8 +33,18 @@ def dashboard_queries() -> list[str]:
     return [target["expr"] for panel in json.loads(text)["panels"] for target in panel.get("targets", [])]
 
 
+def exceed_limit(cluster: Cluster) -> None:
+    """Places one call, and has each node refuse another."""
+    body = {"flow": "otp", "dial": {"to": PLACED}}
+    statuses = [
+        cluster.request(node, "PUT", f"/v1/attempts/va_{number}", body, "ingest")[0]
+        for number, node in enumerate((1, *NODES))
+    ]
+    assert statuses == [201, 429, 429, 429], statuses
+
+
 def main() -> None:
-    with local_cluster() as cluster:
+    with local_cluster() as cluster, ExitStack() as stack:
         rules = (EXAMPLES / "prometheus/alerts.yml").read_text()
         (cluster.directory / "alerts.yml").write_text(substitute(rules, {"interval: 1m": "interval: 1s"}))
         configuration = cluster.directory / "prometheus.yml"
@@ -41,6 +53,8 @@ def main() -> None:
         webhook = f"webhooks: {{crm: {{url: 'http://127.0.0.1:{cluster.port}/'}}}}"
         cluster.configure({"allowed_targets:": f"{webhook}, allowed_targets:"})
         cluster.set_webhook_secrets({"crm": [new_webhook_secret()]})
+        cluster.configure({"count: 100, seconds: 10": "count: 1, seconds: 600"})
+        stack.enter_context(carriers(cluster))
         cluster.start(*NODES)
         subprocess.run(["promtool", "check", "metrics"], input=cluster.get(1, "/metrics")[1], check=True)
         cluster.run(
@@ -69,6 +83,10 @@ def main() -> None:
             else:
                 query(cluster.port, expression)
         returns(1, 'ALERTS{alertname="VerdictFraudReported", flow="payment"}')
+        exceed_limit(cluster)
+        returns(1, 'sum(verdict_refusals_total{reason="dial_limit_number"}) == 3')
+        returns(1, 'sum(verdict_dials_total{carrier="trial", status="placed"}) == 1')
+        returns(1, 'ALERTS{alertname="VerdictNumberLimitReached"}')
         for node in (1, 2):
             cluster.stop(node, 9)
         returns(1, 'ALERTS{alertname="VerdictNoMajority"}')
