@@ -1,3 +1,4 @@
+package import Providers
 package import Verification
 
 /// How Verdict places calls: the section `dialing`.
@@ -31,7 +32,7 @@ package struct DialSettings: Hashable, Sendable {
 package struct CarrierSettings: Hashable, Sendable {
     package var name: String
     package var provider: String
-    package var from: String
+    package var options: CarrierOptions
     /// Empty if it serves every allowed number.
     package var prefixes: [String] = []
     package var callsPerSecond = 1
@@ -39,6 +40,8 @@ package struct CarrierSettings: Hashable, Sendable {
     package var origin: WebOrigin
     /// The file of the authorities for an `https` origin; `nil` for the system's.
     package var authority: String?
+
+    package var from: String { options.from }
 
     package func serves(_ number: String) -> Bool {
         prefixes.isEmpty || prefixes.contains(where: number.hasPrefix)

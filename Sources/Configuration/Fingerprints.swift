@@ -47,6 +47,7 @@ extension NodeConfiguration {
                 ] + (webhook.stream == .outcomes ? [] : [webhook.stream.rawValue])
                 + webhook.newerSettings
         }
+        values["dialing"] = dialing?.canonical
         return values.mapValues { shortened(SHA256.hash(of: Array(joined($0).utf8))) }
     }
 }

@@ -11,13 +11,7 @@ package struct FlowProtections: Hashable, Sendable {
 
     /// `shared` supplies the half of a guess limit that the flow leaves out.
     init(reading fields: FieldReader, shared: GuessLimit) {
-        if let window = fields.optionalObject("max_attempts") {
-            limits.maxAttempts = FlowLimits.Window(
-                count: UInt32(window.integer("count", 1...1000)),
-                seconds: UInt32(window.integer("seconds", 1...year))
-            )
-            window.close()
-        }
+        limits.maxAttempts = fields.optionalObject("max_attempts").map(FlowLimits.Window.init)
         let own = GuessLimit(reading: fields, default: shared)
         if fields.has("max_failures") || fields.has("lock_seconds") { limits.guessLimit = own }
         limits.fraudLockSeconds = UInt32(
@@ -34,6 +28,16 @@ package struct FlowProtections: Hashable, Sendable {
             limits.fraudLockSeconds > 0 ? "fraud_lock_seconds \(limits.fraudLockSeconds)" : nil,
             requiresSubject ? "require_subject" : nil,
         ].compactMap(\.self)
+    }
+}
+
+extension FlowLimits.Window {
+    init(reading fields: FieldReader) {
+        self.init(
+            count: UInt32(fields.integer("count", 1...1000)),
+            seconds: UInt32(fields.integer("seconds", 1...year))
+        )
+        fields.close()
     }
 }
 

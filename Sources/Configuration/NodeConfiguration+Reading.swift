@@ -58,6 +58,7 @@ extension NodeConfiguration {
         }
 
         webhooks = WebhookSettings.read(fields.object("webhooks"))
+        dialing = fields.optionalObject("dialing").map(DialSettings.init)
         timers = Timers(reading: fields.object("timers"))
         limits = Limits(reading: fields.object("limits"))
         log = Log(reading: fields.object("log"))
@@ -99,6 +100,8 @@ extension NodeConfiguration {
         self.peerListen = peerListen
         guard case .object(let members) = document.root else { return }
         for member in members { settings[member.name] = member.value.canonical }
+        // The canonical form ignores order, which is a preference among carriers.
+        if let dialing { settings["dialing"]? += "\(dialing.carriers.map(\.name))" }
     }
 
     static let nodeNumbers = 1...65_535
@@ -328,7 +331,7 @@ extension FieldReader {
     }
 }
 
-private func nameProblem(_ text: String) -> String? {
+func nameProblem(_ text: String) -> String? {
     text.utf8.count <= 64 && Token.isValid(text.utf8)
         ? nil : "must be 1–64 characters of A-Z a-z 0-9 . _ : -"
 }

@@ -31,6 +31,7 @@ extension Secrets {
         signingKeys = seeds.compactMap { SecretText.keyBytes($0.text) }.map { Secret(bytes: $0) }
 
         evidence = EvidenceSeeds(fields.object("evidence"), &seen)
+        carrierEntries = Secrets.readCarriers(fields.object("carriers"), seen)
         providers = Secrets.readProviders(fields.object("providers"), &seen)
         webhooks = Secrets.readWebhooks(fields.object("webhooks"), &seen)
         fields.close()

@@ -17,6 +17,16 @@ extension Secrets {
         for name in running.webhooks.map(\.name) where fresh.webhooks[name] == nil {
             fresh.webhooks[name] = webhooks[name]
         }
-        return try fresh.matched(with: running)
+        // So does a removed or moved carrier, whose old origin must not get another vendor's credentials.
+        let old = (running.dialing?.carriers ?? []).filter { old in
+            newer.dialing?.carriers.contains {
+                ($0.name, $0.provider, $0.origin) == (old.name, old.provider, old.origin)
+            } != true
+        }
+        var current = running
+        current.dialing?.carriers.removeAll(where: old.contains)
+        fresh = try fresh.matched(with: current)
+        for carrier in old { fresh.carriers[carrier.name] = carriers[carrier.name] }
+        return fresh
     }
 }

@@ -2,14 +2,14 @@ import HTTP
 internal import Providers
 
 extension Secrets {
-    /// Reads a node's secrets file, which must have a secret for each of its webhooks.
+    /// Reads a node's secrets file, which must have a secret for each of its webhooks and carriers.
     package static func load(for configuration: NodeConfiguration) throws(ConfigurationError)
         -> Secrets
     {
         try load(configuration.secretsFile).matched(with: configuration)
     }
 
-    /// Checks that every webhook can sign, and adds the fingerprints of their URLs.
+    /// Checks that every webhook can sign, adds the fingerprints of their URLs, and makes the carriers.
     package func matched(with configuration: NodeConfiguration) throws(ConfigurationError)
         -> Secrets
     {
@@ -22,8 +22,9 @@ extension Secrets {
                     + "the output of openssl rand -base64 32"
             )
         }
-        guard missing.isEmpty else { throw ConfigurationError(missing) }
         var matched = self
+        let findings = missing + matched.makeCarriers(for: configuration)
+        guard findings.isEmpty else { throw ConfigurationError(findings) }
         // A URL may hold a token, so its fingerprint is keyed like a secret's.
         let urls = configuration.webhooks.map {
             ("webhooks.\($0.name).url", "\($0.origin)\($0.target)")

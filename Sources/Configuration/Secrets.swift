@@ -14,8 +14,9 @@ package struct Secrets: Sendable, CustomStringConvertible, CustomReflectable {
     package var providers: [String: any Provider] = [:]
     /// By endpoint name.
     package var webhooks: [String: WebhookCredentials] = [:]
-    /// By the names in `dialing.carriers`.
+    /// By the names in `dialing.carriers`; `matched(with:)` makes them.
     package var carriers: [String: any Carrier] = [:]
+    var carrierEntries: [String: CarrierEntry] = [:]
     /// For comparing nodes, by setting; they reveal nothing of the secrets.
     package var fingerprints: [String: String] = [:]
 

@@ -61,6 +61,11 @@ enum CheckConfigCommand {
         for webhook in configuration.webhooks {
             Terminal.print("webhook  \(webhook.name) (\(webhook.origin))")
         }
+        for carrier in configuration.dialing?.carriers ?? [] {
+            Terminal.print(
+                "carrier  \(carrier.name) (\(carrier.provider) at \(carrier.origin), from \(carrier.from))"
+            )
+        }
         return .done
     }
 }

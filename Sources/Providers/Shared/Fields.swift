@@ -66,6 +66,10 @@ struct JSONFields {
 
     func object(_ name: String) throws(CallbackError) -> JSONFields? { JSONFields(try node(name)) }
 
+    func firstObject(in name: String) throws(CallbackError) -> JSONFields? {
+        if case .array(let items)? = try node(name) { JSONFields(items.first?.value) } else { nil }
+    }
+
     /// A string or a whole number.
     func bytes(_ name: String) throws(CallbackError) -> ArraySlice<UInt8>? {
         switch try node(name) {

@@ -50,16 +50,17 @@ extension NodeLoop {
         -> [ConfigurationError.Finding]
     {
         let watch = FileWatch(configuration.pemFiles + newer.pemFiles)
-        let hasNewWebhooks = configuration.settingsNeedingRestart(in: newer).contains("webhooks")
-        if hasNewWebhooks { _ = try OutboundTrust(newer) }
+        let hasNewEndpoints = configuration.settingsNeedingRestart(in: newer)
+            .contains(where: ["webhooks", "dialing"].contains)
+        if hasNewEndpoints { _ = try OutboundTrust(newer) }
         var kept: [ConfigurationError.Finding] = []
         do throws(ConfigurationError) {
             let credentials = try tls.read(newer.tls)
             do throws(ConfigurationError) {
                 try tls.outbound.load()
             } catch {
-                // A removed webhook runs until the restart, but its files may be gone.
-                guard hasNewWebhooks else { throw error }
+                // A removed webhook or carrier runs until the restart, but its files may be gone.
+                guard hasNewEndpoints else { throw error }
                 kept = error.findings
             }
             tls.watch = watch

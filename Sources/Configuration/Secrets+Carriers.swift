@@ -1,0 +1,113 @@
+import Digest
+import HTTP
+import Providers
+
+/// An entry of `carriers` in the secrets file; only the configuration says which members it needs.
+struct CarrierEntry: Sendable {
+    var credentials = CarrierCredentials()
+    let members: [String]
+    let line: Int
+
+    /// `seen` is only compared with: a platform's secret may serve its callbacks and several carriers.
+    init(reading fields: FieldReader, _ seen: SecretUses) {
+        (members, line) = (fields.names, fields.document.line(of: fields.path))
+        func text(_ name: String, problem: (String) -> String? = { _ in nil }) -> String {
+            fields.string(name, default: "") {
+                SecretText.characterProblem($0)
+                    ?? ((1...512).contains($0.utf8.count)
+                        ? problem($0) : "must have 1…512 characters")
+            }
+        }
+        func secret(_ name: String) -> Secret {
+            var seen = seen
+            let text = text(name)
+            seen.note(text, at: fields.path.appending(name))
+            return Secret(text)
+        }
+        // It goes into the request's path.
+        credentials.account = text("account") {
+            $0.utf8.allSatisfy { $0.isLetter || $0.isDigit || "-_".utf8.contains($0) }
+                ? nil : "must be an account's ID, of A-Z a-z 0-9 _ -"
+        }
+        credentials.username = text("username") { $0.contains(":") ? "must have no colon" : nil }
+        (credentials.password, credentials.token) = (secret("password"), secret("token"))
+        var key: RSAPrivateKey?
+        _ = fields.string("private_key", default: "") {
+            key = RSAPrivateKey(pem: $0)
+            return key == nil
+                ? "must be the PEM text of an unencrypted RSA key of 2048…4096 bits, with \\n for line breaks"
+                : nil
+        }
+        credentials.privateKey = key
+        fields.close()
+    }
+}
+
+extension Secrets {
+    static func readCarriers(_ section: FieldReader, _ seen: SecretUses) -> [String: CarrierEntry] {
+        Dictionary(
+            uniqueKeysWithValues: section.names.map {
+                ($0, CarrierEntry(reading: section.object($0), seen))
+            }
+        )
+    }
+
+    /// Makes the configuration's carriers, and returns what they lack.
+    mutating func makeCarriers(for configuration: NodeConfiguration) -> [ConfigurationError.Finding]
+    {
+        var findings: [ConfigurationError.Finding] = []
+        carriers = [:]
+        for carrier in configuration.dialing?.carriers ?? [] {
+            guard let kind = CarrierKind.named(carrier.provider) else { continue }
+            func report(_ names: String..., line: Int? = nil, problem: String) {
+                let field = names.reduce(FieldPath.root) { $0.appending($1) }
+                findings.append(
+                    .init(
+                        file: configuration.secretsFile,
+                        line: line,
+                        field: field,
+                        problem: problem
+                    )
+                )
+            }
+            if providers[kind.provider] == nil {
+                report(
+                    "providers",
+                    kind.provider,
+                    problem:
+                        "is missing, so the callbacks of the carrier \(carrier.name) could not be authenticated"
+                )
+            }
+            let needs = "\(kind.provider) needs \(kind.credentials.joined(separator: ", "))"
+            guard let entry = carrierEntries[carrier.name] else {
+                report(
+                    "carriers",
+                    carrier.name,
+                    problem: "is missing, but the configuration has this carrier; \(needs)"
+                )
+                continue
+            }
+            for name in kind.credentials where !entry.members.contains(name) {
+                report(
+                    "carriers",
+                    carrier.name,
+                    name,
+                    line: entry.line,
+                    problem: "is missing; \(needs)"
+                )
+            }
+            for name in entry.members
+            where !(kind.credentials + kind.optionalCredentials).contains(name) {
+                report(
+                    "carriers",
+                    carrier.name,
+                    name,
+                    line: entry.line,
+                    problem: "is not used; \(needs)"
+                )
+            }
+            carriers[carrier.name] = kind.make(carrier.options, entry.credentials)
+        }
+        return findings
+    }
+}
