@@ -72,6 +72,8 @@ package struct ClusterFile: Codable, Sendable {
     package var joining: Node?
     package var tokens: Tokens
     package var providers: PlatformCredentials?
+    /// Only a local cluster has one.
+    package var phone: TrialCarrier?
     /// The authority of the nodes' HTTPS certificates, relative to the file's own directory; else the system's are used.
     package var ca: String?
     /// Made from `ca` by `load`.
@@ -82,7 +84,7 @@ package struct ClusterFile: Codable, Sendable {
         (self.nodes, self.tokens, self.providers, self.ca) = (nodes, tokens, providers, ca)
     }
 
-    private enum CodingKeys: CodingKey { case nodes, joining, tokens, providers, ca }
+    private enum CodingKeys: CodingKey { case nodes, joining, tokens, providers, phone, ca }
 
     package static let defaultPath = ".verdict/cluster.json"
 

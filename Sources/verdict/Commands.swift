@@ -17,7 +17,8 @@ package enum Commands {
             RestoreCommand.command, RecoverCommand.command, CompletionCommand.command,
         ]
         + FeedCommand.all + [
-            CompareCommand.command, CallCommand.command, DemoCommand.command, InitCommand.command,
+            CompareCommand.command, CallCommand.command, PhoneCommand.command, DemoCommand.command,
+            InitCommand.command,
         ]
         + CertificateCommands.all + WebhookCommands.all
         + AttemptCommands.all + SearchCommands.all + NodeCommands.all + UpgradeCommands.all

@@ -17,7 +17,7 @@ struct EndpointTests {
         }
         let scopes: [Scope] =
             switch endpoint.role {
-            case .ingest: [.open, .report, .decide]
+            case .ingest: [.open, .report, .decide, .dial]
             case .read: [.read]
             case .operate: [.operate]
             case nil: []
@@ -30,6 +30,7 @@ struct EndpointTests {
     func routes() {
         expect(.open("va_1", OpenRequest(flow: "login")), .openAttempt)
         expect(.report(["event": "cancel"], to: "va_1", key: "k"), .callback)
+        expect(.dial("va_1", key: "k"), .dial)
         expect(.attempt("va_1", isLocal: true), .showAttempt)
         expect(.timeline("va_1"), .timeline)
         expect(.search(subject: "a/b", call: nil, limit: 1, cursor: "c"), .findAttempts)
@@ -60,6 +61,18 @@ struct EndpointTests {
         expect(.backupFile("b", file: "f", offset: 0), .backupFile)
         expect(.backupLog("b", from: 1), .backupLog)
         expect(.endBackup("b"), .endBackup)
+    }
+
+    @Test("an open names its number, and another dial its key")
+    func dials() throws {
+        let tokens = ClusterFile.Tokens(["ingest": "t"])
+        let body = OpenRequest(flow: "login", dial: .init(to: "+12025550101"))
+        #expect(
+            try Endpoint.open("va_1", body).request(tokens).body
+                == Array(#"{"dial":{"to":"+12025550101"},"flow":"login"}"#.utf8)
+        )
+        let again = try Endpoint.dial("va_1", key: "k").request(tokens)
+        #expect(again.headers.first("idempotency-key") == "k" && again.body.isEmpty)
     }
 
     @Test("a user's text cannot leave its place in a URL")

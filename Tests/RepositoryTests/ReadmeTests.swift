@@ -139,12 +139,12 @@ struct ReadmeTests {
         )
     }
 
-    /// A base port whose six ports nobody listens on, below those that the system gives out.
+    /// A base port whose seven ports nobody listens on, below those that the system gives out.
     ///
     /// It is also below those of the clusters that other tests start meanwhile: a port is free until a node binds it.
     private static func freeBasePort() -> Int? {
         (0..<50).lazy.map { _ in Int.random(in: 200...700) * 10 }.first { base in
-            (1...3).allSatisfy { isFree(base + $0) && isFree(base + 1000 + $0) }
+            isFree(base) && (1...3).allSatisfy { isFree(base + $0) && isFree(base + 1000 + $0) }
         }
     }
 

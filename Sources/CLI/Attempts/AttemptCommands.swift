@@ -4,7 +4,7 @@ import Verification
 
 /// Open, read and reconstruct attempts.
 package enum AttemptCommands {
-    package static let all = [open, show, timeline]
+    package static let all = [open, dial, show, timeline]
 
     private static let local = Command.Option(
         name: "--local",
@@ -27,6 +27,11 @@ package enum AttemptCommands {
                 help: "your identifier for the person being verified"
             ),
             .init(name: "--call", value: "ID", help: "the platform's ID of the call to verify"),
+            .init(
+                name: "--dial",
+                value: "NUMBER",
+                help: "have Verdict call this number, such as +12025550101"
+            ),
             .init(
                 name: "--digits",
                 value: "DIGITS",
@@ -53,7 +58,8 @@ package enum AttemptCommands {
             expires_in: try arguments.integer("--expires-in", 1...31_536_000),
             call: arguments.value("--call"),
             language: arguments.value("--language"),
-            variables: try arguments.pairs("--variable", form: "NAME=VALUE")
+            variables: try arguments.pairs("--variable", form: "NAME=VALUE"),
+            dial: arguments.value("--dial").map { .init(to: $0) }
         )
         let tries = try arguments.integer("--max-tries", 1...255)
         if let text = arguments.value("--digits") {
@@ -73,6 +79,42 @@ package enum AttemptCommands {
         let reply = try client.send(.open(id(arguments), body))
         return try finish(reply, arguments) { attempt in
             (reply.status == 201 ? "opened\n" : "already open\n") + attempt.table
+        }
+    }
+
+    private static let dial = Command(
+        name: "attempt dial",
+        operands: ["ID"],
+        summary: "call an attempt's number again",
+        details: """
+            Each run asks for one more call, unless it repeats an earlier run's --key. Exits 1 if the attempt
+            was opened without a number or is decided, or if an earlier call is pending or live.
+            """,
+        options: [
+            .init(name: "--key", value: "KEY", help: "the Idempotency-Key (default random)"),
+            .json,
+        ] + ClusterClient.options
+    ) { arguments throws(CommandFailure) in
+        // One key for all nodes: a node that gave no answer may have committed the dial.
+        let key = arguments.value("--key") ?? "dial-\(randomHex(bytes: 12))"
+        guard IdempotencyKey.parse(key) != nil else {
+            throw arguments.failure("--key must be printable ASCII without spaces or quotes")
+        }
+        let (endpoint, client) = (
+            Endpoint.dial(try id(arguments), key: key), try ClusterClient(arguments)
+        )
+        let reply: Reply<AskedDial>
+        do throws(CommandFailure) {
+            reply = try client.send(endpoint)
+        } catch {
+            guard error.status == .unreachable else { throw error }
+            throw CommandFailure(
+                .unreachable,
+                "\(error.message)\nThe call may still be placed. To ring at most once, retry with --key \(key)"
+            )
+        }
+        return try finish(reply, arguments) {
+            "\(reply.status == 201 ? "asked" : "already asked") for dial \($0.dial)"
         }
     }
 

@@ -10,6 +10,8 @@ extension Attempt {
             ("code", challenge?.digits), ("URL token", url_token),
         ]
         rows += (variables ?? [:]).sorted { $0.key < $1.key }.map { ("{\($0.key)}", $0.value) }
+        rows.append(("number", dial_to))
+        rows += (dials ?? []).map { ("dial", $0.summary) }
         if let outcome {
             let origin = [outcome.channel, outcome.call].compactMap { $0 }
             rows.append(("decided", "\(outcome.decided_at) by entry \(outcome.index)"))
@@ -33,6 +35,13 @@ extension Attempt {
         return rows.compactMap { label, value in
             value.map { "\(label.padded(to: width))  \($0)" }
         }.joined(separator: "\n")
+    }
+}
+
+extension Attempt.Dial {
+    var summary: String {
+        let parts = [status, carrier.map { "carrier \($0)" }, call.map { "call \($0)" }, detail]
+        return "\(dial): " + parts.compactMap(\.self).joined(separator: ", ")
     }
 }
 
@@ -77,6 +86,8 @@ extension Timeline.Entry {
     fileprivate func notes(in kind: String?) -> String {
         let keys = kind == "approve" ? Self.keys : [:]
         return [
+            asDial.map { "dial \($0.summary)" },
+            reason == "not_placed" ? "no call was placed" : nil,
             code.map { keys[$0] ?? Self.entries[$0] ?? "\($0) code" },
             transferred == true ? "transferred to an agent" : nil,
             answered_by.map { "answered by \($0)" },

@@ -10,6 +10,8 @@ package struct CallBackend {
         package var variables: [String: String] = [:]
         package var generatesCode = true
         package var subject: String?
+        /// The number that Verdict is to call.
+        var dial: String?
         /// URLs by the name of an outcome.
         package var targets: [String: String] = [:]
 
@@ -43,7 +45,8 @@ package struct CallBackend {
                 challenge: plan.generatesCode ? .init(generate: true) : nil,
                 targets: plan.targets.isEmpty ? nil : plan.targets,
                 language: plan.language,
-                variables: plan.variables
+                variables: plan.variables,
+                dial: plan.dial.map { .init(to: $0) }
             )
             let reply = try send("open \(attempt)", .open(attempt, body))
             if let opened = reply.value {

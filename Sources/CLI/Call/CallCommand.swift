@@ -17,9 +17,13 @@ package enum CallCommand {
             An empty entry is silence too, and so is every entry after the last: --keys '' presses nothing.
             An approve flow needs --keys unless the cluster is local, since the API does not tell its keys.
 
+            With --dial, Verdict places the call through the carrier "trial" of a local cluster. If verdict phone
+            is running, the call rings there and this command waits for the outcome. Otherwise it rings here.
+
             Exits 0 if the call verified the attempt, and 1 after any other outcome.
             """,
         options: [
+            .init(name: "--dial", help: "have Verdict place the call, to a simulated phone"),
             .init(
                 name: "--provider",
                 value: "NAME",
@@ -45,11 +49,7 @@ package enum CallCommand {
                 value: "DIGITS",
                 help: "the caller's entries, separated by commas; - reads standard input"
             ),
-            .init(
-                name: "--wait",
-                value: "SECONDS",
-                help: "hang up after waiting this long for a decision (default 120)"
-            ),
+            .wait,
             .init(name: "--retry", help: "repeat each request at another node and compare"),
             .init(name: "--late", help: "deliver status callbacks after the outcome"),
             .init(name: "--reorder", help: "deliver status callbacks out of order"),
@@ -67,6 +67,10 @@ package enum CallCommand {
         let backend = CallBackend(transport: transport)
 
         let attempt = given.attempt?.text ?? "va_\(randomHex(bytes: 6))"
+        let dialled =
+            given.plan.dial == nil
+            ? nil : try DialledCall(attempt, file, at: arguments.clusterPath, options: given.player)
+        let ringsElsewhere = dialled?.ringsElsewhere == true
         var caller = given.caller
         var urlToken = ""
         var wasDecided = false
@@ -81,7 +85,10 @@ package enum CallCommand {
             var plan = given.plan
             let opened = try backend.open(attempt, &plan)
             urlToken = opened.urlToken
-            if let code = opened.code, caller is TerminalCaller {
+            if ringsElsewhere {
+                Terminal.error("The call rings at the running verdict phone, which takes the keys.")
+            }
+            if let code = opened.code, caller is TerminalCaller || ringsElsewhere {
                 Terminal.error("The attempt's code is \(code).")
             }
             if caller == nil {
@@ -94,23 +101,27 @@ package enum CallCommand {
                 )
             }
         }
-        let player = CallPlayer(
-            platform: platform,
-            attempt: attempt,
-            urlToken: urlToken,
-            call: given.call,
-            transport: transport,
-            options: given.player
-        )
-        try player.play(caller ?? TerminalCaller())
+        var call: String? = given.call
+        if let dialled {
+            call = try dialled.follow(caller ?? TerminalCaller(), backend)
+        } else {
+            try CallPlayer(
+                platform: platform,
+                attempt: attempt,
+                urlToken: urlToken,
+                call: given.call,
+                transport: transport,
+                options: given.player
+            ).play(caller ?? TerminalCaller())
+        }
 
         let after = try backend.state(of: attempt)
-        let isOwn = after.outcome?.verified_call.map { $0 == given.call } ?? !wasDecided
+        let isOwn = after.outcome?.verified_call.map { $0 == call } ?? !wasDecided
         let summary = CallTranscript.Summary(
             attempt: attempt,
             flow: after.flow,
             provider: platform.name,
-            call: given.call,
+            call: call,
             state: after.state,
             reason: after.outcome?.reason,
             passed: after.state == AttemptState.verified.name && isOwn
@@ -169,24 +180,29 @@ private struct CallArguments {
         if attempt != nil, let name = ["--language", "--variable"].first(where: arguments.has) {
             throw arguments.failure("\(name) is for a new attempt, so it cannot go with --attempt")
         }
+        if arguments.has("--dial") {
+            if let name = ["--attempt", "--call"].first(where: arguments.has) {
+                throw arguments.failure(
+                    "--dial makes a new attempt and call, so it cannot go with \(name)"
+                )
+            }
+            guard provider == TwilioProvider.name else {
+                throw arguments.failure(
+                    "--dial plays Twilio only, so it cannot go with --provider \(provider)"
+                )
+            }
+        }
         call = arguments.value("--call") ?? "call-\(randomHex(bytes: 6))"
         guard CallID.isValid(call.utf8) else {
             throw arguments.failure("--call must be \(CallID.form)")
         }
         plan = try Self.plan(arguments)
-        caller = try Self.caller(arguments)
+        caller = try arguments.caller()
         transport = CallTransport.Options(
             retries: arguments.has("--retry"),
             alternates: arguments.has("--two-regions")
         )
-        var player = CallPlayer.Options(
-            isLate: arguments.has("--late"),
-            reorders: arguments.has("--reorder")
-        )
-        if let seconds = try arguments.integer("--wait", 1...900) {
-            player.maxWait = .seconds(seconds)
-        }
-        self.player = player
+        player = try CallPlayer.Options(arguments)
     }
 
     private static func plan(_ arguments: Arguments) throws(CommandFailure) -> CallBackend.Plan {
@@ -194,6 +210,7 @@ private struct CallArguments {
             flow: arguments.value("--flow") ?? "login",
             language: arguments.value("--language")
         )
+        if arguments.has("--dial") { plan.dial = TrialCarrier.handset }
         for text in arguments.all("--variable") {
             // By bytes, since a combining mark would join the `=`.
             let bytes = text.utf8.prefix { $0 != UInt8(ascii: "=") }
@@ -208,13 +225,23 @@ private struct CallArguments {
         }
         return plan
     }
+}
 
-    private static func caller(_ arguments: Arguments) throws(CommandFailure) -> (any Caller)? {
-        guard let keys = arguments.value("--keys") else { return nil }
+extension CallPlayer.Options {
+    init(_ arguments: Arguments) throws(CommandFailure) {
+        self.init(isLate: arguments.has("--late"), reorders: arguments.has("--reorder"))
+        if let seconds = try arguments.integer("--wait", 1...900) { maxWait = .seconds(seconds) }
+    }
+}
+
+extension Arguments {
+    /// A new caller who enters `--keys`; `nil` without that option.
+    func caller() throws(CommandFailure) -> (any Caller)? {
+        guard let keys = value("--keys") else { return nil }
         if keys == "-" { return TerminalCaller() }
         let entries = keys.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
         guard entries.allSatisfy(ScriptedCaller.isEntry) else {
-            throw arguments.failure("each entry of --keys must be \(ScriptedCaller.form)")
+            throw failure("each entry of --keys must be \(ScriptedCaller.form)")
         }
         return ScriptedCaller(entries)
     }

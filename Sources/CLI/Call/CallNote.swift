@@ -9,12 +9,14 @@ package struct CallNote: Encodable, Sendable {
         case sent
         /// A VoiceXML subdialog returns a state.
         case returned
+        /// A call that Verdict has placed reaches the phone, and ends there.
+        case rings, ended
     }
 
-    static let (caller, backend) = ("caller", "backend")
+    static let (caller, backend, phone) = ("caller", "backend", "phone")
 
     var kind: Kind
-    /// The caller, the backend, or a provider's name.
+    /// The caller, the backend, the phone, or a provider's name.
     var who: String
     var text: String?
     var language: String?

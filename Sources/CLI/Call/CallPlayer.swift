@@ -20,6 +20,21 @@ package struct CallPlayer {
         }
     }
 
+    /// The URLs of a create-call request, which replace those in the platform's settings.
+    package struct URLs: Sendable {
+        let voice: CallURL
+        let fallback: CallURL?
+        let status: CallURL?
+        /// The statuses to report, by Twilio's names for them.
+        let events: [String]
+
+        fileprivate func url(for event: CallEvent) -> CallURL? {
+            guard let reported = event.status else { return voice }
+            return events.contains(reported == .answered ? "answered" : event.twilioStatus)
+                ? status : nil
+        }
+    }
+
     /// A point at which a real call takes time.
     package enum Delay {
         case ringing
@@ -43,6 +58,7 @@ package struct CallPlayer {
     private let call: String
     private let transport: CallTransport
     private let options: Options
+    private let urls: URLs?
     private let delay: (Delay) -> Void
 
     package init(
@@ -52,12 +68,13 @@ package struct CallPlayer {
         call: String,
         transport: CallTransport,
         options: Options,
+        urls: URLs? = nil,
         delay: @escaping (Delay) -> Void = { _ in }
     ) {
         (self.platform, self.attempt, self.urlToken, self.call) = (
             platform, attempt, urlToken, call
         )
-        (self.transport, self.options, self.delay) = (transport, options, delay)
+        (self.transport, self.options, self.urls, self.delay) = (transport, options, urls, delay)
     }
 
     /// Plays a call to a busy line.
@@ -205,8 +222,13 @@ package struct CallPlayer {
             }
             transport.prefer(origin: url.origin)
             target = url.target
+        } else if let urls {
+            guard let url = urls.url(for: event) else { return nil }
+            transport.prefer(origin: url.origin)
+            target = url.target
         }
-        let fallback = link?.fallbackURL.flatMap(ownURL)
+        let fallback =
+            link?.fallbackURL.flatMap(ownURL) ?? (event.status == nil ? urls?.fallback : nil)
         let delivery = try transport.send(
             event.summary,
             from: platform.name,
@@ -216,7 +238,9 @@ package struct CallPlayer {
             var own = platform.link(to: attempt, at: node.public, urlToken: urlToken)
             if failed != nil, platform.hasFallbackURL, event.status == nil {
                 event.failedURL = failed
-                if platform.hasFixedFallbackURL {
+                if let urls {
+                    own.url.target = (urls.fallback ?? urls.voice).target
+                } else if platform.hasFixedFallbackURL {
                     own.url.target = "/v1/callbacks/\(platform.name)?fallback=1"
                 }
             } else if failed != nil, let fallback {

@@ -7,7 +7,8 @@ final class CallTranscript {
         var attempt: String
         var flow: String?
         var provider: String
-        var call: String
+        /// `nil` if a dial has led to no call.
+        var call: String?
         var state: String
         var reason: String?
         /// The attempt is verified, and not for another call.
@@ -58,6 +59,8 @@ final class CallTranscript {
         case .hangup: "hangs up"
         case .sent: "sends the call to \(text)"
         case .returned: "returns \(text) to the calling page"
+        case .rings: "rings: \(text)"
+        case .ended: "the call has ended; details: verdict attempt timeline \(text)"
         }
     }
 }

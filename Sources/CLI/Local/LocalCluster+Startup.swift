@@ -38,7 +38,8 @@ extension LocalCluster {
         try create(
             nodes: count ?? Self.defaultNodes,
             basePort: port ?? Self.defaultBasePort,
-            servesHTTPS: arguments.has("--tls")
+            servesHTTPS: arguments.has("--tls"),
+            hasPhone: true
         )
     }
 
@@ -133,6 +134,9 @@ extension LocalCluster {
         }
         let table = Terminal.table(["node", "region", "http", "peer", "pid"], rows, right: [0, 4])
         let trust = file.ca.map { " --cacert \(directory)/\($0)" } ?? ""
+        let call =
+            file.phone == nil
+            ? "" : "  \(verdict) call --dial --flow payment --cluster \(clusterFile)\n"
         let body =
             #"{"flow":"login","challenge":{"digits":"482913"},"#
             + #""targets":{"verified":"https://bank.example/ivr/ok"}}"#
@@ -150,7 +154,7 @@ extension LocalCluster {
               \(verdict) local token read --dir \(directory)
 
             More:
-              \(verdict) status --cluster \(clusterFile)
+            \(call)  \(verdict) status --cluster \(clusterFile)
               \(verdict) --help
             """
         )

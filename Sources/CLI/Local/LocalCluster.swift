@@ -46,15 +46,19 @@ package struct LocalCluster {
 
     /// Writes all files, with secrets drawn at random; the nodes always use TLS among themselves.
     ///
+    /// With `hasPhone` the nodes dial through `verdict phone` on the base port, which no node has.
+    ///
     /// - Returns: the cluster's name.
     @discardableResult
     package func create(
         nodes count: Int,
         basePort: Int,
         servesHTTPS: Bool = false,
+        hasPhone: Bool = false,
         secretLines: [String] = []
     ) throws(CommandFailure) -> String {
         let (secrets, trial) = (NewSecrets(), PlatformCredentials.trial())
+        let phone = hasPhone ? TrialCarrier(port: basePort) : nil
         let name = "local-\(randomHex(bytes: 4))"
         let authority = try ClusterAuthority(creatingFor: name)
         let scheme = servesHTTPS ? "https" : "http"
@@ -98,24 +102,25 @@ package struct LocalCluster {
             secrets.document(
                 nodes: Array(1...count),
                 providers: trial.settings,
-                lines: secretLines
+                lines: secretLines + (phone.map { [$0.secrets] } ?? [])
             ),
             to: secretsFile,
             mode: 0o600
         )
+        let settings = flows + (phone.map { "\n\n" + $0.settings } ?? "")
         for node in nodes {
             try certify(node.node, by: authority)
             try makeDirectory(data(of: node.node))
-            try configure(node, of: nodes, cluster: name, writer: "verdict", settings: flows)
+            try configure(node, of: nodes, cluster: name, writer: "verdict", settings: settings)
         }
-        try save(
-            ClusterFile(
-                nodes: nodes,
-                tokens: secrets.tokens,
-                providers: trial.credentials,
-                ca: servesHTTPS ? "ca.pem" : nil
-            )
+        var file = ClusterFile(
+            nodes: nodes,
+            tokens: secrets.tokens,
+            providers: trial.credentials,
+            ca: servesHTTPS ? "ca.pem" : nil
         )
+        file.phone = phone
+        try save(file)
         return name
     }
 

@@ -21,7 +21,7 @@ package enum LocalCommands {
         .init(
             name: "--base-port",
             value: "P",
-            help: "HTTP on P+1…, peers on P+1001… (default 8100)"
+            help: "the phone on P, HTTP on P+1…, peers on P+1001… (default 8100)"
         ),
         .init(name: "--tls", help: "serve HTTPS, with certificates from DIR/ca.pem"),
     ]

@@ -1,8 +1,12 @@
 package import Client
 
+extension Arguments {
+    var clusterPath: String { value("--cluster") ?? ClusterFile.defaultPath }
+}
+
 extension ClusterFile {
     package static func load(_ arguments: Arguments) throws(CommandFailure) -> ClusterFile {
-        let path = arguments.value("--cluster") ?? defaultPath
+        let path = arguments.clusterPath
         guard access(path) else {
             throw CommandFailure(
                 .unreachable,

@@ -43,6 +43,11 @@ package struct Command: Sendable {
             help: "text for {NAME} in the flow's prompts; repeatable",
             isRepeatable: true
         )
+        static let wait = Option(
+            name: "--wait",
+            value: "SECONDS",
+            help: "hang up after waiting this long for a decision (default 120)"
+        )
         package static let json = Option(name: "--json", help: "print JSON")
     }
     /// One word or more, such as `attempt open`.

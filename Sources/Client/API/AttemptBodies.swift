@@ -9,6 +9,11 @@ package struct OpenRequest: Encodable, Sendable {
             (self.digits, self.generate, self.max_tries) = (digits, generate, max_tries)
         }
     }
+    package struct Dial: Encodable, Sendable {
+        package var to: String
+
+        package init(to number: String) { to = number }
+    }
     package var flow: String?
     package var subject: String?
     package var expires_in: Int?
@@ -17,6 +22,7 @@ package struct OpenRequest: Encodable, Sendable {
     package var call: String?
     package var language: String?
     package var variables: [String: String]?
+    package var dial: Dial?
 
     package init(
         flow: String?,
@@ -26,8 +32,10 @@ package struct OpenRequest: Encodable, Sendable {
         targets: [String: String]? = nil,
         call: String? = nil,
         language: String? = nil,
-        variables: [String: String]? = nil
+        variables: [String: String]? = nil,
+        dial: Dial? = nil
     ) {
+        self.dial = dial
         (self.flow, self.subject, self.expires_in, self.challenge) = (
             flow, subject, expires_in, challenge
         )
@@ -60,6 +68,14 @@ package struct Attempt: Decodable, Sendable {
     package struct Challenge: Decodable, Sendable {
         package var digits: String
     }
+    /// One request to a carrier.
+    package struct Dial: Decodable, Sendable {
+        package var dial: Int
+        package var carrier: String?
+        package var status: String
+        package var detail: String?
+        package var call: String?
+    }
     package var attempt: String
     package var flow: String?
     package var subject: String?
@@ -72,9 +88,18 @@ package struct Attempt: Decodable, Sendable {
     package var url_token: String?
     package var language: String?
     package var variables: [String: String]?
+    /// The number, masked.
+    package var dial_to: String?
+    package var dials: [Dial]?
     package var outcome: Outcome?
     package var fraud_reported_at: String?
     package var counts: Counts?
+}
+
+/// The response to a request for another call.
+package struct AskedDial: Decodable, Sendable {
+    package var attempt: String
+    package var dial: Int
 }
 
 /// A timeline as the API shows it.
@@ -99,6 +124,18 @@ package struct Timeline: Decodable, Sendable {
         package var turned_away: Bool?
         package var received_in_time: Bool?
         package var transferred: Bool?
+        package var dial: Int?
+        package var carrier: String?
+        package var status: String?
+        package var detail: String?
+        package var reason: String?
+
+        /// The dial that the entry asked for.
+        package var asDial: Attempt.Dial? {
+            dial.map {
+                .init(dial: $0, carrier: carrier, status: status ?? "", detail: detail, call: nil)
+            }
+        }
     }
     var attempt: String
     /// The kind of the attempt's flow; older nodes leave it out.

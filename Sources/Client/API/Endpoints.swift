@@ -42,6 +42,11 @@ extension Endpoint {
             .adding("Idempotency-Key", key)
     }
 
+    /// Asks for another call; a repeat with the same key does not ring again.
+    package static func dial(_ id: String, key: String) -> Self where Body == AskedDial {
+        Self(.post, APIPath.attempt(id) + "/dials", as: .ingest).adding("Idempotency-Key", key)
+    }
+
     package static func attempt(_ id: String, isLocal: Bool = false) -> Self where Body == Attempt {
         Self(.get, APIPath.attempt(id) + (isLocal ? "?consistency=local" : ""), as: .read)
     }

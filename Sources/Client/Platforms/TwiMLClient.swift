@@ -11,6 +11,7 @@ package struct TwiMLClient: PlatformClient {
 
     package let name: String
     private let signer: Signer
+    private var parties = (from: CallEvent.from, to: CallEvent.to)
 
     package var needsURLToken: Bool { name == TelnyxProvider.name }
     package var hasFallbackURL: Bool { name != TelnyxProvider.name }
@@ -21,6 +22,11 @@ package struct TwiMLClient: PlatformClient {
             HMACKey(algorithm: .sha1, key: Array(secret.utf8)),
             header: "X-Twilio-Signature"
         )
+    }
+
+    package init(twilio secret: String, from: String, to: String) {
+        self.init(twilio: secret)
+        parties = (from, to)
     }
 
     init(signalWire secret: String) {
@@ -56,7 +62,7 @@ package struct TwiMLClient: PlatformClient {
         var form = [
             ("AccountSid", "AC" + String(repeating: "0", count: 32)), ("CallSid", event.call),
             ("CallStatus", event.twilioStatus), ("Direction", "outbound-api"),
-            ("From", CallEvent.from), ("To", CallEvent.to),
+            ("From", parties.from), ("To", parties.to),
         ]
         if let digits = event.digits { form.append(("Digits", digits)) }
         if let failed = event.failedURL {

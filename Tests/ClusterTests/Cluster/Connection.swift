@@ -175,7 +175,7 @@ enum Loopback {
 
 /// A cluster's base port, which no other test in any process takes while this value lives.
 ///
-/// A killed node's ports are free, so the reservation is a socket bound to the base port itself.
+/// A killed node's ports are free, so the reservation is a socket bound to a port that the cluster never uses.
 final class PortReservation {
     let base: Int
     private let descriptor: Int32
@@ -183,8 +183,10 @@ final class PortReservation {
     init() throws {
         // Above the ports of `verdict chaos` and `verdict regions`, below the ephemeral range.
         for base in stride(from: 31_010, through: 31_750, by: 10).shuffled() {
-            guard let descriptor = Self.bound(to: base, reusing: false) else { continue }
-            if (1...9).allSatisfy({ Self.isFree(base + $0) && Self.isFree(base + 1000 + $0) }) {
+            guard let descriptor = Self.bound(to: base + 1000, reusing: false) else { continue }
+            if Self.isFree(base),
+                (1...9).allSatisfy({ Self.isFree(base + $0) && Self.isFree(base + 1000 + $0) })
+            {
                 self.base = base
                 self.descriptor = descriptor
                 return

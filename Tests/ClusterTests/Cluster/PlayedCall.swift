@@ -55,23 +55,27 @@ extension LocalCluster {
     }
 }
 
-/// A `verdict call` whose standard input the test writes to.
+/// A `verdict call` or `verdict phone` whose standard input the test writes to.
 final class TypedCall {
     let child: Child
     private let keyboard: Int32
 
-    init(_ words: [String], _ attempt: String, _ cluster: LocalCluster) throws {
-        let path = "\(cluster.directory)/\(attempt)"
+    convenience init(_ words: [String], _ attempt: String, _ cluster: LocalCluster) throws {
+        try self.init(running: ["call", "--attempt", attempt] + words, as: attempt, cluster)
+    }
+
+    init(running words: [String], as name: String, _ cluster: LocalCluster) throws {
+        let path = "\(cluster.directory)/\(name)"
         guard unsafe mkfifo(path, 0o600) == 0 else {
             throw Child.Failure(description: "\(path): errno \(errno)")
         }
         keyboard = unsafe open(path, O_RDWR | O_CLOEXEC)
         let runner = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
         let command = URL(filePath: runner).deletingLastPathComponent().path + "/verdict"
-        let call = [command, "call", "--cluster", cluster.clusterFile, "--attempt", attempt]
+        let call = [command] + words + ["--cluster", cluster.clusterFile]
         child = try Child(
             running: "/bin/sh",
-            ["sh", "-c", #"exec "$@" <"$0""#, path] + call + words,
+            ["sh", "-c", #"exec "$@" <"$0""#, path] + call,
             output: path + ".out",
             errors: path + ".err"
         )

@@ -1,0 +1,64 @@
+import Client
+
+/// `verdict phone`: a carrier and a handset for a local cluster.
+package enum PhoneCommand {
+    package static let command = Command(
+        name: "phone",
+        summary: "answer the calls that a local cluster places",
+        details: """
+            Acts as the carrier "trial" of a local cluster, and as the phone that it calls. It accepts
+            Twilio's create-call request on loopback, prints what the caller hears, and reads one entry a line
+            from standard input. An empty line is silence, and so is the end of the input.
+
+            Calls ring one after another; further requests are accepted meanwhile. The numbers +15005550001
+            to +15005550004 are refused as invalid, unreachable, not permitted and blocked. The phone sends
+            requests only to the nodes of the cluster file.
+
+            Runs until interrupted. With --calls, it exits 1 if a call broke off with an error.
+            """,
+        options: [
+            .init(
+                name: "--keys",
+                value: "DIGITS",
+                help: "the entries for each call, separated by commas"
+            ),
+            .init(name: "--calls", value: "N", help: "exit after this many calls"),
+            .wait, .cluster,
+        ]
+    ) { arguments throws(CommandFailure) in try run(arguments) }
+
+    private static func run(_ arguments: Arguments) throws(CommandFailure) -> ExitStatus {
+        _ = try arguments.caller()
+        let options = try CallPlayer.Options(arguments)
+        var callsLeft = try arguments.integer("--calls", 1...1_000_000) ?? .max
+        let file = try ClusterFile.load(arguments)
+        guard let line = try PhoneLine(file, at: arguments.clusterPath) else {
+            let isPhone = try PhoneLine.occupant(for: file) != .unknown
+            throw CommandFailure(
+                .no,
+                "\(file.phone?.api ?? "") is in use by another \(isPhone ? "phone" : "program"); stop that first"
+            )
+        }
+        Terminal.error(
+            "Waiting for calls at \(file.phone?.api ?? ""). Open an attempt that dials \(TrialCarrier.handset)."
+        )
+        let transcript = CallTranscript(isJSON: false)
+        var status = ExitStatus.done
+        while callsLeft > 0 {
+            guard let call = line.nextCall() else { continue }
+            callsLeft -= 1
+            do throws(CommandFailure) {
+                try call.play(
+                    try arguments.caller() ?? TerminalCaller(),
+                    over: CallTransport(call.file, note: transcript.add),
+                    options: options
+                )
+            } catch {
+                Terminal.error("The call broke off: \(error.message)")
+                status = .no
+            }
+            transcript.add(CallNote(kind: .ended, who: CallNote.phone, text: call.attempt))
+        }
+        return status
+    }
+}
