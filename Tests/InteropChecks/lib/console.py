@@ -358,7 +358,7 @@ class Check:
         page = self.page
         page.press("Cluster")
         page.sees("All nodes are healthy")
-        wait_until("all nodes have reported", lambda: "unknown" not in page.text())
+        wait_until("all nodes have reported", lambda: "unknown" not in page.text(".overview"))
         page.look("cluster")
         # The second transfer is asked of a follower.
         for target in (2, 3):
