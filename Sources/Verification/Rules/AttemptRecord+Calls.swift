@@ -30,9 +30,13 @@ extension AttemptRecord {
     ///
     /// Without `knowsAllCalls` there may be live calls that were not recorded.
     func callToVerify(by callback: Callback, knowsAllCalls: Bool) -> String? {
-        let namedCall = dialing?.servedCall ?? namedCall
-        if dialing != nil, !needsPromptBeforeKey || namedCall == nil {
-            return isEntitled(callback.call) && !hangsUp(on: namedCall) ? namedCall : nil
+        if let dialing {
+            // A call that is still queued or ringing has earned nothing.
+            guard let call = dialing.servedCall, isEntitled(callback.call),
+                callback.call == call || isOnTheLine(call)
+            else { return nil }
+            return !needsPromptBeforeKey || callback.event == .outcome || hasHeardRequest(call)
+                ? call : nil
         }
         guard needsPromptBeforeKey else {
             return knowsAllCalls
@@ -58,6 +62,13 @@ extension AttemptRecord {
         if let call = call ?? namedCall { return call }
         let live = liveCalls(before: position)
         return live.count == 1 ? live[0] : nil
+    }
+
+    private func isOnTheLine(_ call: String) -> Bool {
+        liveCalls(before: callbacks.count).contains(call)
+            && callbacks.contains {
+                $0.call == call && ($0.event == .answered || $0.event == .digits)
+            }
     }
 
     private func liveCalls(before position: Int) -> [String] {

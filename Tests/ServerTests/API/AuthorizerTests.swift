@@ -35,8 +35,8 @@ struct AuthorizerTests {
     @Test(
         "a token has its client's name and scopes, and no other",
         arguments: [
-            ("ingest-token-0001", "ingest", [Scope.open, .report, .decide]),
-            ("ingest-token-0002", "ingest", [.open, .report, .decide]),
+            ("ingest-token-0001", "ingest", [Scope.open, .report, .decide, .dial]),
+            ("ingest-token-0002", "ingest", [.open, .report, .decide, .dial]),
             ("read-token-000001", "read", [.read]),
             ("Xk7!pQ2#vL9$mN4@wZ", "ivr", [.report, .read]),
         ]

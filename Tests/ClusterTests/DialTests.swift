@@ -1,0 +1,333 @@
+import FoundationEssentials
+import HTTP
+import Testing
+
+private let number = "+15005550006"
+
+private struct DialledAttempt: Decodable {
+    struct Dial: Decodable { var status: String, carrier: String?, call: String? }
+    struct Outcome: Decodable { var reason: String? }
+    var state: String
+    var dial_to: String
+    var dials: [Dial]
+    var outcome: Outcome?
+}
+
+extension LocalCluster {
+    /// Replaces the trial carrier with these, named `c0`, `c1` and so on.
+    fileprivate func configure(_ carriers: [FakeCarrier], _ settings: String = "", rate: Int = 100)
+        throws
+    {
+        let list = carriers.enumerated().map {
+            "{ name: 'c\($0)', provider: 'twilio', from: '+15005550001', calls_per_second: \(rate), api: '\($1.api)' }"
+        }
+        let section =
+            "dialing: { allowed_prefixes: ['+1'], blocked_prefixes: ['+1876'], \(settings) carriers: [\(list.joined(separator: ", "))] },"
+        for node in numbers {
+            try edit(configuration(of: node)) {
+                $0.replacing(/(?s)\n  dialing: \{.*?\n  \},/, with: "").replacingFirst(
+                    "flows: {",
+                    with: "\(section) flows: {"
+                )
+            }
+        }
+        let secrets = carriers.indices.map {
+            "c\($0): { account: 'AC1', username: 'AC1', password: 'carrier-password-\($0)' },"
+        }
+        try edit(secretsFile) {
+            $0.replacing(/(?s)\n  carriers: \{.*?\n  \},/, with: "").replacingFirst(
+                "digest_key:",
+                with: "carriers: { \(secrets.joined()) }, digest_key:"
+            )
+        }
+    }
+
+    fileprivate func startAll() throws {
+        for node in numbers { try start(node) }
+        try awaitReady()
+    }
+
+    fileprivate func dial(
+        _ attempt: String,
+        _ to: String = number,
+        flow: String = "login",
+        at node: Int = 1
+    ) throws -> Response {
+        let body =
+            #"{"flow":"\#(flow)","challenge":{"digits":"482913"},"dial":{"to":"\#(to)"},"targets":{"verified":"\#(Phone.verifiedTarget)"}}"#
+        return try eventually("the cluster answers the open") {
+            let response = try open(attempt, at: node, body: body)
+            return response.status == 503 ? nil : response
+        }
+    }
+
+    fileprivate func redial(_ attempt: String, key: String?, at node: Int = 1) throws -> Response {
+        try send(
+            "POST",
+            "/v1/attempts/\(attempt)/dials",
+            at: node,
+            token: document.tokens.ingest,
+            headers: key.map { [("Idempotency-Key", $0)] } ?? []
+        )
+    }
+
+    @discardableResult
+    fileprivate func awaitDials(
+        _ statuses: [String],
+        of attempt: String = "va_1",
+        _ carriers: [FakeCarrier],
+        at node: Int = 1
+    ) throws -> DialledAttempt {
+        try eventually("\(attempt) has the dials \(statuses)", within: .seconds(45)) {
+            for carrier in carriers { try carrier.serve() }
+            let response = try get("/v1/attempts/\(attempt)", at: node)
+            guard response.status == 200 else { return nil }
+            let shown: DialledAttempt = try decode(response)
+            return shown.dials.map(\.status) == statuses ? shown : nil
+        }
+    }
+}
+
+extension FakeCarrier {
+    fileprivate func awaitRequests(_ count: Int) throws {
+        try eventually("the carrier has \(count) requests") {
+            try serve()
+            return requests.count >= count
+        }
+    }
+
+    /// The query of a request's URL for the call's first document.
+    fileprivate func query(_ place: Int) -> String {
+        String((requests[place]["Url"] ?? "").drop { $0 != "?" })
+    }
+}
+
+extension ClusterTests {
+    @Suite("placing calls")
+    struct Dials {
+        @Test(
+            "repeated opens ring once, only the newest call is served, and the number stays private"
+        )
+        func oneRing() throws {
+            try withCluster(starts: false) { cluster in
+                let carrier = try FakeCarrier(201, #"{"sid":"CA1"}"#)
+                try cluster.configure([carrier])
+                try cluster.startAll()
+                let opens = try [2, 1, 3].map { try cluster.dial("va_1", flow: "otp", at: $0) }
+                #expect(
+                    opens.map(\.status) == [201, 200, 200] && Set(opens.map(\.body)).count == 1
+                )
+                #expect(
+                    try cluster.dial("va_1", "+15005550007", flow: "otp").problem?.name
+                        == "opened-differently"
+                )
+                let shown = try cluster.awaitDials(["placed"], [carrier])
+                #expect(
+                    shown.dial_to == "+*******0006" && shown.dials[0].call == "CA1"
+                        && carrier.requests[0]["To"] == number
+                )
+                let own = try cluster.member(2).public
+                #expect(
+                    carrier.requests[0]["Url"]?.hasPrefix(own + "/") == true
+                        && carrier.requests[0]["FallbackUrl"]?.hasPrefix(own) == false
+                )
+                #expect(try Phone(cluster, "va_1", call: "CA9").post().text.contains("<Hangup/>"))
+                #expect(try cluster.redial("va_1", key: "a").problem?.name == "dial-conflict")
+                #expect(try cluster.redial("va_1", key: nil).status == 400)
+
+                try Phone(cluster, "va_1").hangUp()
+                carrier.reply = nil
+                let again = try [3, 1].map { try cluster.redial("va_1", key: "a", at: $0) }
+                #expect(again.map(\.status) == [201, 200] && again[0].body == again[1].body)
+                try carrier.awaitRequests(2)
+                #expect(
+                    try !Phone(cluster, "va_1", call: "CA3").post(carrier.query(0)).text.contains(
+                        "<Gather"
+                    )
+                )
+                let phone = Phone(cluster, "va_1", call: "CA2", at: 3)
+                try phone.post(carrier.query(1))
+                let spoken = try phone.press("1").text
+                #expect(
+                    spoken.matches(of: /(\d)[,.][^<]*<\/Say>/).map(\.1).joined() == "482913",
+                    "\(spoken)"
+                )
+                let typed = try cluster.report(
+                    "va_1",
+                    #"{"event":"digits","digits":"482913","channel":"web"}"#,
+                    key: "web"
+                )
+                #expect(typed.text.contains(#""state":"verified""#))
+                #expect(try phone.follow().passes)
+                try cluster.awaitDials(["placed", "placed"], [carrier])
+                #expect(carrier.requests.count == 2)
+
+                for node in cluster.numbers {
+                    let files = try cluster.files(of: node).map {
+                        try Data(
+                            contentsOf: URL(filePath: "\(cluster.dataDirectory(of: node))/\($0)")
+                        )
+                    }
+                    let texts = try [cluster.log(node), cluster.get("/metrics", at: node).text].map
+                    { Data($0.utf8) }
+                    for secret in ["5005550006", "carrier-password"] {
+                        #expect(
+                            !(files + texts).contains {
+                                $0.firstRange(of: Data(secret.utf8)) != nil
+                            }
+                        )
+                    }
+                    #expect(!files.contains { $0.firstRange(of: Data("482913".utf8)) != nil })
+                }
+            }
+        }
+
+        @Test("only a certain refusal leads to the next carrier")
+        func failover() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let (main, spare) = try (FakeCarrier(429), FakeCarrier(201, #"{"sid":"CA1"}"#))
+                try cluster.configure([main, spare], "max_calls: { count: 100, seconds: 60 },")
+                try cluster.startAll()
+                func dial(_ attempt: String, _ statuses: [String]) throws -> DialledAttempt {
+                    #expect(try cluster.dial(attempt).status == 201)
+                    return try cluster.awaitDials(statuses, of: attempt, [main, spare])
+                }
+                #expect(
+                    try dial("va_1", ["refused", "placed"]).dials.map(\.carrier) == ["c0", "c1"]
+                )
+                spare.answer(401, "{}")
+                #expect(try dial("va_2", ["refused", "refused"]).outcome?.reason == "not_placed")
+                main.answer(400, #"{"code":21216,"message":"\#(number) is blocked"}"#)
+                #expect(try dial("va_3", ["refused"]).outcome?.reason == "not_placed")
+                let unclear = [
+                    "HTTP/1.1 500 X\r\nContent-Length: 0\r\n\r\n",
+                    "HTTP/1.1 201 X\r\nContent-Length: 1\r\n\r\n{", "nonsense\r\n\r\n",
+                    "HTTP/1.1 201 X\r\nContent-Length: 200000\r\n\r\n"
+                        + String(repeating: " ", count: 200_000),
+                    "HTTP/1.1 429 X\r\nContent-Length: 9\r\n\r\n",
+                ]
+                for (place, reply) in unclear.enumerated() {
+                    main.reply = reply
+                    #expect(try dial("va_unclear\(place)", ["unknown"]).state == "open")
+                }
+                #expect((main.requests.count, spare.requests.count) == (8, 2))
+                #expect(
+                    try cluster.get("/v1/feed", at: 1).text.ranges(of: #""reason":"not_placed""#)
+                        .count == 2
+                )
+                let results = try cluster.get("/v1/carriers", at: 1).text
+                #expect(
+                    results.ranges(of: #""status":"unknown""#).count == 5
+                        && !results.contains("5005550006")
+                )
+            }
+        }
+
+        @Test(
+            "a new leader does not send its predecessor's dial again, and the call is still served"
+        )
+        func leaderDies() throws {
+            try withCluster(starts: false) { cluster in
+                let carrier = try FakeCarrier(nil)
+                try cluster.configure([carrier, carrier])
+                try cluster.startAll()
+                #expect(try cluster.dial("va_1").status == 201)
+                try carrier.awaitRequests(1)
+                let leader = try cluster.leader()
+                let other = leader % 3 + 1
+                cluster.kill(leader)
+                try cluster.start(leader)
+                #expect(try cluster.dial("va_1", at: other).status == 200)
+                try cluster.awaitDials(["unknown"], [carrier], at: other)
+                let phone = Phone(cluster, "va_1", at: other)
+                try phone.post(carrier.query(0))
+                #expect(try phone.press("482913").passes && carrier.requests.count == 1)
+            }
+        }
+
+        @Test("a dial that waited for its turn during a backup is not sent after a restore")
+        func restore() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let carrier = try FakeCarrier(201, #"{"sid":"CA1"}"#)
+                try cluster.configure([carrier], "max_calls: { count: 100, seconds: 60 },", rate: 1)
+                try cluster.startAll()
+                for attempt in 1...40 { #expect(try cluster.dial("va_\(attempt)").status == 201) }
+                let backup = cluster.directory + "/backup"
+                #expect(
+                    try cluster.command("backup", "--to", backup, "--cluster", cluster.clusterFile)
+                        .status == 0
+                )
+                cluster.kill(1)
+                try FileManager.default.removeItem(atPath: cluster.dataDirectory(of: 1))
+                let name = try #require(
+                    cluster.text(cluster.configuration(of: 1)).firstMatch(of: /cluster: "([^"]*)"/)
+                ).1
+                let restored = try cluster.command(
+                    "restore",
+                    "--from",
+                    backup,
+                    "--data",
+                    cluster.dataDirectory(of: 1),
+                    "--node",
+                    "1",
+                    "--cluster-name",
+                    String(name)
+                )
+                try #require(restored.status == 0, "\(restored.errors)")
+                for _ in 1...2 { try carrier.serve() }
+                let before = carrier.requests.count
+                try cluster.startAll()
+                try cluster.awaitDials(["unknown"], of: "va_40", [carrier])
+                #expect(try cluster.redial("va_40", key: "a").status == 201)
+                try cluster.awaitDials(["unknown", "placed"], of: "va_40", [carrier])
+                #expect(carrier.requests.count == before + 1)
+            }
+        }
+
+        @Test("bad numbers, missing scopes and limits open nothing, at any node")
+        func refusals() throws {
+            try withCluster(starts: false) { cluster in
+                let carrier = try FakeCarrier(500)
+                try cluster.configure(
+                    [carrier],
+                    "max_calls: { count: 2, seconds: 600 }, max_calls_per_hour: 3,"
+                )
+                try cluster.add(clients: ["web": "scopes: ['open']"])
+                try cluster.startAll()
+                for bad in [
+                    "15005550006", "sip:a@b.example", "+15005550006<+15005550007", "+0123456789",
+                    "+1234", "",
+                ] {
+                    #expect(try cluster.dial("va_0", bad).problem?.field == "dial.to")
+                }
+                for barred in ["+4930123456", "+18765550100"] {
+                    #expect(
+                        try cluster.dial("va_0", barred).problem?.name == "destination-not-allowed"
+                    )
+                }
+                let unscoped = try cluster.send(
+                    as: "web",
+                    "PUT",
+                    "/v1/attempts/va_0",
+                    #"{"dial":{"to":"\#(number)"}}"#
+                )
+                #expect(unscoped.status == 403 && unscoped.text.contains("scope dial"))
+                #expect(
+                    try (1...3).map { try cluster.dial("va_\($0)", at: $0).status } == [
+                        201, 201, 429,
+                    ]
+                )
+                #expect(try cluster.dial("va_4", "+15005550007").status == 201)
+                let limited = try cluster.dial("va_5", "+15005550008", at: 2)
+                #expect(
+                    limited.problem?.name == "dial-limit"
+                        && Int(limited.headers.first("retry-after") ?? "") ?? 0 > 3000
+                )
+                for attempt in [0, 3, 5] {
+                    #expect(try cluster.get("/v1/attempts/va_\(attempt)", at: 1).status == 404)
+                }
+                #expect(try cluster.redial("va_0", key: "a").status == 404)
+            }
+        }
+    }
+}
