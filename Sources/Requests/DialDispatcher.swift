@@ -114,8 +114,10 @@ package struct DialDispatcher {
             progress[key]?.nextCommandAt = now.advanced(by: Self.retryInterval)
         }
         results = []
+        deadline =
+            replica.machine.hasPendingDials ? now.advanced(by: Self.scanInterval) : .distantFuture
+        guard replica.isCurrentLeader || !progress.isEmpty else { return [] }
         let pending = replica.machine.pendingDials
-        deadline = pending.isEmpty ? .distantFuture : now.advanced(by: Self.scanInterval)
         var known = progress
         progress = [:]
         var load = [Int](repeating: 0, count: carriers.count)
@@ -215,10 +217,8 @@ package struct DialDispatcher {
             return finish(.refused(triesNext: false), "no carrier serves the number")
         }
         guard load[carrier] < Self.maxInFlight else { return nil }
-        // Claims that wait for their turn to be sent must not pile up.
-        let due = max(paces[carrier].nextClaimAt, paces[carrier].nextSendAt)
-        guard now >= due else {
-            deadline = min(deadline, due)
+        guard now >= paces[carrier].nextClaimAt else {
+            deadline = min(deadline, paces[carrier].nextClaimAt)
             return nil
         }
         paces[carrier].nextClaimAt = now.advanced(by: carriers[carrier].interval)

@@ -150,6 +150,7 @@ struct DialTests {
         script.claim()
         #expect(script.ring("CA1", dial: 1)?.prompt == .first)
         script.finish(.placed(call: "other"))
+        #expect(script.machine.dialLedger.results.map(\.status) == [.placed])
         #expect(
             script.ring("twin", dial: 1)?.prompt == .otherCall
                 && script.ring("CA9", dial: nil)?.prompt == .otherCall

@@ -134,6 +134,12 @@ extension NodeLoop {
         if !request.body.isEmpty { _ = try StrictObject(FormBody.parse(request), members: []) }
         var origin = makeOrigin()
         origin.client = exchange.client?.name
+        // A repeat is answered from the local state, whatever the configuration says by now.
+        if let attempt = exchange.route?.attempt,
+            replica.machine.dial(of: attempt, key: key.text) != nil
+        {
+            return .dial(key: key.text, DialSettings().terms(feedOrigin: 0), origin)
+        }
         let number = exchange.route.flatMap { replica.machine.attempt($0.attempt) }.flatMap {
             $0.number(keys: bodies.keys)
         }

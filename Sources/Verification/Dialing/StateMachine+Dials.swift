@@ -1,5 +1,7 @@
 /// Applies dial commands, and keeps the limits on calls.
 extension StateMachine {
+    package var hasPendingDials: Bool { !pendingDialPositions.isEmpty }
+
     /// In the order in which they were asked for.
     package var pendingDials: [PendingDial] {
         pendingDialPositions.compactMap { attempts[$0].pendingDial }.sorted {
@@ -15,12 +17,20 @@ extension StateMachine {
     /// Call it after any change of an attempt that may have dials.
     mutating func trackDial(of position: Int) {
         guard let status = attempts[position].dialing?.newest.status else { return }
-        dialChanges &+= 1
         if status == .pending {
             pendingDialPositions.insert(position)
-        } else {
-            pendingDialPositions.remove(position)
+        } else if pendingDialPositions.remove(position) == nil {
+            return
         }
+        dialChanges &+= 1
+    }
+
+    /// A callback may have shown the newest dial to be placed before its carrier did.
+    mutating func noteCallback(at position: Int, afterDial status: Dial.Status?) {
+        guard let status, let dial = attempts[position].dialing?.newest, dial.status != status
+        else { return }
+        if dial.status == .placed { dialLedger.record(dial, at: time) }
+        trackDial(of: position)
     }
 
     mutating func apply(_ command: DialCommand, at moment: Moment) -> Applied {

@@ -333,7 +333,8 @@ package struct StateMachine: ~Copyable {
         willChange(position)
         let (state, deadline) = (attempts[position].state, attempts[position].deadline)
         let (tries, isLocked) = (attempts[position].triesUsed, isLockedOut(callback, at: position))
-        defer { trackDial(of: position) }
+        let dialStatus = attempts[position].dialing?.newest.status
+        defer { noteCallback(at: position, afterDial: dialStatus) }
         let wasReported = attempts[position].fraudReportedAt != nil
         let newCall = callback.call.flatMap { attempts[position].names(call: $0) ? nil : $0 }
         switch attempts[position].receive(
