@@ -32,6 +32,7 @@ extension Check {
         _ history: History,
         _ places: [[Int]],
         _ views: [[FinalView]],
+        _ dialled: [DialledAttempt],
         _ feed: [ObservedItem]
     ) -> Check {
         var check = Check(
@@ -63,6 +64,16 @@ extension Check {
                 let entry = view.decidedAt.map { " at entry \($0)" } ?? ""
                 check.object(
                     "\(item.summary): node \(view.node) has \(view.state ?? "nothing")\(entry)"
+                )
+            }
+        }
+        for attempt in dialled {
+            let states = unmatched.removeValue(forKey: attempt.name)?.map(\.state) ?? []
+            if attempt.isVerified, states != [Outcome.verified.rawValue] {
+                check.note("\(attempt.name) is verified, but the feed has \(states)")
+            } else if !states.isEmpty {
+                check.note(
+                    states.count == 1 ? nil : "\(attempt.name) is in the feed \(states.count) times"
                 )
             }
         }

@@ -58,11 +58,13 @@ package struct Judgement: Sendable {
     ///   - history: what clients saw.
     ///   - views: for each attempt, what the nodes said of it in the end.
     ///   - outcomes: what the feed and the webhook showed; without it they are not checked.
+    ///   - dials: the calls that were asked for and placed; without it they are not checked.
     ///   - facts: the rest.
     package init(
         _ history: History,
         views: [[FinalView]],
         outcomes: OutcomeHistory? = nil,
+        dials: DialHistory? = nil,
         _ facts: RunFacts
     ) {
         let places = history.byAttempt()
@@ -80,11 +82,19 @@ package struct Judgement: Sendable {
             Check.recovery(facts),
             Check.nodesStayUp(facts),
         ]
+        if let dials {
+            checks += [
+                Check.rungAsAsked(dials),
+                Check.dialRequestedOnce(dials),
+                Check.noFailoverAfterUnknown(dials),
+                Check.callsArePlaced(dials),
+            ]
+        }
         guard let outcomes else { return }
         let feed = outcomes.feeds.first ?? []
         checks += [
             Check.oneFeed(outcomes),
-            Check.feedHasDecisions(history, places, views, feed),
+            Check.feedHasDecisions(history, places, views, dials?.attempts ?? [], feed),
             Check.webhooksDeliver(feed, outcomes),
             Check.evidenceVerifies(outcomes),
         ]

@@ -13,6 +13,7 @@ struct OutcomeTests {
         var story = Story { _ in true }
         var views: [[FinalView]] = []
         var outcomes = OutcomeHistory(nodes: 3)
+        var dials = DialHistory()
 
         init() {
             story.history.scripts += (1...2).map { AttemptScript(seed: 1, number: $0, regions: 3) }
@@ -50,7 +51,8 @@ struct OutcomeTests {
         }
 
         var failed: [String] {
-            Judgement(story.history, views: views, outcomes: outcomes, story.facts).checks
+            Judgement(story.history, views: views, outcomes: outcomes, dials: dials, story.facts)
+                .checks
                 .filter { !$0.holds }.map(\.name).filter {
                     [gapless, decisions, webhooks, evidence].contains($0)
                 }
@@ -132,6 +134,26 @@ struct OutcomeTests {
         ]
         for (number, change) in changes.enumerated() {
             #expect(failed(after: change) == [Self.decisions], "change \(number)")
+        }
+    }
+
+    @Test("a dialled attempt is in the feed at most once, and as verified if its call was")
+    func dialled() {
+        let cases: [(isVerified: Bool, states: [String], holds: Bool)] = [
+            (false, [], true), (false, ["unreachable"], true), (true, ["verified"], true),
+            (true, [], false), (true, ["unreachable"], false),
+            (false, ["expired", "expired"], false),
+        ]
+        for (isVerified, states, holds) in cases {
+            var run = Run()
+            run.dials.attempts = [DialledAttempt(name: "dialled")]
+            run.dials.attempts[0].isVerified = isVerified
+            for state in states {
+                var item = run.item(run.outcomes.consumed.count, of: 0, state)
+                item.attempt = "dialled"
+                run.edit { $0.append(item) }
+            }
+            #expect(run.failed == (holds ? [] : [Self.decisions]), "\(isVerified) \(states)")
         }
     }
 
