@@ -70,6 +70,7 @@ extension ClusterTests {
                 #expect(run.output.contains("linearizability"), "\(run.output)")
                 #expect(run.output.contains("ok    webhooks deliver the feed"), "\(run.output)")
                 #expect(run.output.contains("ok    evidence verifies offline"), "\(run.output)")
+                #expect(run.output.contains("ok    calls are placed"), "\(run.output)")
                 #expect(!run.output.contains("exported 0 evidence"), "\(run.output)")
                 #expect(!run.output.contains("read 0 outcomes"), "\(run.output)")
                 #expect(run.errors.contains("/12 s  "), "no line of progress: \(run.errors)")

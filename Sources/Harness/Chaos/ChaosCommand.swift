@@ -13,6 +13,7 @@ package enum ChaosCommand {
             receiver run throughout. Then it heals the cluster, replays requests at every node, reads every
             timeline and feed, and checks the history. Evidence exported during the faults is verified after
             the nodes have stopped. Exits 1 if an invariant is violated.
+            The cluster also places calls through two local carriers, and may ring no more often than asked.
             The fault members adds and removes an extra node, or replaces a member with a new node, founders
             first and the leader included. The report says how many founders were removed.
             Disk and clock faults need --faults-source; cluster/chaos builds Verdict and sets it.

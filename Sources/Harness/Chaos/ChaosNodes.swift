@@ -103,7 +103,7 @@ final class ChaosNodes {
         return nil
     }
 
-    func writeConfigurations(webhooks: String) throws(CommandFailure) {
+    func writeConfigurations(adding sections: [String]) throws(CommandFailure) {
         let settings = """
               journal: { segment_mib: 1, reserve_mib: 0 },
               // So often that a node is killed in the middle of one now and then.
@@ -111,7 +111,7 @@ final class ChaosNodes {
               flows: {
                 chaos: { kind: "code", digits: 6, tries: 3, grace: \(AttemptScript.grace) },
               },
-            \(webhooks)
+            \(sections.joined(separator: "\n"))
             """
         try cluster.configure(settings: settings) { $0.data = data(of: $0.node) }
     }

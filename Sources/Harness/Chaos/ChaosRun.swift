@@ -33,6 +33,7 @@ final class ChaosRun: HarnessRun {
     let loop: HarnessLoop
     private let nodes: ChaosNodes
     private let receiver: WebhookReceiver
+    private let carriers: ChaosCarriers
     private let requests: ScriptRequests
     private let addresses: [ResolvedAddress]
     private let schedule: FaultSchedule
@@ -50,6 +51,7 @@ final class ChaosRun: HarnessRun {
         do throws(SystemError) {
             loop = try HarnessLoop()
             receiver = try WebhookReceiver(loop, seed: settings.seed)
+            carriers = try ChaosCarriers(loop, seed: settings.seed)
         } catch {
             throw CommandFailure(.no, "\(error)")
         }
@@ -58,7 +60,7 @@ final class ChaosRun: HarnessRun {
             directory: settings.directory,
             count: settings.nodes,
             binary: settings.binary,
-            secretLines: [receiver.secrets]
+            secretLines: [receiver.secrets, carriers.secrets]
         )
         nodes = try ChaosNodes(loop, cluster)
         requests = try ScriptRequests(cluster.file, keys: cluster.attemptKeys())
@@ -97,6 +99,7 @@ final class ChaosRun: HarnessRun {
         else {
             throw CommandFailure(.no, "the nodes are not ready: \(nodes.cluster.lastLines)")
         }
+        let patience = UInt64(settings.patience) * 1_000_000
         let load = ChaosLoad(
             loop,
             ChaosLoad.Settings(
@@ -104,7 +107,7 @@ final class ChaosRun: HarnessRun {
                 rate: settings.rate,
                 readRate: settings.readRate,
                 connections: settings.connections,
-                patience: UInt64(settings.patience) * 1_000_000
+                patience: patience
             ),
             requests,
             addresses: addresses,
@@ -113,21 +116,28 @@ final class ChaosRun: HarnessRun {
         )
         let members = try ChaosMembers(loop, nodes, load, evidence)
         load.begin()
+        let dials = try ChaosDials(
+            loop,
+            nodes.cluster,
+            carriers,
+            seed: settings.seed,
+            patience: patience
+        ) { load.avoided }
         isLoaded = true
         loadBegan = loop.now
         let director = ChaosFaults(loop, nodes, load, monitor, members, seed: settings.seed)
         director.plan(schedule, only: Set(faults.map(\.number)), from: loadBegan)
         try chaos(load, director, monitor, until: loadBegan + seconds(settings.seconds))
         notes.append("exported \(evidence.count) evidence files during the faults")
-        let end = try heal(load, director, monitor)
+        let end = try heal(load, dials, director, monitor)
         evidence.stop()
-        let (sweep, settled) = try settle(load, director, monitor, outcomes)
+        let (sweep, settled) = try settle(load, dials, director, monitor, outcomes)
         // Evidence must verify without a node.
         tearDown()
         progress.say("checking the history")
         var observed = settled
         observed.evidence = evidence.verify()
-        return judge(load, director, monitor, sweep, observed, end: end)
+        return judge(load, director, monitor, sweep, observed, dials.history, end: end)
     }
 
     private func seconds(_ number: Int) -> UInt64 { UInt64(number) * 1_000_000_000 }
@@ -143,7 +153,7 @@ final class ChaosRun: HarnessRun {
         }
         var canFill = isPreloadable
         if let fault = wanted.first(where: { $0.kind == .fullDisk }) {
-            let megabytes = 64 + settings.seconds * settings.rate / 200
+            let megabytes = 64 + settings.seconds * (settings.rate + ChaosDials.rate) / 200
             if let problem = try nodes.mount(fault.node + 1, megabytes: megabytes) {
                 notes.append(
                     "\(problem); a full disk is "
@@ -153,7 +163,7 @@ final class ChaosRun: HarnessRun {
                 canFill = true
             }
         }
-        try nodes.writeConfigurations(webhooks: receiver.settings)
+        try nodes.writeConfigurations(adding: [receiver.settings, carriers.settings])
         return wanted.filter { fault in
             if fault.kind == .fullDisk { return canFill }
             return isPreloadable || !fault.kind.needsPreload
@@ -177,6 +187,7 @@ final class ChaosRun: HarnessRun {
     /// - Returns: when the load was at its end, for what is shown over time.
     private func heal(
         _ load: ChaosLoad,
+        _ dials: ChaosDials,
         _ director: ChaosFaults,
         _ monitor: ClusterMonitor
     ) throws -> UInt64 {
@@ -208,6 +219,7 @@ final class ChaosRun: HarnessRun {
         // What was posted into the faults is still being retried; new attempts show the calm.
         try run(seconds: 2) { false }
         load.stopOpening()
+        dials.stopOpening()
         let end = loop.now
         try run(until: end + seconds(settings.recovery)) { load.pending == 0 }
         return end
@@ -215,6 +227,7 @@ final class ChaosRun: HarnessRun {
 
     private func settle(
         _ load: ChaosLoad,
+        _ dials: ChaosDials,
         _ director: ChaosFaults,
         _ monitor: ClusterMonitor,
         _ outcomes: ChaosOutcomes
@@ -227,6 +240,7 @@ final class ChaosRun: HarnessRun {
         let wait = AttemptScript.grace * 1000 + director.largestLead + 2000
         progress.say("waiting \(wait / 1000) s for deadlines")
         try run(until: loop.now + UInt64(wait) * 1_000_000) { false }
+        dials.stop()
         try run(seconds: settings.recovery) { monitor.isLevel }
         progress.say("reading \(load.opened.count) attempts at \(settings.nodes) nodes")
         try sweep.read(until: isOver)
@@ -259,6 +273,7 @@ final class ChaosRun: HarnessRun {
         _ monitor: ClusterMonitor,
         _ sweep: ChaosSweep,
         _ outcomes: OutcomeHistory,
+        _ dials: DialHistory,
         end: UInt64
     ) -> (report: ChaosReport, history: History) {
         let history = load.history
@@ -273,6 +288,7 @@ final class ChaosRun: HarnessRun {
             "the consumer read \(outcomes.consumed.count) outcomes; the webhook receiver got "
                 + "\(outcomes.deliveries.count) requests and failed \(failed) on purpose"
         )
+        notes.append(dials.summary)
         let places = history.byAttempt()
         let operations = places.indices.reduce(0) {
             $0 + history.registerOperations(of: $1, places[$1]).count
@@ -289,7 +305,13 @@ final class ChaosRun: HarnessRun {
             series: RunSeries(history, end: end),
             faults: director.injected.sorted { $0.began < $1.began },
             sights: monitor.sights.filter { $0.at <= end },
-            judgement: Judgement(history, views: sweep.views, outcomes: outcomes, facts),
+            judgement: Judgement(
+                history,
+                views: sweep.views,
+                outcomes: outcomes,
+                dials: dials,
+                facts
+            ),
             facts: facts,
             attempts: history.scripts.count,
             exchanges: history.exchanges.count,

@@ -1,0 +1,104 @@
+import Chaos
+import Client
+import HTTP
+import Reactor
+
+/// Two carriers with Twilio's API on loopback: the first fails in several ways, the second takes the failovers.
+final class ChaosCarriers {
+    /// A call that rings.
+    struct Call {
+        let id: String
+        let attempt: String
+        /// For its first document and for its status.
+        let url: CallURL
+    }
+
+    private static let names = ["main", "spare"]
+    /// Longer than a node waits for a carrier.
+    private static let tooLateMilliseconds = 11_000
+
+    private let loop: HarnessLoop
+    private let servers: [LoopbackServer]
+    private var random: ChaosRandom
+    private(set) var requests: [CarrierRequest] = []
+    private(set) var problems: [String] = []
+    var placed: (Call) -> Void = { _ in }
+
+    init(_ loop: HarnessLoop, seed: UInt64) throws(SystemError) {
+        self.loop = loop
+        servers = [try LoopbackServer(loop), try LoopbackServer(loop)]
+        random = ChaosRandom(seed: seed, stream: "carriers")
+        for (index, server) in servers.enumerated() {
+            server.handle = { [weak self] in self?.receive($0, isFailover: index > 0, $1) }
+        }
+    }
+
+    /// Their section in a node's configuration, with limits that a run does not reach.
+    var settings: String {
+        let carriers = zip(Self.names, servers).map { name, server in
+            """
+            { name: "\(name)", provider: "twilio", from: "+15005550001", calls_per_second: 1000, \
+            api: "\(server.origin)" }
+            """
+        }
+        return """
+              dialing: {
+                allowed_prefixes: ["+1"], max_calls_per_hour: 100000, ring_seconds: 5,
+                carriers: [\(carriers.joined(separator: ", "))],
+              },
+            """
+    }
+
+    /// Their line in the secrets file.
+    var secrets: String {
+        let account = "AC" + String(repeating: "0", count: 32)
+        let entries = Self.names.map {
+            "\($0): { account: \"\(account)\", username: \"\(account)\", password: \"chaos-carrier-password\" }"
+        }
+        return "  carriers: { \(entries.joined(separator: ", ")) },"
+    }
+
+    private func receive(
+        _ request: Request,
+        isFailover: Bool,
+        _ reply: @escaping (LoopbackServer.Reply) -> Void
+    ) {
+        guard let (url, dial) = Self.dial(in: request),
+            let attempt = url.path.split(separator: "/").last.map(String.init)
+        else {
+            problems.append("a carrier got a request without a dial's URL: \(request.target)")
+            return reply(.respond(status: "400 Bad Request"))
+        }
+        let number = String(requests.count)
+        let id = "CA" + String(repeating: "d", count: 32 - number.count) + number
+        let created = LoopbackServer.Reply.respond(
+            status: "201 Created",
+            json: #"{"sid":"\#(id)","status":"queued"}"#
+        )
+        let (handling, response, delay): (CarrierRequest.Handling, LoopbackServer.Reply, Int) =
+            switch isFailover ? 100 : random.below(100) {
+            case ..<20: (.refused, .respond(status: "429 Too Many Requests"), 0)
+            case ..<28: (.unknown(rang: true), .respond(status: "500 Internal Server Error"), 0)
+            case ..<36: (.unknown(rang: random.chance(percent: 50)), .reset, 0)
+            case ..<40: (.unknown(rang: true), created, Self.tooLateMilliseconds)
+            // Callbacks overtake this response, and faults have time to hit its sender.
+            case ..<60: (.placed, created, random.between(500, 4000))
+            default: (.placed, created, 0)
+            }
+        let seen = CarrierRequest(attempt: attempt, dial: dial, isFailover: isFailover, handling)
+        requests.append(seen)
+        if seen.rang { placed(Call(id: id, attempt: attempt, url: url)) }
+        loop.after(milliseconds: delay) { reply(response) }
+    }
+
+    private static func dial(in request: Request) -> (url: CallURL, number: Int)? {
+        guard let bytes = (try? Form(request.body))?.first("Url") else { return nil }
+        let text = String(decoding: bytes, as: UTF8.self)
+        guard let path = text.firstRange(of: "/v1/"),
+            let mark = text.firstRange(of: "verdict_dial="),
+            let number = Int(text[mark.upperBound...].prefix { $0 != "-" })
+        else { return nil }
+        let (origin, target) = (text[..<path.lowerBound], text[path.lowerBound...])
+        return (CallURL(origin: String(origin), target: String(target)), number)
+    }
+}
