@@ -10,6 +10,8 @@ package struct RunOptions: Hashable, Sendable {
         case skew
         /// Faults of data directories and of states.
         case directories
+        /// Attempts whose calls Verdict places.
+        case dials
     }
 
     package var seed: UInt64

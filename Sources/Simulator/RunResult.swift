@@ -64,6 +64,8 @@ package struct RunStatistics: Hashable, Sendable {
     package var queries: UInt64 = 0
     package var lockedOpens: UInt64 = 0
     package var webhookTries: UInt64 = 0
+    /// Requests that carriers have received.
+    package var dialRequests: UInt64 = 0
     package var faults: [FaultKind: Int] = [:]
 
     package init() {}

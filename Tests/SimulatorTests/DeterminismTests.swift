@@ -80,6 +80,7 @@ struct FreshWorldTests {
             total.duplicates += statistics.duplicates
             total.queries += statistics.queries
             total.webhookTries += statistics.webhookTries
+            total.dialRequests += statistics.dialRequests
         }
         #expect(dispositions[1...6].allSatisfy { $0 > 0 }, "\(dispositions)")
         #expect(outcomes[1...6].allSatisfy { $0 > 0 }, "\(outcomes)")
@@ -87,7 +88,7 @@ struct FreshWorldTests {
         #expect(total.elections > 20 && total.reads > 0 && total.answeredLocally > 0)
         #expect(total.journalReads > 0 && total.localReads > 0 && total.forbidden > 0)
         #expect(total.losses > 0 && total.duplicates > 0)
-        #expect(total.queries > 0 && total.webhookTries > 0)
+        #expect(total.queries > 0 && total.webhookTries > 0 && total.dialRequests > 0)
     }
 
     @Test("bits flip on the wire where the plan says so, and break nothing")

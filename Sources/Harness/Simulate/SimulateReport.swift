@@ -22,7 +22,7 @@ package struct RunReport {
         "journal reads", "accepted", "repeated", "mismatched", "late", "contradicted", "stale",
         "verified", "rejected", "abandoned", "unreachable", "expired", "cancelled",
         "without details", "too old", "repaired records", "turned away", "upgrades",
-        "queries", "locked opens", "webhook tries", "member changes",
+        "queries", "locked opens", "webhook tries", "member changes", "dial requests",
     ]
 
     init(seed: UInt64) { self.seed = seed }
@@ -47,7 +47,7 @@ package struct RunReport {
         counts += s.outcomes[1...6].map { UInt64($0) }
         counts += [
             UInt64(s.withoutDetails), UInt64(s.tooOld), s.repairedRecords, s.turnedAway, s.upgrades,
-            s.queries, s.lockedOpens, s.webhookTries, s.memberChanges,
+            s.queries, s.lockedOpens, s.webhookTries, s.memberChanges, s.dialRequests,
         ]
     }
 

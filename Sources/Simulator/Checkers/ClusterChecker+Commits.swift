@@ -166,7 +166,7 @@ extension ClusterChecker {
         }
         if let request {
             byRequest[request, default: []].append(Int(id.index.number))
-            if submitted[request] != command?.asSubmitted {
+            if submitted[request] != command?.asSubmitted, command?.isFromDialDispatcher != true {
                 fail("no entry from nowhere", "\(id) is what nobody asked for", at: now)
             }
         }
@@ -259,13 +259,14 @@ extension ClusterChecker {
             ? view.counts.callbacks == 0
             : view.triesLeft == expected.triesLeft
                 && view.counts.callbacks == UInt64(expected.lines)
+                && view.dialing?.dials.map(\.status) ?? [] == expected.dials
         if view.state != expected.state || !isLike {
             fail(
                 "domain model",
                 """
-                n\(node + 1) at \(index): \(id) is \(view.state.name) with \(view.triesLeft) tries \
-                and \(view.counts.callbacks) lines, should be \(expected.state.name) with \
-                \(expected.triesLeft) and \(expected.lines)
+                n\(node + 1) at \(index): \(id) is \(view.state.name) with \(view.triesLeft) tries, \
+                \(view.counts.callbacks) lines and dials \(view.dialing?.dials.map(\.status) ?? []), should be \
+                \(expected.state.name) with \(expected.triesLeft), \(expected.lines) and \(expected.dials)
                 """,
                 at: now
             )
@@ -289,6 +290,13 @@ extension Command {
         guard case .callback(var callback) = self else { return self }
         callback.notDecidedBefore = nil
         return .callback(callback)
+    }
+
+    /// Claims and results, which no client submits.
+    fileprivate var isFromDialDispatcher: Bool {
+        guard case .dial(let command) = self else { return false }
+        if case .again = command.action { return false }
+        return true
     }
 
     fileprivate var attempt: AttemptID? {

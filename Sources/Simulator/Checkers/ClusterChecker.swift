@@ -53,9 +53,9 @@ struct ClusterChecker {
         var term: Term
     }
 
-    init(nodes: Int, founders: Int, attempts: [AttemptPlan], limits: VerificationLimits) {
+    init(nodes: Int, founders: Int, model: DomainModel, limits: VerificationLimits) {
         reference = ReferenceState(limits: limits)
-        model = DomainModel(attempts)
+        self.model = model
         records = [NodeRecord](repeating: NodeRecord(), count: nodes)
         members = MembershipBook(
             founding: Membership(voters: (1...founders).map { NodeID(UInt32($0)) })

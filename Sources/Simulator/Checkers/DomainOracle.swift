@@ -124,6 +124,7 @@ struct DomainOracle {
         case (.opened(let isNew, _), .opened(let expected)): isNew == expected
         case (.decided(let decision), .decided(let expected)):
             decision == expected || isToldBefore(decision, expected)
+        case (.dialled(let isNew, let dial), _): expected == .dialled(isNew: isNew, dial: dial)
         case (.refused(let refusal), .refused(let expected)): refusal == expected
         default: false
         }

@@ -25,6 +25,7 @@ struct QueryOracle {
             index: item.index.number,
             time: item.decidedAt.milliseconds,
             isFraud: item.isFraud,
+            isNotPlaced: item.isNotPlaced,
             alert: item.alert
         )
         let expected = expected.dropFirst(Int(item.sequence)).first

@@ -16,6 +16,12 @@ final class Process {
     var queries: [UInt64: PendingQuery] = [:]
     var dispatchers: [WebhookDispatcher] = []
     var dispatchedAt: UInt64 = 0
+    var dialer = DialDispatcher(
+        carriers: DialPlan.carriers.map { .init(name: $0.name, callsPerSecond: $0.callsPerSecond) },
+        context: Telephony.context
+    )
+    /// By context; looked up only.
+    var dialRequests: [UInt64: DialRequest] = [:]
 
     init(replica: consuming ReplicaNode, run: Int) {
         self.replica = replica

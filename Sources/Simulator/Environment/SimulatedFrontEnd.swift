@@ -85,18 +85,22 @@ extension World {
         }
     }
 
+    func origin(at host: Host) -> Origin {
+        Origin(
+            node: host.id.number,
+            region: host.region,
+            receivedAt: host.wall(at: now),
+            request: RequestID(node: host.id.number, incarnation: 0, sequence: 0)
+        )
+    }
+
     /// What the server would make of the post at this node's feature level.
     private func parse(_ request: Request, _ host: Host, _ process: Process)
         -> RequestHandler.Operation
     {
         let plan = plan.attempts[request.attempt]
         let level = process.replica.machine.level
-        let origin = Origin(
-            node: host.id.number,
-            region: host.region,
-            receivedAt: host.wall(at: now),
-            request: RequestID(node: host.id.number, incarnation: 0, sequence: 0)
-        )
+        let origin = origin(at: host)
         let kind = clientKind(of: request)
         let client = RequestHandler.Client(
             kind,
@@ -182,6 +186,7 @@ extension World {
             return wake(host(of: process).number, after: plan.turnDelay)
         }
         if number >= QueryClients.firstContext { return resumeQuery(number, event, process) }
+        if number >= Telephony.context { return resumeDialPost(number, event, process) }
         guard case (var handler, let wait)? = process.frontEnd.waiting.removeValue(forKey: number),
             let request = requests[number]
         else {
@@ -281,7 +286,6 @@ extension World {
     private func render(_ reply: RequestReply, _ request: Request, _ process: Process) -> Reply {
         switch reply {
         case .opened(let view, _): return .opened(view)
-        case .dialled: return .unavailable
         case .decided(let decision): return .decided(decision)
         case .queued(let decision): return decision.map { .late($0) } ?? .takenIn
         case .polled(let answer): return .polled(answer)
@@ -298,7 +302,7 @@ extension World {
         case .unavailable(let reason, _):
             if reason == .diskFull { statistics.refusedForRoom += 1 }
             return .unavailable
-        case .timeline, .tooLarge, .forbiddenFlow, .notOpener:
+        case .timeline, .dialled, .tooLarge, .forbiddenFlow, .notOpener:
             fatalError("invariant broken: no post leads to \(reply)")
         }
     }

@@ -4,11 +4,18 @@ internal import Verification
 extension DomainModel.Attempt {
     mutating func note(_ index: UInt64) {
         history.append(
-            .init(index: index, state: state, triesLeft: triesLeft, lines: lines.count)
+            .init(
+                index: index,
+                state: state,
+                triesLeft: triesLeft,
+                lines: lines.count,
+                dials: dials.map(\.status)
+            )
         )
     }
 
     var stateAtDeadline: AttemptState {
+        if graceEnds == nil, dialDeadline ?? .max < expiresAt { return .unreachable }
         guard let graceEnds, graceEnds < expiresAt else { return .expired }
         let call = calls[lastEnded]
         if isMachine(call.id) { return .unreachable }
@@ -20,6 +27,7 @@ extension DomainModel.Attempt {
         decidedIndex = index
         decidedAt = time
         graceEnds = nil
+        settleDials()
         note(index)
     }
 
@@ -70,6 +78,7 @@ extension DomainModel.Attempt {
     )
         -> Decision
     {
+        identifyCall(by: callback)
         let callback = renamed(callback)
         if let first = first(callback.key) {
             let differs = DomainModel.differences(first.callback, callback)
@@ -142,7 +151,8 @@ extension DomainModel.Attempt {
 
     /// What a callback gets that an open attempt of level 3 only records: another call's, or a key without a call.
     private mutating func answerToOutsider(_ callback: Callback, _ index: UInt64) -> Answer? {
-        guard needsPrompt, callback.event != .outcome, callback.event != .cancel else { return nil }
+        guard needsPrompt || !dials.isEmpty, callback.event != .outcome, callback.event != .cancel
+        else { return nil }
         var answer = answer(.none, index)
         (answer.variables, answer.publicOrigin) = (open.variables, callback.publicOrigin)
         if isKey(callback), callback.call == nil {
@@ -150,7 +160,9 @@ extension DomainModel.Attempt {
             (answer.next, answer.prompt) = (gather, .first)
             return answer
         }
-        guard isOtherCall(callback.call), callback.event != .digits || isKey(callback) else {
+        guard isOtherCall(callback.call),
+            callback.event != .digits || isIgnored(callback) && !dials.isEmpty || isKey(callback)
+        else {
             return nil
         }
         if callback.event == .answered || callback.event == .digits {

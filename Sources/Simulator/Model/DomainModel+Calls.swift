@@ -75,6 +75,7 @@ extension DomainModel.Attempt {
 
     /// The call that a verifying callback lets through.
     func callToPass(_ callback: Callback) -> String? {
+        guard dials.isEmpty else { return servedCall }
         var live = calls.filter { $0.isLive && !hangsUp($0.id) }.compactMap(\.id)
         guard needsPrompt else {
             return callback.call ?? open.call ?? (live.count == 1 ? live[0] : nil)
@@ -95,7 +96,8 @@ extension DomainModel.Attempt {
     var needsPrompt: Bool { open.level >= .three && (flow.kind == .approve || flow.kind == .speak) }
 
     func isOtherCall(_ call: String?) -> Bool {
-        needsPrompt && call != nil && open.call != nil && call != open.call
+        guard dials.isEmpty else { return call != nil && call != servedCall }
+        return needsPrompt && call != nil && open.call != nil && call != open.call
     }
 
     func isKey(_ callback: Callback) -> Bool {
@@ -109,7 +111,8 @@ extension DomainModel.Attempt {
     }
 
     func isIgnored(_ callback: Callback) -> Bool {
-        isKey(callback) && !isFraudKey(callback)
+        if !dials.isEmpty, callback.isFromPlatform, isOtherCall(callback.call) { return true }
+        return isKey(callback) && !isFraudKey(callback)
             && (!wasAsked(callback) || hangsUp(after: callback))
     }
 

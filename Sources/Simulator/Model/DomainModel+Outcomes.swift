@@ -8,6 +8,7 @@ extension DomainModel {
         var index: UInt64
         var time: UInt64
         var isFraud = false
+        var isNotPlaced = false
         var alert: AlertType?
     }
 
@@ -199,7 +200,8 @@ extension DomainModel {
                 state: attempt.state,
                 index: attempt.decidedIndex,
                 time: attempt.decidedAt,
-                isFraud: attempt.isFraud && level >= .three
+                isFraud: attempt.isFraud && level >= .three,
+                isNotPlaced: attempt.isNotPlaced
             )
         )
     }

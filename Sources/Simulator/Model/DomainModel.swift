@@ -11,6 +11,7 @@ struct DomainModel {
         var state: AttemptState
         var triesLeft: UInt8
         var lines: Int
+        var dials: [Dial.Status]
     }
 
     struct Call {
@@ -56,6 +57,10 @@ struct DomainModel {
         var wasLocked = false
         /// The calls that have reported fraud, in time or not.
         var reporters: [String?] = []
+        /// Empty unless Verdict places its calls.
+        var dials: [PlacedDial] = []
+        var servedCall: String?
+        var isNotPlaced = false
         var passedCall: String?
         var holdsDigits = false
         var graceEnds: UInt64?
@@ -66,7 +71,7 @@ struct DomainModel {
         var history: [Snapshot] = []
 
         var deadline: UInt64? {
-            state == .open ? min(expiresAt, graceEnds ?? .max) : nil
+            state == .open ? min(expiresAt, graceEnds ?? dialDeadline ?? .max) : nil
         }
         var triesLeft: UInt8 {
             Int(open.maxTries) > tries ? open.maxTries - UInt8(tries) : 0
@@ -83,6 +88,7 @@ struct DomainModel {
         case opened(isNew: Bool)
         case decided(Decision)
         case flowDefined
+        case dialled(isNew: Bool, dial: UInt8)
         case refused(Refusal)
         case noted
     }
@@ -109,13 +115,16 @@ struct DomainModel {
     var subjects: [String: [Subject]] = [:]
     /// The first sequence that each webhook endpoint is owed.
     private(set) var webhookStarts: [String: UInt64] = [:]
+    /// The calls that count towards the limits, oldest first.
+    var askedCalls: [(number: [UInt8], time: UInt64)] = []
     /// What of the past is kept.
     var kept = Kept()
     /// The times that IDs carry, in milliseconds.
     private(set) var times: [AttemptID: UInt64] = [:]
 
-    init(_ attempts: [AttemptPlan]) {
-        for attempt in attempts { times[attempt.id] = attempt.idTime }
+    init(_ plan: WorldPlan) {
+        for attempt in plan.attempts { times[attempt.id] = attempt.idTime }
+        for attempt in plan.dials.attempts { times[attempt.id] = attempt.idTime }
     }
 
     mutating func apply(_ command: Command?, index: UInt64, time: UInt64) -> Expectation {
@@ -133,7 +142,7 @@ struct DomainModel {
             kept.settings = settings
             kept.pass(time)
             return .noted
-        case .dial: return .noted
+        case .dial(let command): return apply(command, index, time)
         case .unlock(let unlock):
             apply(unlock, index, time)
             return .noted
@@ -174,7 +183,7 @@ struct DomainModel {
         open.removeAll { attempts[$0]?.state != .open }
     }
 
-    // MARK: Opens
+    // MARK: Opens and dials
 
     private mutating func apply(_ opening: OpenAttempt, _ index: UInt64, _ time: UInt64)
         -> Expectation
@@ -202,14 +211,38 @@ struct DomainModel {
         {
             return .refused(.callInUse)
         }
+        if let dial = opening.dial,
+            let refusal = refusal(ofCallTo: dial.destination, dial.terms, at: time)
+        {
+            return .refused(refusal)
+        }
         if let refusal = admit(attempt) { return .refused(refusal) }
+        if let dial = opening.dial {
+            askedCalls.append((dial.destination.digest, time))
+            attempt.dials = [PlacedDial(terms: dial.terms, askedIndex: index, askedAt: time)]
+        }
         if opening.level >= .three, let call = opening.call { callOwners[call] = opening.attempt }
         attempt.note(index)
         runsAgain = attempt.idTime != nil && attempts[opening.attempt] != nil
         attempts[opening.attempt] = attempt
-        soonest = min(soonest, attempt.expiresAt)
+        soonest = min(soonest, attempt.deadline ?? .max)
         open.append(opening.attempt)
         return .opened(isNew: true)
+    }
+
+    private mutating func apply(_ command: DialCommand, _ index: UInt64, _ time: UInt64)
+        -> Expectation
+    {
+        guard var attempt = attempts[command.attempt], !kept.isForgotten(attempt) else {
+            return .refused(.unknownAttempt)
+        }
+        let before = attempt
+        let expectation = apply(command, to: &attempt, index, time)
+        attempt.note(index)
+        attempts[command.attempt] = attempt
+        noteChange(from: before, index, time)
+        soonest = min(soonest, attempt.deadline ?? .max)
+        return expectation
     }
 
     // MARK: Callbacks
@@ -231,7 +264,7 @@ struct DomainModel {
             return .refused(.unknownAttempt)
         }
         noteChange(from: attempt, index, time)
-        soonest = min(soonest, attempts[id]?.graceEnds ?? .max)
+        soonest = min(soonest, attempts[id]?.deadline ?? .max)
         return .decided(decision)
     }
 }

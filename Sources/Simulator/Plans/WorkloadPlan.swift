@@ -123,6 +123,14 @@ enum Flows {
 
 /// Draws the attempts of a run, each from a stream of its own.
 enum WorkloadPlan {
+    static func id(_ number: Int, _ time: UInt64?) -> AttemptID {
+        let name = Story.name(number, time)
+        guard let id = AttemptID(name) else {
+            fatalError("invariant broken: \(name) is no attempt ID")
+        }
+        return id
+    }
+
     static func draw(
         _ options: RunOptions,
         nodes: Int,
@@ -208,11 +216,7 @@ private struct Story {
         random: SeededRandom
     ) {
         idTime = time.map { Story.timeByMaker(number, $0) }
-        let name = Story.name(number, idTime)
-        guard let id = AttemptID(name) else {
-            fatalError("invariant broken: \(name) is no attempt ID")
-        }
-        self.id = id
+        id = WorkloadPlan.id(number, idTime)
         self.number = number
         self.nodes = nodes
         self.opensAt = opensAt
@@ -230,7 +234,7 @@ private struct Story {
     }
 
     /// A UUIDv7 (RFC 9562 §5.7) whose random part is the number, where the ID carries a time.
-    private static func name(_ number: Int, _ time: UInt64?) -> String {
+    static func name(_ number: Int, _ time: UInt64?) -> String {
         guard let time else { return "va_\(number)" }
         func digits(_ value: UInt64, _ count: Int) -> String {
             let text = String(value, radix: 16)

@@ -75,6 +75,7 @@ package struct WorldPlan: Sendable {
     var story: FaultStory?
     private(set) var upgrade = UpgradePlan()
     private(set) var outcomes = OutcomePlan()
+    private(set) var dials = DialPlan()
     /// Of the story in which two nodes are neighbours, far from the others.
     var near = (rotten: 0, candidate: 0)
     private(set) var attempts: [AttemptPlan] = []
@@ -196,6 +197,11 @@ package struct WorldPlan: Sendable {
         let outcomes = OutcomePlan(seed: seed, nodes: nodes)
         outcomes.shareSubjects(of: &attempts)
         self.outcomes = outcomes
+        if !options.without.contains(.dials) {
+            // Some come after the healing has begun.
+            let end = min(chaosEnds + chaosEnds / 8, restEnds)
+            dials = DialPlan(seed: seed, others: attempts.count, until: end, hasTime: forgets)
+        }
         applyExclusions(options)
     }
 

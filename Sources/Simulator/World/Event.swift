@@ -1,5 +1,7 @@
 internal import Journal
 internal import Replica
+internal import Requests
+internal import Verification
 
 /// Something that is going to happen in the world.
 enum Event {
@@ -49,13 +51,16 @@ enum Event {
     indirect case webhookEnded(node: Int, run: Int, WebhookResult)
     case operateWebhooks
     case operateMembers
+    indirect case dialPost(node: Int, AttemptID, DialPost)
+    /// A carrier's response reaches the process that sent the request, or that times out.
+    indirect case dialEnded(node: Int, run: Int, id: UInt64, DialDispatcher.Outcome)
 
     /// The node whose process must run for this to have an effect, and wait for if it is paused.
     var process: Int? {
         switch self {
         case .turn(let node, _), .linkUp(let node, _, _), .linkDown(let node, _, _, _),
             .diskRead(let node, _, _), .batchDone(let node, _, _, _, _),
-            .webhookEnded(let node, _, _):
+            .webhookEnded(let node, _, _), .dialPost(let node, _, _), .dialEnded(let node, _, _, _):
             node
         case .arrive(let parcel): parcel.to
         default: nil

@@ -69,6 +69,7 @@ extension World {
             lastSoundAt = now
             if healedAt == nil { rest() }
         }
+        checkDialProgress()
         guard now >= plan.endsAt else {
             queue.schedule(.inspect, at: min(now + WorldPlan.second, plan.endsAt))
             return
@@ -164,11 +165,11 @@ extension World {
         let wall = hosts[0].wall(at: now).milliseconds
         let last = checker.committed.last?.time ?? 0
         let passed = checker.timePassed(at: now)
-        for plan in plan.attempts {
-            guard let attempt = checker.model.attempts[plan.id], let deadline = attempt.deadline
+        for id in plan.attempts.map(\.id) + plan.dials.attempts.map(\.id) {
+            guard let attempt = checker.model.attempts[id], let deadline = attempt.deadline
             else { continue }
             if deadline <= max(wall, last, passed) {
-                return "\(plan.id) is open behind its deadline"
+                return "\(id) is open behind its deadline"
             }
         }
         return nil

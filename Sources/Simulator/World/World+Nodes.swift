@@ -240,6 +240,7 @@ extension World {
         checkStalledLeader(host, process)
         checkBlindLeader(host, process)
         changeMembers(ifAhead: process)
+        dispatchDials(host, process)
         if hasMore { wake(node, after: plan.turnAgain) }
         let deadline = process.replica.nextDeadline(at: instant, wall: wall).nanoseconds
         host.idleTurns = isIdle && deadline <= instant.nanoseconds ? host.idleTurns + 1 : 0

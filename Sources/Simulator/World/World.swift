@@ -16,6 +16,7 @@ package final class World {
     var oracle: DomainOracle
     var clients: QueryClients
     var receivers: Receivers
+    var telephony: Telephony
     var memberOperator: MemberOperator
     var trace: Trace
     var statistics = RunStatistics()
@@ -75,11 +76,12 @@ package final class World {
         checker = ClusterChecker(
             nodes: plan.nodes,
             founders: plan.members?.founders ?? plan.nodes,
-            attempts: plan.attempts,
+            model: DomainModel(plan),
             limits: plan.outcomes.limits
         )
         clients = QueryClients(seed: options.seed, nodes: plan.nodes)
         receivers = Receivers(seed: options.seed, endpoints: plan.outcomes.endpoints.count)
+        telephony = Telephony(seed: options.seed)
         oracle = DomainOracle(attempts: plan.attempts.count)
         memberOperator = MemberOperator(seed: options.seed)
         trace = Trace(since: since, print: print)
@@ -108,6 +110,7 @@ package final class World {
         }
         for host in hosts { queue.schedule(.restart(node: host.number, run: 0), at: 0) }
         scheduleUpgrade()
+        scheduleDialledAttempts()
         for host in hosts { queue.schedule(.query(node: host.number), at: WorldPlan.second) }
         queue.schedule(.operateWebhooks, at: 10 * WorldPlan.second)
         queue.schedule(.heal, at: plan.chaosEnds)
@@ -210,6 +213,9 @@ package final class World {
         case .webhookEnded(let node, let run, let result): webhookEnded(node, run: run, result)
         case .operateWebhooks: operateWebhooks()
         case .operateMembers: operateMembers()
+        case .dialPost(let node, let attempt, let post): serve(post, of: attempt, at: node)
+        case .dialEnded(let node, let run, let id, let outcome):
+            dialEnded(node, run: run, id: id, outcome)
         }
     }
 }

@@ -1,0 +1,82 @@
+internal import Raft
+internal import Requests
+internal import Verification
+
+/// Counts what the carriers are asked; each check returns what is wrong, if anything.
+struct DialOracle {
+    private struct Received {
+        let dial: UInt8
+        let carrier: String
+        let outcome: DialDispatcher.Outcome
+    }
+
+    /// For a sender that has died, with retries of the commands.
+    private static let maxPending = 35 * WorldPlan.second
+
+    /// Both are looked up only.
+    private var received: [AttemptID: [Received]] = [:]
+    private var pending: [AttemptID: (dial: Int, since: UInt64)] = [:]
+
+    /// A carrier gets a request from a host's process, and will end it with `outcome`.
+    mutating func check(
+        _ order: DialDispatcher.Order,
+        from host: Host,
+        _ outcome: DialDispatcher.Outcome,
+        _ model: DomainModel
+    ) -> String? {
+        let (id, number) = (order.pending.attempt, order.pending.dial.number)
+        let carrier = DialPlan.carriers[order.carrier].name
+        let earlier = received[id] ?? []
+        received[id] = earlier + [Received(dial: number, carrier: carrier, outcome: outcome)]
+        if earlier.contains(where: { $0.dial == number }) { return "it is sent again" }
+        // The model has only the dials that the limits allow.
+        guard let dials = model.attempts[id]?.dials, number <= dials.count else {
+            return "it is not in the log, or exceeds a limit"
+        }
+        let dial = dials[Int(number) - 1]
+        guard let claim = dial.claim, claim.carrier == carrier,
+            claim.request.node == host.id.number, claim.request.incarnation == host.run
+        else { return "its sender has no committed claim" }
+        if dial.terms.feedOrigin == DialPlan.formerFeedOrigin {
+            return "it was asked for before a restore"
+        }
+        if dial.isFailover {
+            guard earlier.first(where: { $0.dial == number - 1 })?.outcome == .declined else {
+                return "it goes to a further carrier, though the last one has not declined"
+            }
+            let first = dials[..<Int(number)].lastIndex { !$0.isFailover } ?? 0
+            if dials[first..<Int(number) - 1].contains(where: { $0.claim?.carrier == carrier }) {
+                return "it goes to a carrier that has declined the call"
+            }
+        }
+        let rings = received[id]?.count { $0.outcome != .declined && $0.outcome != .blocked } ?? 0
+        let asked = dials.count { !$0.isFailover }
+        return rings > asked ? "the phone may ring \(rings) times, asked for \(asked)" : nil
+    }
+
+    /// Only the call of the dial that was the newest at the time is prompted or verified.
+    func check(_ answer: Answer, to callback: Callback, _ model: DomainModel) -> String? {
+        guard let call = callback.call, let dials = model.attempts[callback.attempt]?.dials else {
+            return nil
+        }
+        if answer.next == .hangup || answer.next == .none, answer.isCallVerified != true {
+            return nil
+        }
+        let newest = dials.count { $0.askedIndex <= answer.index.number }
+        return callback.dial == UInt8(newest)
+            ? nil : "\(call) is not the call of dial \(newest), and is told \(answer)"
+    }
+
+    /// Call it regularly once the cluster has healed.
+    mutating func checkProgress(of attempt: DomainModel.Attempt, at now: UInt64) -> String? {
+        guard attempt.dials.last?.status == .pending else { return nil }
+        let (id, dial) = (attempt.open.attempt, attempt.dials.count)
+        guard let seen = pending[id], seen.dial == dial else {
+            pending[id] = (dial, now)
+            return nil
+        }
+        return now > seen.since + Self.maxPending ? "dial \(dial) stays pending" : nil
+    }
+
+    mutating func restartProgressChecks() { pending = [:] }
+}

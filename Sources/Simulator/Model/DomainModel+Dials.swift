@@ -1,0 +1,137 @@
+internal import Verification
+
+/// The rules for the calls that Verdict places, and their limits.
+extension DomainModel {
+    struct PlacedDial {
+        let terms: DialTerms
+        let askedIndex: UInt64
+        let askedAt: UInt64
+        var key: String?
+        var isFailover = false
+        var claim: (request: RequestID, carrier: String, time: UInt64)?
+        var status = Dial.Status.pending
+    }
+
+    /// Why the limits refuse another call, if they do.
+    func refusal(ofCallTo number: Destination, _ terms: DialTerms, at time: UInt64) -> Refusal? {
+        let span = UInt64(terms.callsPerNumber.seconds) * 1000
+        let own = askedCalls.filter { $0.number == number.digest && $0.time + span > time }
+        if own.count >= terms.callsPerNumber.count {
+            let end = own[own.count - Int(terms.callsPerNumber.count)].time + span
+            return .dialLimit(.perNumber(terms.callsPerNumber), until: LogTime(milliseconds: end))
+        }
+        // A call counts from the start of its second.
+        let ends = askedCalls.map { ($0.time / 1000 + 3601) * 1000 }.filter { $0 > time }
+        guard ends.count >= terms.callsPerHour else { return nil }
+        let end = ends[ends.count - Int(terms.callsPerHour)]
+        return .dialLimit(.perHour(terms.callsPerHour), until: LogTime(milliseconds: end))
+    }
+
+    /// Applies a command to its attempt, which is not forgotten.
+    mutating func apply(
+        _ command: DialCommand,
+        to attempt: inout Attempt,
+        _ index: UInt64,
+        _ time: UInt64
+    ) -> Expectation {
+        let isCompact = kept.isCompact(attempt)
+        switch command.action {
+        case .again(let key, _, let terms):
+            if !isCompact, let known = attempt.dials.firstIndex(where: { $0.key == key }) {
+                return .dialled(isNew: false, dial: UInt8(known + 1))
+            }
+            if let conflict = attempt.dialConflict { return .refused(.dialConflict(conflict)) }
+            guard let number = attempt.open.dial?.destination else { return .noted }
+            if let refusal = refusal(ofCallTo: number, terms, at: time) { return .refused(refusal) }
+            askedCalls.append((number.digest, time))
+            attempt.dials.append(.init(terms: terms, askedIndex: index, askedAt: time, key: key))
+            (attempt.servedCall, attempt.graceEnds) = (nil, nil)
+            return .dialled(isNew: true, dial: UInt8(attempt.dials.count))
+        case .claim(let dial, let carrier):
+            attempt.claim(dial, (command.origin.request, carrier, time))
+        case .finish(let dial, let claim, let result, _):
+            if !isCompact { attempt.finish(dial, claim, result, index, time) }
+        }
+        return .noted
+    }
+}
+
+extension DomainModel.Attempt {
+    private var servedProgress: DomainModel.Call? {
+        calls.first { $0.id != nil && $0.id == servedCall }
+    }
+
+    /// When it ends for want of any callback.
+    var dialDeadline: UInt64? {
+        guard let dial = dials.last, servedProgress == nil else { return nil }
+        guard let claim = dial.claim else { return dial.askedAt + 120_000 }
+        return claim.time + (UInt64(dial.terms.ringSeconds) + UInt64(flow.graceSeconds) + 20) * 1000
+    }
+
+    fileprivate var dialConflict: DialConflict? {
+        guard state == .open else { return .decided }
+        return switch dials.last?.status {
+        case nil: .notDialled
+        case .pending: .pending
+        case .placed: servedProgress?.rank == 4 ? nil : .live
+        case .refused, .unknown: nil
+        }
+    }
+
+    fileprivate mutating func claim(
+        _ number: UInt8,
+        _ claim: (request: RequestID, carrier: String, time: UInt64)
+    ) {
+        guard dials.count == number, dials.last?.status == .pending, dials.last?.claim == nil
+        else { return }
+        dials[dials.count - 1].claim = claim
+    }
+
+    fileprivate mutating func finish(
+        _ number: UInt8,
+        _ claim: RequestID?,
+        _ result: DialResult,
+        _ index: UInt64,
+        _ time: UInt64
+    ) {
+        let at = Int(number) - 1
+        guard dials.indices.contains(at), dials[at].claim?.request == claim else { return }
+        switch (dials[at].status, result) {
+        case (.pending, .placed(let call)), (.unknown, .placed(let call)): place(at, as: call)
+        case (.pending, .unknown): dials[at].status = .unknown
+        case (.pending, .notSent): dials[at].claim = nil
+        case (.pending, .refused(triesNext: true)):
+            dials[at].status = .refused
+            dials.append(
+                .init(terms: dials[at].terms, askedIndex: index, askedAt: time, isFailover: true)
+            )
+        case (.pending, .refused):
+            dials[at].status = .refused
+            decide(.unreachable, index, time)
+        case (.unknown, .refused) where claim != nil: dials[at].status = .refused
+        default: break
+        }
+    }
+
+    /// A callback proves its dial's call; no simulated carrier places two calls for one request.
+    mutating func identifyCall(by callback: Callback) {
+        guard let at = callback.dial.map({ Int($0) - 1 }), dials.indices.contains(at) else {
+            return
+        }
+        place(at, as: callback.call)
+    }
+
+    private mutating func place(_ at: Int, as call: String?) {
+        dials[at].status = .placed
+        if state == .open, at == dials.count - 1 { servedCall = call }
+    }
+
+    /// Call it once the attempt is decided.
+    mutating func settleDials() {
+        guard let dial = dials.last else { return }
+        if dial.status == .pending {
+            dials[dials.count - 1].status = dial.claim == nil ? .refused : .unknown
+        }
+        isNotPlaced = state == .unreachable && dials.last?.status == .refused
+    }
+}

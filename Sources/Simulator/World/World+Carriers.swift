@@ -1,0 +1,144 @@
+internal import Raft
+internal import Replica
+internal import Requests
+internal import Verification
+
+/// The carriers of a run, and the clients that ask for calls.
+struct Telephony {
+    /// Under which dispatchers commit; the contexts of posts follow it.
+    static let context: UInt64 = 1 << 60
+
+    var random: SeededRandom
+    var oracle = DialOracle()
+    var lastContext = context
+
+    init(seed: UInt64) { random = SeededRandom(seed: seed, stream: "carriers") }
+}
+
+/// Runs the server's `DialDispatcher` against carriers that accept, refuse, hang and answer late.
+extension World {
+    private static let carrierTimeout = 10 * WorldPlan.second
+
+    /// Gives a process's dispatcher a turn if one is due, and wakes the process for the next.
+    func dispatchDials(_ host: Host, _ process: Process) {
+        // A diverged replica may have lost a claim, and nobody could tell before it is quarantined.
+        guard !plan.dials.attempts.isEmpty, !host.isCorrupt, process.replica.isServing else {
+            return
+        }
+        if process.dialer.isDue(process.replica, at: instant) {
+            let orders = process.dialer.turn(
+                &process.replica,
+                origin: origin(at: host),
+                at: instant
+            ) { DialPlan.routes[Int($0.destination.digest[0])] }
+            for order in orders { receive(order, from: host) }
+            if process.replica.hasQueuedRequests { wake(host.number, after: plan.turnDelay) }
+        }
+        guard process.dialer.deadline != .distantFuture else { return }
+        wake(host.number, after: process.dialer.deadline.nanoseconds(since: instant))
+    }
+
+    private func receive(_ order: DialDispatcher.Order, from host: Host) {
+        let (id, dial) = (order.pending.attempt, order.pending.dial.number)
+        let call = "CD-\(id)-\(dial)"
+        let outcome: DialDispatcher.Outcome =
+            switch telephony.random.below(100) {
+            case ..<30: .placed(call: call)
+            case ..<40: .placed(call: nil)
+            case ..<65: .declined
+            case ..<70: .blocked
+            default: .unknown
+            }
+        let slowest: UInt64 = telephony.random.pick([50, 2000, 9900])
+        var delay = telephony.random.between(1, slowest) * WorldPlan.millisecond
+        if outcome == .unknown, telephony.random.chance(percent: 60) {
+            delay = World.carrierTimeout
+        }
+        statistics.dialRequests += 1
+        trace.fold(order.id)
+        trace.note(now, "n\(host.number + 1) → carrier \(order.carrier)  \(call): \(outcome)")
+        if let wrong = telephony.oracle.check(order, from: host, outcome, checker.model) {
+            checker.fail("dials", "\(id), dial \(dial) of n\(host.number + 1): \(wrong)", at: now)
+        }
+        queue.schedule(
+            .dialEnded(node: host.number, run: host.run, id: order.id, outcome),
+            at: now + delay
+        )
+        let ringsPercent: UInt64 =
+            switch outcome {
+            case .placed: 85
+            case .unknown: 50
+            case .declined, .blocked: 0
+            }
+        if telephony.random.chance(percent: ringsPercent) { ring(call, of: id, dial: dial) }
+    }
+
+    func dialEnded(_ node: Int, run: Int, id: UInt64, _ outcome: DialDispatcher.Outcome) {
+        guard let process = hosts[node].process, process.run == run else { return }
+        process.dialer.finish(id, outcome, detail: "")
+        wake(node, after: plan.turnDelay)
+    }
+
+    /// Schedules a call's callbacks, which may overtake the carrier's response or come after another dial.
+    func ring(_ call: String, of id: AttemptID, dial: UInt8?, after delay: UInt64 = 0) {
+        let latest: UInt64 = telephony.random.pick([20, 3000, 40_000])
+        var at = now + delay + telephony.random.below(latest * WorldPlan.millisecond)
+        let isAnswered = telephony.random.chance(percent: 75)
+        let entries = isAnswered ? telephony.random.below(3) : 0
+        let events: [EventKind] =
+            (isAnswered ? [.answered] : []) + repeatElement(.digits, count: entries) + [.ended]
+        for (step, event) in events.enumerated() {
+            let sequence = event == .digits ? UInt64(step) : nil
+            let key = CallbackKey(provider: "twilio", call: call, event: event, sequence: sequence)
+            var callback = Callback(key, event, of: id, from: "twilio", origin(at: hosts[0]))
+            (callback.call, callback.sequence, callback.dial) = (call, sequence, dial)
+            if event == .ended { callback.status = isAnswered ? .completed : .busy }
+            if event == .digits {
+                callback.digits = telephony.random.pick([DialPlan.code, [UInt8(step)]])
+                callback.shape = Flows.codeShape
+            }
+            schedule(.callback(callback), of: id, at: at)
+            at += telephony.random.below(3 * WorldPlan.second)
+        }
+    }
+
+    /// Once healed, no dial stays pending; `overdue()` checks that the attempts end.
+    func checkDialProgress() {
+        // While the log's time is ahead of the clocks, a dispatcher sees it pass only with entries.
+        let wall = hosts[0].wall(at: now).milliseconds
+        guard healedAt != nil, checker.committed.last?.time ?? 0 <= wall + 1000 else {
+            return telephony.oracle.restartProgressChecks()
+        }
+        for planned in plan.dials.attempts {
+            guard let attempt = checker.model.attempts[planned.id],
+                let wrong = telephony.oracle.checkProgress(of: attempt, at: now)
+            else { continue }
+            checker.fail("dials", "\(planned.id): \(wrong)", at: now)
+        }
+    }
+}
+
+extension Callback {
+    init(
+        _ key: CallbackKey,
+        _ event: EventKind,
+        of attempt: AttemptID,
+        from provider: String,
+        _ origin: Origin
+    ) {
+        self.init(
+            attempt: attempt,
+            key: key,
+            provider: provider,
+            call: nil,
+            event: event,
+            sequence: nil,
+            digits: nil,
+            status: nil,
+            outcome: nil,
+            channel: "voice",
+            occurredAt: nil,
+            origin: origin
+        )
+    }
+}
