@@ -75,7 +75,10 @@ extension DomainModel.Attempt {
 
     /// The call that a verifying callback lets through.
     func callToPass(_ callback: Callback) -> String? {
-        guard dials.isEmpty else { return servedCall }
+        // A dialled call must be on the line, unless it verifies the attempt itself.
+        guard dials.isEmpty else {
+            return callback.call != nil || servedProgress?.rank == 3 ? servedCall : nil
+        }
         var live = calls.filter { $0.isLive && !hangsUp($0.id) }.compactMap(\.id)
         guard needsPrompt else {
             return callback.call ?? open.call ?? (live.count == 1 ? live[0] : nil)

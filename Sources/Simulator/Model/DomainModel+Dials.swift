@@ -57,7 +57,7 @@ extension DomainModel {
 }
 
 extension DomainModel.Attempt {
-    private var servedProgress: DomainModel.Call? {
+    var servedProgress: DomainModel.Call? {
         calls.first { $0.id != nil && $0.id == servedCall }
     }
 
