@@ -35,7 +35,7 @@ extension LocalCluster {
             "c\($0): { account: 'AC1', username: 'AC1', password: 'carrier-password-\($0)' },"
         }
         try edit(secretsFile) {
-            $0.replacing(/(?s)\n  carriers: \{.*?\n  \},/, with: "").replacingFirst(
+            $0.replacing(/\n  carriers: .*/, with: "").replacingFirst(
                 "digest_key:",
                 with: "carriers: { \(secrets.joined()) }, digest_key:"
             )
