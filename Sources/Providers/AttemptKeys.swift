@@ -1,4 +1,5 @@
 internal import Digest
+internal import HTTP
 package import Verification
 
 /// Everything that is derived from an attempt's ID and the nodes' shared key, and so is the same on every node.
@@ -76,6 +77,15 @@ package struct AttemptKeys: Sendable {
         "\(dial)-\(token("dial \(dial) of \(attempt.text)"))"
     }
 
+    /// The dial that a query names with a valid mark.
+    func dial(in query: Form?, of attempt: AttemptID?) -> UInt8? {
+        guard let attempt, let mark = query?.first(StepQuery.dial),
+            let dial = UInt8(String(asciiOnly: mark.prefix { $0 != UInt8(ascii: "-") })),
+            constantTimeEqual(Array(mark), Array(dialMark(dial, of: attempt).utf8))
+        else { return nil }
+        return dial
+    }
+
     /// The `url_token` of the attempt's open.
     package func urlToken(of attempt: AttemptID) -> String { token("url of \(attempt.text)") }
 
@@ -90,7 +100,7 @@ package struct AttemptKeys: Sendable {
         )
     }
 
-    /// A password that is valid only with the URLs of the attempt's steps.
+    /// A password that is valid only with the URLs of the attempt's steps and dials.
     func password(of attempt: AttemptID?) -> String { token("password of \(attempt?.text ?? "")") }
 
     private func token(_ text: String) -> String {

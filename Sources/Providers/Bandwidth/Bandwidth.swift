@@ -51,7 +51,9 @@ package struct BandwidthProvider: Provider {
             let given = Base64.decode(words[1])
         else { throw .unauthenticated(.malformedHeader) }
         var known = credentials
-        if StepQuery.isHandedOut(request) {
+        if StepQuery.isHandedOut(request)
+            || context.keys.dial(in: try? Form(query: request.query), of: context.attempt) != nil
+        {
             let password = context.keys.password(of: context.isAtFixedURL ? nil : context.attempt)
             known.append(
                 (

@@ -92,9 +92,7 @@ private struct CallbackReader {
         guard let attempt = context.attempt else { return nil }
         for query in [request.query.map { Array($0.utf8) }, failedURL?.query] {
             guard let query, query.count > StepQuery.dial.utf8.count + 32,
-                let mark = (try? Form(query))?.first(StepQuery.dial),
-                let dial = UInt8(String(asciiOnly: mark.prefix { $0 != UInt8(ascii: "-") })),
-                constantTimeEqual(Array(mark), Array(context.keys.dialMark(dial, of: attempt).utf8))
+                let dial = context.keys.dial(in: try? Form(query), of: attempt)
             else { continue }
             return dial
         }
