@@ -40,3 +40,18 @@ unpack() (
     for archive in *.deb; do dpkg-deb --extract "$archive" . && rm "$archive" || exit; done
     mv "$2.new" "$2"
 )
+
+# with_vendor_sdks SCRIPT: runs a Python script with the voice platforms' SDKs, which are installed from PyPI if missing.
+with_vendor_sdks() {
+    local requirements=Tests/InteropChecks/lib/platforms.txt
+    local packages=.build-tools/platforms
+    if ! cmp -s "$requirements" "$packages/installed"; then
+        rm -rf "$packages"
+        python3 -m pip --version >/dev/null 2>&1 || need python3-pip
+        python3 -m pip install --quiet --disable-pip-version-check --no-deps --no-compile --target "$packages" \
+            --requirement "$requirements"
+        cp "$requirements" "$packages/installed"
+    fi
+    # -S: a package that happens to be installed must not stand in for a pinned one.
+    PYTHONPATH=$packages exec python3 -S "$1"
+}
