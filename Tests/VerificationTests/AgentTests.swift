@@ -14,7 +14,8 @@ extension Script {
         var script = Script.newest()
         var flow = Script.flow(kind)
         flow.digest = FlowDigest(bytes: Array(repeating: 0xA0, count: 32))
-        (flow.call!.agentURL, flow.call!.agentKey) = ("https://bank.example/agent", key)
+        flow.call?.agentURL = "https://bank.example/agent"
+        flow.call?.agentKey = key
         script.apply(.defineFlow(flow))
         script.open(kind) {
             ($0.flow, $0.agentKey) = (flow.digest, star)
