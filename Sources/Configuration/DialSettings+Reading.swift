@@ -70,7 +70,13 @@ extension CarrierSettings {
         // The other members depend on the platform.
         guard let kind else { return nil }
         if kind.needsApplication {
-            options.application = fields.string("application", problem: nameProblem)
+            options.application = fields.string("application", default: "", problem: nameProblem)
+            if !fields.has("application") {
+                fields.document.warn(
+                    fields.path.appending("application"),
+                    "is not set, so \(kind.provider) may refuse every call"
+                )
+            }
         }
         if kind.takesSpeech { options.speech = .init(reading: fields.object("speech")) }
         let origin = Self.origin(in: fields, of: kind)

@@ -87,17 +87,18 @@ extension Secrets {
                 )
                 continue
             }
-            for name in kind.credentials where !entry.members.contains(name) {
+            let choices = kind.credentials.map { $0.split(separator: " or ").map(String.init) }
+            for names in choices where !names.contains(where: entry.members.contains) {
                 report(
                     "carriers",
                     carrier.name,
-                    name,
+                    names[0],
                     line: entry.line,
                     problem: "is missing; \(needs)"
                 )
             }
             for name in entry.members
-            where !(kind.credentials + kind.optionalCredentials).contains(name) {
+            where !(choices.joined() + kind.optionalCredentials).contains(name) {
                 report(
                     "carriers",
                     carrier.name,

@@ -110,8 +110,8 @@ struct ConfigurationDialingTests {
             ("twilio", "api: 'https://api.example/v1'", "api"), ("twilio", "api: 1", "api"),
             ("twilio", "api: 'http://127.0.0.1:1', ca: 'ca.pem'", "ca"),
             ("twilio", "application: 'a'", "application"),
-            ("signalwire", "", "api"), ("jambonz", "", "api"), ("telnyx", "", "application"),
-            ("vonage", "", "application"), ("bandwidth", "", "application"),
+            ("signalwire", "", "api"), ("jambonz", "", "api"),
+            ("telnyx", "application: ''", "application"),
             ("jambonz", "api: 'https://api.example', speech: {vendor: 'aws'}", "speech.voice"),
         ]
     )

@@ -2,12 +2,13 @@ internal import HTTP
 
 /// Places calls through Bandwidth's Voice API, which has no field for a call's length.
 ///
-/// The token is an OAuth access token, which the operator renews; Bandwidth has retired Basic authentication.
+/// It takes an OAuth access token, which the operator renews, or an API user of an account that still has those.
 struct BandwidthCarrier: Carrier {
     static let kind = CarrierKind(
         provider: BandwidthProvider.name,
         origin: "https://voice.bandwidth.com",
-        credentials: ["account", "token"],
+        credentials: ["account", "token or password"],
+        optionalCredentials: ["username"],
         needsApplication: true,
         make: { BandwidthCarrier(options: $0, credentials: $1) }
     )
@@ -19,9 +20,9 @@ struct BandwidthCarrier: Carrier {
     func request(for call: OutboundCall) -> Request {
         Request(
             post: "/api/v2/accounts/\(credentials.account)/calls",
-            authorization: credentials.bearer
+            authorization: credentials.token.bytes.isEmpty ? credentials.basic : credentials.bearer
         ) { json in
-            json.member("applicationId", options.application)
+            if !options.application.isEmpty { json.member("applicationId", options.application) }
             json.member("to", call.to)
             json.member("from", options.from)
             json.member("answerUrl", call.url)

@@ -20,7 +20,7 @@ struct TelnyxCarrier: Carrier {
             post: "/v2/texml/Accounts/\(credentials.account)/Calls",
             authorization: credentials.bearer
         ) { json in
-            json.member("ApplicationSid", options.application)
+            if !options.application.isEmpty { json.member("ApplicationSid", options.application) }
             json.member("To", call.to)
             json.member("From", options.from)
             json.member("Url", call.url)

@@ -8,6 +8,7 @@ struct VonageCarrier: Carrier {
         provider: VonageProvider.name,
         origin: "https://api.nexmo.com",
         credentials: ["private_key"],
+        optionalCredentials: ["account"],
         needsApplication: true,
         make: { VonageCarrier(options: $0, credentials: $1) }
     )
@@ -49,7 +50,10 @@ struct VonageCarrier: Carrier {
         let now = call.now.milliseconds / 1000
         var claims = JSONText()
         claims.beginObject()
-        claims.member("application_id", options.application)
+        claims.member(
+            "application_id",
+            options.application.isEmpty ? credentials.account : options.application
+        )
         claims.member("iat", now)
         claims.member("exp", now + Self.tokenSeconds)
         // Each dial has its own URL, and is sent once.
