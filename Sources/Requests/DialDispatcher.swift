@@ -130,9 +130,7 @@ package struct DialDispatcher {
                 known.removeValue(forKey: key)
                 ?? Progress(route: route(dial).filter { !dial.tried.contains(carriers[$0].name) })
             defer { progress[key] = own }
-            let time = replica.agreedTime(at: now, wall: origin.receivedAt).map {
-                LogTime(milliseconds: $0.milliseconds)
-            }
+            let time = replica.logTime(at: now, wall: origin.receivedAt)
             guard let time = time.map({ max($0, replica.machine.time) }) else { continue }
             if let carrier = own.route.first, !own.claims.isEmpty { load[carrier] += 1 }
             if let order = send(dial, &own, at: time, now) { orders.append(order) }

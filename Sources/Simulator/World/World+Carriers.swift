@@ -104,11 +104,7 @@ extension World {
 
     /// Once healed, no dial stays pending; `overdue()` checks that the attempts end.
     func checkDialProgress() {
-        // While the log's time is ahead of the clocks, a dispatcher sees it pass only with entries.
-        let wall = hosts[0].wall(at: now).milliseconds
-        guard healedAt != nil, checker.committed.last?.time ?? 0 <= wall + 1000 else {
-            return telephony.oracle.restartProgressChecks()
-        }
+        guard healedAt != nil else { return telephony.oracle.restartProgressChecks() }
         for planned in plan.dials.attempts {
             guard let attempt = checker.model.attempts[planned.id],
                 let wrong = telephony.oracle.checkProgress(of: attempt, at: now)
