@@ -179,6 +179,19 @@ extension ClusterTests {
                     let run = try cluster.call(["--dial"] + words)
                     #expect(run.status == 2 && run.errors.contains(words[0]), "\(run)")
                 }
+                let other = try FakeCarrier(201, "{}")
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacing(
+                        "carriers: [",
+                        with:
+                            "carriers: [{name: 'main', provider: 'twilio', from: '+12025550100', api: '\(other.api)'},"
+                    )
+                }
+                let refused = try cluster.call(["--dial"])
+                #expect(
+                    refused.status == 2 && refused.errors.contains(#"carrier "main""#),
+                    "\(refused)"
+                )
                 try cluster.edit(cluster.clusterFile) {
                     $0.replacing(/"phone" : \{[^}]*\},/, with: "")
                 }

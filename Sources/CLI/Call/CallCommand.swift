@@ -70,6 +70,7 @@ package enum CallCommand {
         let dialled =
             given.plan.dial == nil
             ? nil : try DialledCall(attempt, file, at: arguments.clusterPath, options: given.player)
+        if dialled != nil { try localCluster(arguments).requireTrialCarrier(of: file) }
         let ringsElsewhere = dialled?.ringsElsewhere == true
         var caller = given.caller
         var urlToken = ""

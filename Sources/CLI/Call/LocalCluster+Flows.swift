@@ -5,9 +5,25 @@ import Verification
 
 extension LocalCluster {
     /// The flows that the nodes of a cluster file serve, which the API does not describe.
-    ///
-    /// A configuration beside a remote cluster's file may be outdated or another cluster's, so it is refused.
     package func flows(of file: ClusterFile) throws(CommandFailure) -> [FlowSettings] {
+        try settings(of: file).flows
+    }
+
+    /// Refuses unless the first carrier for the trial's number is `verdict phone`, since another may be a real account.
+    func requireTrialCarrier(of file: ClusterFile) throws(CommandFailure) {
+        let first = try settings(of: file).dialing?.carriers.first {
+            $0.serves(TrialCarrier.handset)
+        }
+        guard let first, first.origin != file.phone.flatMap({ WebOrigin($0.api) }) else { return }
+        throw CommandFailure(
+            .usage,
+            "--dial would call \(TrialCarrier.handset) through the carrier \"\(first.name)\", which is not "
+                + "verdict phone; list the carrier \"trial\" first"
+        )
+    }
+
+    /// A configuration beside a remote cluster's file may be outdated or another cluster's, so it is refused.
+    private func settings(of file: ClusterFile) throws(CommandFailure) -> NodeConfiguration {
         let node = file.nodes[0]
         let path = configuration(of: node.node)
         let settings: NodeConfiguration
@@ -19,7 +35,7 @@ extension LocalCluster {
         guard node.origin?.host == "127.0.0.1", "\(settings.http)" == node.host else {
             throw CommandFailure(.usage, "\(path) does not configure a local node at \(node.http)")
         }
-        return settings.flows
+        return settings
     }
 }
 
