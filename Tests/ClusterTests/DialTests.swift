@@ -105,6 +105,25 @@ extension FakeCarrier {
 extension ClusterTests {
     @Suite("placing calls")
     struct Dials {
+        @Test("a dial that waits for its turn is not sent once its prefix is blocked")
+        func blockedWhileQueued() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let carrier = try FakeCarrier(201, #"{"sid":"CA1"}"#)
+                try cluster.configure([carrier], rate: 1)
+                try cluster.startAll()
+                for place in 10...60 {
+                    #expect(try cluster.dial("va_\(place)", "+190055501\(place)").status == 201)
+                }
+                try cluster.kill(1)
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacing("'+1876'", with: "'+1900'")
+                }
+                try cluster.startAll()
+                try cluster.awaitDials(["refused"], of: "va_60", [carrier])
+                #expect(!carrier.requests.contains { $0["To"] == "+19005550160" })
+            }
+        }
+
         @Test(
             "repeated opens ring once, only the newest call is served, and the number stays private"
         )

@@ -19,6 +19,7 @@ final class Dialer {
     let carriers: [CarrierSettings]
     /// Requests that this node has finished, by carrier and status.
     private(set) var counts: [[Dial.Status: UInt64]]
+    private let settings: DialSettings
     private let clients: [OutboundClient]
     private let trust: OutboundTrust
     private let log: Log
@@ -35,7 +36,8 @@ final class Dialer {
         mailbox: Mailbox<LoopMessage>,
         log: Log
     ) {
-        carriers = settings?.carriers ?? []
+        self.settings = settings ?? DialSettings()
+        carriers = self.settings.carriers
         (self.trust, self.log, counts) = (trust, log, carriers.map { _ in [:] })
         var limits = OutboundClient.Limits()
         (limits.connections, limits.time) = (
@@ -95,7 +97,9 @@ final class Dialer {
         guard dispatcher.isDue(replica, at: now) else { return }
         orders += dispatcher.turn(&replica, origin: origin(), at: now, mayClaim: !isStopping) {
             pending in
-            guard let number = keys.number(pending.destination, of: pending.attempt, pending.salt)
+            // A prefix may have been blocked while the dial waited.
+            guard let number = keys.number(pending.destination, of: pending.attempt, pending.salt),
+                settings.allows(number)
             else { return [] }
             return carriers.indices.filter { carriers[$0].serves(number) }
         }
