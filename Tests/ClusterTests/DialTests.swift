@@ -114,7 +114,7 @@ extension ClusterTests {
                 for place in 10...60 {
                     #expect(try cluster.dial("va_\(place)", "+190055501\(place)").status == 201)
                 }
-                try cluster.kill(1)
+                cluster.kill(1)
                 try cluster.edit(cluster.configuration(of: 1)) {
                     $0.replacing("'+1876'", with: "'+1900'")
                 }
