@@ -250,6 +250,30 @@ struct DialTests {
         )
     }
 
+    @Test(
+        "a waiting dial or a failover is refused once its subject is locked",
+        arguments: [false, true]
+    )
+    func lockedWhileWaiting(isFailover: Bool) {
+        var script = Script.dialled()
+        if isFailover { script.claim() }
+        script.open(.approve, 2) { $0.flowLimits.fraudLockSeconds = 600 }
+        script.call("CA5", to: 2)
+        script.key(Script.fraud, "CA5", to: 2)
+        if isFailover { script.finish(.refused(triesNext: true)) }
+        script.claim("spare")
+        #expect(script.statuses.last == .refused && script.dials.last?.claim == nil)
+        #expect(script.first?.outcome?.isNotPlaced == true && !script.machine.hasPendingDials)
+    }
+
+    @Test("a call is served whose dial was claimed only after the backup")
+    func restored() {
+        var script = Script.dialled()
+        script.finish(.unknown)
+        script.ring("CA1", dial: 1)
+        #expect(script.statuses == [.placed] && script.dials.first?.call != nil)
+    }
+
     @Test("a subject who has reported fraud is not called again")
     func locked() {
         var script = Script.dialled()

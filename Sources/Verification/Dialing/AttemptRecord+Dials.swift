@@ -113,7 +113,8 @@ extension AttemptRecord {
         else { return }
         var dial = dialing.dials[place]
         // The first call to report is the dial's; a second one is the carrier's mistake.
-        guard dial.claim != nil, dial.status != .refused,
+        // An unknown dial has no claim if it was sent after the backup that this state came from.
+        guard dial.claim != nil || dial.status == .unknown, dial.status != .refused,
             dial.call == nil || !callbacks.contains(where: { $0.call == dial.call })
         else { return }
         (dial.status, dial.call, dial.detail) = (.placed, call, "")

@@ -49,6 +49,14 @@ extension StateMachine {
             if let refusal = admitRedial(of: position, terms) { return .refused(refusal) }
             attempts[position].redial(key: key, terms, by: command.origin, at: moment)
             applied = .dialled(isNew: true, dial: attempts[position].dialing?.newest.number ?? 0)
+        case .claim(let dial, _) where state == .open && lock(ofAttemptAt: position) != nil:
+            _ = attempts[position].finish(
+                dial,
+                claim: nil,
+                .refused(triesNext: false),
+                detail: "the subject is locked",
+                at: moment
+            )
         case .claim(let dial, let carrier):
             attempts[position].claim(dial, for: carrier, by: command.origin.request, at: moment)
         case .finish(let dial, let claim, let result, let detail):
@@ -116,16 +124,18 @@ extension StateMachine {
         return record
     }
 
-    /// The index records that a command which asks for a call may touch, besides those of an open.
+    /// The index records that a command which asks for or claims a call may touch, besides those of an open.
     func unloadedIndex(forDial payload: [UInt8], into places: inout [RecordPlace]) {
         var destination: Destination?
         switch try? Command(decoding: payload) {
         case .open(let open): destination = open.dial?.destination
         case .dial(let command):
-            guard case .again = command.action, let position = position(of: command.attempt),
-                attempts[position].state == .open
+            if case .finish = command.action { return }
+            guard let position = position(of: command.attempt), attempts[position].state == .open
             else { return }
-            destination = attempts[position].dialing?.destination
+            if case .again = command.action {
+                destination = attempts[position].dialing?.destination
+            }
             index.unloaded(hash(IndexKey.subject(attempts[position].subject)), into: &places)
         default: return
         }
