@@ -82,9 +82,10 @@ package struct DialDispatcher {
         paces = carriers.map { _ in Pace() }
     }
 
-    /// Whether a result is still to come, or to be committed.
+    /// Whether a claim is still to be used, or a result to come or to be committed.
     package var isBusy: Bool {
-        !inFlight.isEmpty || !results.isEmpty || progress.values.contains { $0.result != nil }
+        !inFlight.isEmpty || !results.isEmpty
+            || progress.values.contains { $0.result != nil || !$0.claims.isEmpty }
     }
 
     package func isDue(_ replica: borrowing ReplicaNode, at now: Instant) -> Bool {
