@@ -137,7 +137,6 @@ struct OpenFlowTests {
                 "variables.amount"
             ),
             (#"{"challenge": {"generate": true, "digits": "1"}}"#, "challenge.digits"),
-            (#"{"flow": "otp", "challenge": {"digits": "1"}}"#, "challenge.digits"),
             (#"{"flow": "payment", "challenge": {"digits": "1"}}"#, "challenge.digits"),
             (#"{"flow": "app", "challenge": {"generate": true}}"#, "challenge.generate"),
             (#"{"flow": "payment", "challenge": {"generate": true}}"#, "challenge.generate"),
@@ -146,6 +145,19 @@ struct OpenFlowTests {
     func refused(body: String, field: String) throws {
         let problem = try #require(throws: Problem.self) { try open(body) }
         #expect(problem.status == 400 && problem.field == field)
+    }
+
+    @Test("a speak flow takes a supplied code from level 3, and only of digits")
+    func suppliedCode() throws {
+        let body = #"{"flow": "otp", "challenge": {"digits": "12"}}"#
+        #expect(throws: Problem.upgradeNotFinished(.three, field: "challenge.digits")) {
+            try open(body)
+        }
+        #expect(throws: Never.self) { try open(body, level: .three) }
+        let problem = try #require(throws: Problem.self) {
+            try open(#"{"flow": "otp", "challenge": {"digits": "1*"}}"#, level: .three)
+        }
+        #expect(problem.status == 400 && problem.field == "challenge.digits")
     }
 
     @Test(
