@@ -133,6 +133,15 @@ extension LogJournal {
                 operations.append(.remove(file: SegmentName.index(segment.sequence)))
             }
         }
+        // Corrupt segments are not in the list, and nobody repairs what has expired.
+        for sequence in rebuilding.ruins.keys.sorted() where sequence < promise.firstSegment {
+            if rebuilding.lost.remove(sequence) == nil {
+                operations.append(.remove(file: SegmentName.file(sequence)))
+            }
+            if rebuilding.ruins.removeValue(forKey: sequence) == true {
+                operations.append(.remove(file: SegmentName.index(sequence)))
+            }
+        }
         operations.append(.syncDirectory)
         positions.removeFirst(through: segments[count - 1].sequence)
         giveUpOutdatedRebuilding()

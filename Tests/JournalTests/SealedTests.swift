@@ -129,6 +129,19 @@ struct SealedTests {
         #expect(last.found.log.lastIndex == model.last && last.found.damage.isEmpty)
     }
 
+    @Test("removes a corrupt segment that expires before it is repaired")
+    func retentionOfCorrupt() throws {
+        var (disk, model) = try longLog(truncating: false)
+        var opened = try open(&disk, after: model.checkpoint(at: model.hardState.commitIndex.number))
+        let file = disk.list().filter { $0.hasSuffix(".seg") }[2]
+        let isSealed = opened.journal.foundDamage(in: file)
+        try #require(isSealed)
+        opened.journal.removeSegments(before: model.entries[60].time)
+        _ = try opened.journal.finish(on: &disk)
+        try #require(opened.journal.firstIndex.number > 40)
+        #expect(disk.list().filter { $0.hasPrefix(file.dropLast(3)) } == [])
+    }
+
     @Test("keeps in mind what is still to be fetched, when segments before it go for their age")
     func retentionBeforeHole() throws {
         let (whole, model) = try longLog(truncating: false)
