@@ -23,6 +23,9 @@ package enum Allocator {
         return settings.allSatisfy { mallopt($0.parameter, $0.value) == 1 }
     }
 
+    /// Gives the system what a start has freed, such as the memory of an index rebuild; too slow for the loop.
+    package static func releaseFreeMemory() { _ = malloc_trim(0) }
+
     /// Asks for transparent huge pages for the heap's growth since the last call; for the loop's thread only.
     ///
     /// Look-ups all over a large heap miss the TLB, which costs a node a tenth of its processor time. A system whose huge

@@ -19,7 +19,7 @@ struct DiskReads {
         case snapshotChunk(for: NodeID)
         case backup(BackupRead)
         case intake(began: Instant)
-        case logScrub, manifestScrub, stateScrub, load, merge, repair, recordCopy
+        case logScrub, manifestScrub, stateScrub, load, merge, indexRewrite, repair, recordCopy
     }
 
     private var inFlight: [UInt64: (read: DiskRead, owner: Owner, failures: Int)] = [:]

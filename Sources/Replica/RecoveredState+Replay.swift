@@ -79,29 +79,12 @@ extension RecoveredState {
             let isComplete = machine.encodeCheckpoint(maxBytes: RecoveredState.bytesPerRead)
             store.write(machine.takeEncoded(), into: &written)
             if isComplete { store.sealCheckpoint() }
-            try workOff(on: &disk)
+            counters.storeFailures += UInt64(try store.performBatches(on: &disk))
         }
         guard store.checkpointEntry?.index == index else { return machine.abandonCheckpoint() }
         store.settle(written[...], in: &machine)
         machine.endCheckpoint()
         journal.checkpointed(through: index)
         counters.checkpoints += 1
-    }
-
-    /// Does what the store has for the disk: all that the log says is on it already.
-    private mutating func workOff(on disk: inout some Disk) throws(JournalError) {
-        while let batch = store.nextBatch(mayPublish: true) {
-            var result: Result<Void, DiskError> = .success(())
-            do throws(DiskError) {
-                for operation in batch.operations { try disk.perform(operation) }
-            } catch {
-                result = .failure(error)
-            }
-            guard case .failed(_, let error) = store.completed(batch.number, result) else {
-                continue
-            }
-            counters.storeFailures += 1
-            guard error.isLackOfRoom else { throw .disk(error) }
-        }
     }
 }

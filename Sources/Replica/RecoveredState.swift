@@ -43,36 +43,56 @@ extension RecoveredState {
     static func recover(
         from disk: inout some Disk,
         _ configuration: ReplicaConfiguration,
-        _ intake: inout Intake
+        _ intake: inout Intake,
+        report: (IndexNotice) -> Void
     ) throws(JournalError) -> RecoveredState {
         do {
-            return try recoverBesideFetched(from: &disk, configuration, &intake)
+            return try recoverBesideFetched(from: &disk, configuration, &intake, report: report)
         } catch {
             guard case .disk(let reason) = error, reason.isLackOfRoom,
                 try StateStore.giveUpFetched(on: &disk)
             else { throw error }
-            return try recoverBesideFetched(from: &disk, configuration, &intake)
+            return try recoverBesideFetched(from: &disk, configuration, &intake, report: report)
         }
     }
 
     private static func recoverBesideFetched(
         from disk: inout some Disk,
         _ configuration: ReplicaConfiguration,
-        _ intake: inout Intake
+        _ intake: inout Intake,
+        report: (IndexNotice) -> Void
     ) throws(JournalError) -> RecoveredState {
         do {
-            return try attempt(from: &disk, configuration, &intake)
+            return try attemptWithIndex(from: &disk, configuration, &intake, report)
         } catch {
             guard let file = error.fileOfState else { throw error }
             if try !mayReplay(without: file, on: &disk, configuration) {
                 // Nobody has it again: what is there is left as it is.
                 if configuration.isAlone { throw error }
-                return try attempt(from: &disk, configuration, &intake, stateDamage: error)
+                return try attempt(from: &disk, configuration, &intake, report, stateDamage: error)
             }
             do {
                 try StateStore.setAside(on: &disk)
             } catch { throw .disk(error) }
-            return try attempt(from: &disk, configuration, &intake, setAside: "\(error)")
+            return try attempt(from: &disk, configuration, &intake, report, setAside: "\(error)")
+        }
+    }
+
+    /// Tries again without an index file that turns out to be corrupt.
+    private static func attemptWithIndex(
+        from disk: inout some Disk,
+        _ configuration: ReplicaConfiguration,
+        _ intake: inout Intake,
+        _ report: (IndexNotice) -> Void
+    ) throws(JournalError) -> RecoveredState {
+        do {
+            return try attempt(from: &disk, configuration, &intake, report)
+        } catch {
+            guard case .damaged(let file, _, _) = error, IndexName.number(of: file) != nil
+            else { throw error }
+            report(.discarded("\(error)"))
+            do { try disk.perform(.remove(file: file)) } catch { throw .disk(error) }
+            return try attempt(from: &disk, configuration, &intake, report)
         }
     }
 
@@ -126,6 +146,7 @@ extension RecoveredState {
         from disk: inout some Disk,
         _ configuration: ReplicaConfiguration,
         _ intake: inout Intake,
+        _ report: (IndexNotice) -> Void,
         setAside: String? = nil,
         stateDamage: JournalError? = nil
     ) throws(JournalError) -> RecoveredState {
@@ -140,7 +161,7 @@ extension RecoveredState {
             stateDamage.map { "\($0)" } ?? (isGivenUp ? "a rebuild was requested" : nil)
         var machine =
             stateFault == nil
-            ? try restore(&store, from: &disk, configuration) : empty(configuration)
+            ? try restore(&store, from: &disk, configuration, report) : empty(configuration)
         var counters = ReplicaCounters()
         let isFromLogAlone = store.manifest == nil
         let checkpoint =
@@ -238,8 +259,10 @@ extension RecoveredState {
     static func restore(
         _ store: inout StateStore,
         from disk: inout some Disk,
-        _ configuration: ReplicaConfiguration
+        _ configuration: ReplicaConfiguration,
+        _ report: (IndexNotice) -> Void = { _ in }
     ) throws(JournalError) -> StateMachine {
+        try store.openIndex(on: &disk, hashBits: configuration.state.hashBits, report: report)
         guard let manifest = store.manifest else {
             return empty(configuration)
         }
@@ -260,22 +283,18 @@ extension RecoveredState {
                 what: "its state is that of entry \(machine.appliedIndex.number)"
             )
         }
-        let records = manifest.runs.reduce(0) { $0 + $1.records }
-        machine.reservePlaces(records)
-        var open: [RecordPlace] = []
-        let hash = machine.hash
-        try store.forEachRecord(on: &disk, hash) { place, isOpen in
-            machine.place(place)
-            if isOpen { open.append(place) }
-        }
-        for place in open { try load(place, store, &machine, from: &disk) }
+        let found = store.indexFile?.name
+        try store.catchUpIndex(on: &disk, configuration.state.index, machine.hash, report: report)
+        let open = try store.locateRecords(on: &disk, into: &machine)
         // A state that was wrong when it was written may not fit what it was written to.
         let counted = machine.counters.attempts(in: .open)
-        guard counted == UInt64(open.count) else {
+        guard counted == UInt64(open) else {
+            // An old index file is suspected first, since it costs least to rebuild.
+            let suspect = found == nil ? manifest.runs.last?.file : store.indexFile?.name
             throw .damaged(
-                file: manifest.runs.last?.file ?? RunName.manifest,
+                file: suspect ?? RunName.manifest,
                 offset: 0,
-                what: "the runs have \(open.count) open attempts, the checkpoint counts \(counted)"
+                what: "the runs have \(open) open attempts, the checkpoint counts \(counted)"
             )
         }
         try manifest.checkCount(machine.settledCount, machine.retention)
@@ -300,24 +319,8 @@ extension RecoveredState {
         repeat {
             places.removeAll()
             machine.unloaded(forCommand: entry.payload, into: &places)
-            for place in places { try load(place, store, &machine, from: &disk) }
+            for place in places { try store.load(place, on: &disk, into: &machine) }
         } while !places.isEmpty
-    }
-
-    private static func load(
-        _ place: RecordPlace,
-        _ store: StateStore,
-        _ machine: inout StateMachine,
-        from disk: inout some Disk
-    ) throws(JournalError) {
-        let read = store.read(place.location, number: 0)
-        let bytes = try disk.readPatiently(read.file, at: read.offset, count: read.count)
-        let record = try StateStore.record(in: bytes, of: read)
-        do {
-            try machine.load(record, from: place)
-        } catch {
-            throw JournalError(error, in: read.file, at: read.offset)
-        }
     }
 }
 

@@ -84,6 +84,7 @@ package struct ReplicaConfiguration: Sendable {
         /// Bits of the hash of attempts; fewer than 64 only where collisions are wanted.
         package var hashBits = 64
         package var merge = MergePolicy()
+        package var index = IndexPolicy()
         /// How long attempts are kept; a leader proposes it where the state has something else.
         package var retention: RetentionSettings?
         /// A random number that a leader proposes where the feed has no origin; nil: it proposes nothing for the feed.

@@ -42,6 +42,7 @@ extension ReplicaNode {
         case .stateScrub: stateScrubbed(result, of: read, at: now)
         case .load: loadCompleted(number, result, at: now)
         case .merge: mergeReadCompleted(result, of: read, at: now)
+        case .indexRewrite: rewriteReadCompleted(result, of: read, at: now)
         case .repair: recordExamined(result, of: read, at: now)
         case .recordCopy: copyRead(result, of: read)
         }

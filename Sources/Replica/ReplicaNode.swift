@@ -1,6 +1,6 @@
 package import Journal
 package import Raft
-import Store
+package import Store
 package import Verification
 
 /// One copy of the system: a Raft node, its journal and the state machine, wired together.
@@ -57,6 +57,7 @@ package struct ReplicaNode: ~Copyable {
     var store: StateStore
     var checkpointing = Checkpointing()
     var merging = Merging()
+    var indexUpkeep = IndexUpkeep()
     var scrubbing = Scrubbing()
     var repairs: [RecordRepair] = []
     /// No record is repaired twice: the disk does not keep what is written there.
@@ -104,11 +105,14 @@ package struct ReplicaNode: ~Copyable {
     /// Reads the journal, rebuilds the state through the last index known committed, and starts
     /// as a follower.
     ///
+    /// `report` gets the progress of an index rebuild at once, since that can take minutes.
+    ///
     /// - Throws: `JournalError` if the disk cannot be read, is damaged, or is another node's.
     package init(
         recovering disk: inout some Disk,
         configuration: ReplicaConfiguration,
-        at now: Instant
+        at now: Instant,
+        report: (IndexNotice) -> Void = { _ in }
     ) throws(JournalError) {
         try RestoreMark.check(&disk)
         var configuration = configuration
@@ -119,7 +123,7 @@ package struct ReplicaNode: ~Copyable {
         let foundIntake = try ReplicaNode.recoverIntake(from: &disk, configuration)
         output.notices += foundIntake.notices
         var intake = foundIntake.intake
-        let start = try RecoveredState.recover(from: &disk, configuration, &intake)
+        let start = try RecoveredState.recover(from: &disk, configuration, &intake, report: report)
         if let torn = start.tornTail { output.notices.append(.tornTailCut(torn)) }
         for damage in start.damage { output.notices.append(.logDamaged(damage)) }
         if let reason = start.setAside { output.notices.append(.checkpointSetAside(reason)) }
@@ -225,6 +229,8 @@ package struct ReplicaNode: ~Copyable {
         }
         driveActivation(at: now)
         if nextHousekeepingAt <= now { keepHouse(at: now) }
+        // Before entries are applied, so that what they have looked up is still known when they are answered.
+        let hasIndexWork = driveIndex(at: now)
         let hasMore = applyCommitted(at: now)
         activation.complete(isActive: isFullyUpgraded, at: now, into: &output)
         proposer.applied(through: appliedIndex)
@@ -254,6 +260,7 @@ package struct ReplicaNode: ~Copyable {
             !isApplyBlocked && machine.evict(keeping: configuration.state.cacheBytes)
         releaseServed()
         return hasMore || proposer.canProposeMore(raft) || hasCheckpointWork || hasEvictions
+            || hasIndexWork
     }
 
     /// What came out since it was taken last.

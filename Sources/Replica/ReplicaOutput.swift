@@ -1,5 +1,6 @@
 package import Journal
 package import Raft
+package import Store
 package import Verification
 
 /// What a `ReplicaNode` asks of its surroundings since the last time it was emptied.
@@ -170,6 +171,7 @@ package enum Notice: Hashable, Sendable {
     case storeFailed(String, DiskError)
     /// Runs were merged; bytes of all before and after.
     case merged(before: Int, after: Int)
+    case index(IndexNotice)
     /// The checkpoint found at start could not be used and was moved aside: the state was rebuilt from
     /// the log.
     case checkpointSetAside(String)

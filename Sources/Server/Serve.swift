@@ -129,8 +129,10 @@ private func run(
             joins: joins,
             place: directory.place
         ),
-        at: now
+        at: now,
+        report: NoticeLog(log).write
     )
+    Allocator.releaseFreeMemory()
     // It has files of the state open, which would keep their room when they are removed.
     _ = consume disk
     _ = consume patient

@@ -31,6 +31,7 @@ package struct RunStatistics: Hashable, Sendable {
     package var journalReads: UInt64 = 0
     package var checkpoints: UInt64 = 0
     package var merges: UInt64 = 0
+    package var indexRewrites: UInt64 = 0
     /// Requests that waited for a record of the state.
     package var loads: UInt64 = 0
     package var replacedDirectories: UInt64 = 0

@@ -171,7 +171,7 @@ extension StateStore {
     ]
     private static let damagedManifest = "damaged-" + RunName.manifest
 
-    /// Reads the lists of all runs: calls `body` with the newest version of each attempt.
+    /// Reads the lists of the runs that no index file covers: calls `body` with the newest version of each attempt.
     ///
     /// - Parameters:
     ///   - disk: the files; a damaged list is mended there.
@@ -187,19 +187,24 @@ extension StateStore {
         var seen = OrdinalSet()
         for handle in order.reversed() {
             guard let run = held[handle]?.run else { continue }
-            try StateStore.checkSize(run, on: &disk)
-            if let damage = try StateStore.mendHeader(of: run, on: &disk) {
-                mended.append("\(damage)")
-            }
+            try checkFile(of: run, on: &disk)
+            guard !isCovered(handle) else { continue }
             var live = 0
             let damage = try FooterReader.forEachEntry(of: run, hash, on: &disk) { entry in
                 guard seen.insert(entry.ordinal) else { return }
+                indexing.supersede(entry.ordinal)
                 live += entry.length
                 body(place(of: entry, in: handle), entry.isOpen)
             }
             if let damage { mended.append("\(damage)") }
             held[handle]?.liveBytes = live
         }
+    }
+
+    /// Checks the size of a data file, and repairs its header.
+    mutating func checkFile(of run: Run, on disk: inout some Disk) throws(JournalError) {
+        try StateStore.checkSize(run, on: &disk)
+        if let damage = try StateStore.mendHeader(of: run, on: &disk) { mended.append("\(damage)") }
     }
 
     static func check(_ run: Run, on disk: inout some Disk) throws(JournalError) {
@@ -361,27 +366,5 @@ enum FooterReader {
                 what: "the checksum of its list of records does not match"
             )
         }
-    }
-}
-
-/// Ordinals seen: a bit each, in chunks made as they are needed.
-struct OrdinalSet {
-    private static let chunkBits: UInt64 = 16
-    private var chunks: [[UInt64]] = []
-
-    /// - Returns: false if it was in already.
-    mutating func insert(_ ordinal: UInt64) -> Bool {
-        // The top bit marks index records; rotating it down keeps the numbers dense.
-        let ordinal = ordinal << 1 | ordinal >> 63
-        let chunk = Int(ordinal >> Self.chunkBits)
-        while chunks.count <= chunk { chunks.append([]) }
-        if chunks[chunk].isEmpty {
-            chunks[chunk] = [UInt64](repeating: 0, count: 1 << (Int(Self.chunkBits) - 6))
-        }
-        let word = Int(ordinal & ((1 << Self.chunkBits) - 1)) >> 6
-        let bit: UInt64 = 1 << (ordinal & 63)
-        guard chunks[chunk][word] & bit == 0 else { return false }
-        chunks[chunk][word] |= bit
-        return true
     }
 }

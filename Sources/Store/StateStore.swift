@@ -17,6 +17,8 @@ package struct StateStore: Sendable {
         case kept(EntryID)
         /// Runs were replaced by copies of what was live in them.
         case merge(Manifest)
+        /// A new index file is in use.
+        case indexed
         /// The checkpoint was moved aside, as far as the disk let it.
         case setAside
         /// The checkpoint says now whether a start may go by it.
@@ -30,6 +32,7 @@ package struct StateStore: Sendable {
     package enum Work: Hashable, Sendable {
         case checkpoint
         case merge
+        case index
         case removal
         case setAside
         case mark
@@ -121,6 +124,7 @@ package struct StateStore: Sendable {
     private var underWay: UnderWay?
     var checkpoint: Job?
     var merge: Job?
+    var indexing = Indexing()
     /// Handles of runs that no manifest has any more, until nobody reads them.
     private var obsolete: [Int] = []
     /// Files that are of no use, to be removed now.
@@ -271,6 +275,9 @@ package struct StateStore: Sendable {
                 return publish(runs: merged(job), .merge)
             }
         }
+        if let operations = indexing.rewrite?.nextOperations() {
+            return batch(operations, .index, isPublication: indexing.rewrite?.isDone == true)
+        }
         return nil
     }
 
@@ -293,6 +300,7 @@ package struct StateStore: Sendable {
     }
 
     package var isBatchUnderWay: Bool { underWay != nil }
+    package var isIndexBatchUnderWay: Bool { underWay?.work == .index }
 
     /// Replacing the manifest has failed, and perhaps only the news of it: the disk may have either.
     package var mayHaveOtherManifest: Bool { !doubtful.isEmpty }
@@ -396,6 +404,7 @@ package struct StateStore: Sendable {
     }
 
     private mutating func published(_ work: Work) -> Progress {
+        if work == .index { return finishRewrite() }
         if work == .mark {
             removals += doubtful
             doubtful = []
@@ -422,11 +431,13 @@ package struct StateStore: Sendable {
         merge = nil
         manifest = job.manifest
         obsolete += job.inputs
+        for handle in job.inputs { indexing.locator?.forget(handle) }
         return .merge(job.manifest)
     }
 
     /// A batch failed: what it belonged to is given up.
     private mutating func giveUp(_ failed: UnderWay) {
+        if failed.work == .index { return abandonRewrite() }
         if failed.work == .mark {
             isMarkRefused = true
             if let temporary = failed.temporary { doubtful.append(temporary) }

@@ -1,6 +1,7 @@
 import Journal
 import Raft
 import Replica
+import Store
 import Testing
 import Verification
 
@@ -61,6 +62,8 @@ final class Cluster {
     private(set) var reads: [UInt64: Bool] = [:]
     private(set) var loaded: [UInt64: Bool] = [:]
     private(set) var notices: [(node: Int, notice: Notice)] = []
+    /// Of the latest start of a node.
+    private(set) var startupReports: [IndexNotice] = []
     private(set) var diskReads = 0
     /// Pieces of backups that were read, by context.
     var backupPieces: [UInt64: Result<[UInt8], JournalError>] = [:]
@@ -125,11 +128,14 @@ final class Cluster {
             )
         }
         configure(&configuration)
+        var reports: [IndexNotice] = []
         let replica = try ReplicaNode(
             recovering: &members[node].disk,
             configuration: configuration,
-            at: now
+            at: now,
+            report: { reports.append($0) }
         )
+        startupReports = reports
         members[node].process = Process(replica)
         for other in members.indices where other != node && members[other].process != nil {
             connect(node, other)

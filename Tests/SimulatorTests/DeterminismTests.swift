@@ -82,6 +82,7 @@ struct FreshWorldTests {
             total.webhookTries += statistics.webhookTries
             total.dialRequests += statistics.dialRequests
             total.checkRequests += statistics.checkRequests
+            total.indexRewrites += statistics.indexRewrites
         }
         #expect(dispositions[1...6].allSatisfy { $0 > 0 }, "\(dispositions)")
         #expect(outcomes[1...6].allSatisfy { $0 > 0 }, "\(outcomes)")
@@ -90,7 +91,7 @@ struct FreshWorldTests {
         #expect(total.journalReads > 0 && total.localReads > 0 && total.forbidden > 0)
         #expect(total.losses > 0 && total.duplicates > 0)
         #expect(total.queries > 0 && total.webhookTries > 0 && total.dialRequests > 0)
-        #expect(total.checkRequests > 0)
+        #expect(total.checkRequests > 0 && total.indexRewrites > 0)
     }
 
     @Test("subjects are erased, and the disks are searched for them")

@@ -13,12 +13,11 @@ extension StateBench {
         _ disk: inout FileDisk
     ) throws {
         var places: [RecordPlace] = []
-        machine.unloaded(key, into: &places)
-        for place in places {
-            let read = store.read(place.location, number: 0)
-            let bytes = try disk.read(read.file, at: read.offset, count: read.count)
-            try machine.load(StateStore.record(in: bytes, of: read), from: place)
-        }
+        repeat {
+            places.removeAll()
+            machine.unloaded(key, into: &places)
+            for place in places { try store.load(place, on: &disk, into: &machine) }
+        } while !places.isEmpty
     }
 
     /// Finds random attempts by subject and by call, each time reading both records from the data files.

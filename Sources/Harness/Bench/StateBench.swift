@@ -64,8 +64,10 @@ enum StateBench {
             limits: VerificationLimits(),
             hash: AttemptHash(key: manifest.hashKey)
         )
-        machine.reservePlaces(manifest.runs.reduce(0) { $0 + $1.records })
-        try store.forEachRecord(on: &disk, machine.hash) { place, _ in machine.place(place) }
+        try store.openIndex(on: &disk) { _ in }
+        try store.catchUpIndex(on: &disk, settings.index, machine.hash) { _ in }
+        _ = try store.locateRecords(on: &disk, into: &machine)
+        Allocator.releaseFreeMemory()
         let took = Clock.monotonic() - begun
         let after = residentBytes()
         let count = max(1, machine.settledCount)
@@ -96,10 +98,15 @@ enum StateBench {
         let (progress, begun) = (ProgressLine(), Clock.monotonic())
         var toldSeconds: UInt64 = 0
         for number in 0..<attempts {
-            try load(.subject(CallHistory.call(number).subject), &machine, store, &disk)
+            let call = CallHistory.call(number)
+            let attempt = AttemptID(call.attempt).map(RecordKey.attempt)
+            for case let key? in [attempt, .subject(call.subject), .call(call.call)] {
+                try load(key, &machine, store, &disk)
+            }
             try history.play(number, in: &machine)
             if machine.dirtyCount >= attemptsPerCheckpoint || number == attempts - 1 {
                 try checkpoint(&machine, &store, &disk, history.index, &longest)
+                try rewriteIndexIfDue(&machine, &store, &disk)
             }
             let seconds = (Clock.monotonic() - begun) / 1_000_000_000
             if seconds > toldSeconds {
@@ -159,6 +166,21 @@ enum StateBench {
             written = []
         }
         while longest.evict.measure({ machine.evict(keeping: cacheBytes) }) {}
+    }
+
+    private static func rewriteIndexIfDue(
+        _ machine: inout StateMachine,
+        _ store: inout StateStore,
+        _ disk: inout FileDisk
+    ) throws {
+        guard store.isRewriteDue(settings.index, lookups: machine.lookupCount) else { return }
+        store.beginRewrite(settings.index, machine.hash)
+        guard try store.completeRewrite(on: &disk, machine.hash), let filter = store.indexFilter
+        else { throw CommandFailure(.no, "the disk is full") }
+        machine.useIndexFile(filter)
+        for part in 0..<machine.placeParts {
+            machine.releasePlaces(part: part) { store.isCovered($0.run) }
+        }
     }
 
     private static func residentBytes() -> Int {

@@ -23,7 +23,7 @@ package struct RunReport {
         "verified", "rejected", "abandoned", "unreachable", "expired", "cancelled",
         "without details", "too old", "repaired records", "turned away", "upgrades",
         "queries", "locked opens", "webhook tries", "member changes", "dial requests",
-        "check requests",
+        "check requests", "index rewrites",
     ]
 
     init(seed: UInt64) { self.seed = seed }
@@ -49,7 +49,7 @@ package struct RunReport {
         counts += [
             UInt64(s.withoutDetails), UInt64(s.tooOld), s.repairedRecords, s.turnedAway, s.upgrades,
             s.queries, s.lockedOpens, s.webhookTries, s.memberChanges, s.dialRequests,
-            s.checkRequests,
+            s.checkRequests, s.indexRewrites,
         ]
     }
 

@@ -16,6 +16,24 @@ package struct DiskView {
         self.version = version
     }
 
+    /// What lookups would find in the index file: for an attempt, or with nil for every key.
+    func lookUp(_ id: AttemptID?, in store: StateStore, _ machine: borrowing StateMachine)
+        -> [RecordPlace]
+    {
+        let hash = id.map { machine.hash($0) }
+        guard store.indexFile != nil, hash == nil || machine.wants(.lookup(hash ?? 0)) else {
+            return []
+        }
+        let pages = store.lookup(of: hash)
+        do {
+            return try store.places(of: hash, in: read(pages), of: pages).map(\.place).filter {
+                machine.wants(.lookup($0.hash)) && !machine.isNewest($0)
+            }
+        } catch {
+            fatalError("invariant broken: a checker cannot read the index file: \(error)")
+        }
+    }
+
     /// The version of a record's run, asked for once in a walk through all records.
     func version(
         of place: RecordPlace,

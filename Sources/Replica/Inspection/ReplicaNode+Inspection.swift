@@ -18,6 +18,7 @@ extension ReplicaNode {
     ) -> AttemptView? {
         machine.attempt(
             id,
+            indexed: disk.lookUp(id, in: store, machine),
             version: { disk.version(store.file(of: $0.location)) },
             reading: { record(at: $0, disk.read) },
             remembering: &known
@@ -29,7 +30,9 @@ extension ReplicaNode {
         _ id: AttemptID,
         reading disk: DiskView
     ) -> [TimelineEntry]? {
-        machine.timeline(id) { place in record(at: place, disk.read) }
+        machine.timeline(id, indexed: disk.lookUp(id, in: store, machine)) {
+            record(at: $0, disk.read)
+        }
     }
 
     /// A number for the whole state, wherever its records are; reads the disk at once.
@@ -39,6 +42,7 @@ extension ReplicaNode {
     ) -> UInt64 {
         var versions: [Int: UInt64] = [:]
         return machine.canonicalFingerprint(
+            indexed: disk.lookUp(nil, in: store, machine),
             version: { disk.version(of: $0, in: store, &versions) },
             reading: { record(at: $0, disk.read) },
             remembering: &known
@@ -88,6 +92,13 @@ extension ReplicaNode {
         )
         guard let manifest = store.manifest else { return nil }
         var machine = try RecoveredState.restore(&store, from: &disk, configuration)
+        if store.indexFile != nil {
+            let read = store.lookup(of: nil)
+            let bytes = try disk.readPatiently(read.file, at: 0, count: read.count)
+            for (place, _) in try store.places(of: nil, in: bytes, of: read) {
+                machine.adopt(place)
+            }
+        }
         if forgetsAdmissions { machine.forgetAdmissions() }
         var records: [RecordPlace: [UInt8]] = [:]
         for place in machine.unloadedPlaces {

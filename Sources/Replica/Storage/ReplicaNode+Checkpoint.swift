@@ -92,7 +92,7 @@ extension ReplicaNode {
     /// Nothing is being written of the state, nor read: for whoever changes it behind its back.
     package var isStateAtRest: Bool {
         checkpointing.phase == .idle && !merging.isUnderWay && loads.isEmpty && !isRetired
-            && !machine.isBetweenEntries
+            && !machine.isBetweenEntries && !indexUpkeep.isUnderWay
     }
 
     private var checkpointedIndex: LogIndex { store.checkpointEntry?.index ?? .zero }
@@ -195,6 +195,9 @@ extension ReplicaNode {
         case .merge:
             journal.keepsPlaces = false
             mergePublished()
+        case .indexed:
+            indexUpkeep.finish(store, &machine)
+            output.notices.append(.index(.written(records: store.indexFile?.records ?? 0)))
         case .marked: journal.keepsPlaces = false
         case .repaired: repairWritten(isDurable: true, at: now)
         case .setAside: restart()
@@ -202,6 +205,9 @@ extension ReplicaNode {
             counters.storeFailures += 1
             output.notices.append(.storeFailed("\(work)", error))
             if work == .merge { abandonMerge(at: now, forLackOfRoom: error.isLackOfRoom) }
+            if work == .index {
+                indexUpkeep.abandon(&store, until: now.advanced(by: configuration.state.retryAfter))
+            }
             if work == .repair { repairWritten(isDurable: false, at: now) }
             if work == .mark {
                 checkpointing.retryAt = now.advanced(by: configuration.state.retryAfter)

@@ -64,8 +64,10 @@ extension ReplicaNode {
         failures: Int = 0,
         _ waiters: [LoadTable.Waiter] = []
     ) {
-        let read = diskReads.issue(store.read(place.location, number: 0), for: .load, into: &output)
-        store.pin(place.location.run)
+        let wanted =
+            place.isLookup ? store.lookup(of: place.hash) : store.read(place.location, number: 0)
+        let read = diskReads.issue(wanted, for: .load, into: &output)
+        if !place.isLookup { store.pin(place.location.run) }
         loads.begin(LoadTable.Load(place: place, read: read, waiters: waiters, failures: failures))
     }
 
@@ -105,15 +107,25 @@ extension ReplicaNode {
         at now: Instant
     ) {
         guard let load = loads.finish(number) else { return }
-        store.unpin(load.place.location.run)
+        if !load.place.isLookup { store.unpin(load.place.location.run) }
         do {
             let bytes = try result.get()
-            let record = try StateStore.record(in: bytes, of: load.read)
-            try machine.load(record, from: load.place)
+            if load.place.isLookup {
+                try finishLookup(load, in: bytes)
+            } else {
+                try machine.load(StateStore.record(in: bytes, of: load.read), from: load.place)
+            }
         } catch {
             return loadFailed(load, "\(error)", isChecksumWrong: error is JournalError, at: now)
         }
         for waiter in load.waiters { goOn(waiter) }
+    }
+
+    /// Reads the records at once, since nobody would ask again for a prefetched entry.
+    private mutating func finishLookup(_ lookup: LoadTable.Load, in bytes: [UInt8]) throws {
+        let hash = lookup.place.hash
+        let found = try store.finishLookup(of: hash, in: bytes, of: lookup.read, into: &machine)
+        for (place, _) in found where !loads.isUnderWay(place) { load(place) }
     }
 
     /// Who waited for a record finds the attempt in memory, or waits for another record; or there is no such attempt
@@ -148,7 +160,9 @@ extension ReplicaNode {
         at now: Instant
     ) {
         // It may have been moved by a merge in the meantime, and is asked for where it is now.
-        guard machine.wants(load.place) else {
+        guard machine.wants(load.place),
+            !load.place.isLookup || load.read.file == store.indexFile?.name
+        else {
             for waiter in load.waiters { goOn(waiter) }
             return
         }
@@ -158,6 +172,7 @@ extension ReplicaNode {
             for waiter in load.waiters { tell(waiter, isReady: false) }
             // Nothing is applied any more, and another state is on its way.
             guard !health.isStateUseless else { return }
+            if load.place.isLookup { return discardIndex(reason) }
             // Who asks for one attempt is not worth all others: only an entry that is to be applied cannot do without its
             // record, and where enough others serve nothing is lost meanwhile.
             if isNeededToApply(load.place) || mayGiveUp(at: now) { return giveUpState(reason) }

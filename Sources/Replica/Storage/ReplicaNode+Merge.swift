@@ -99,6 +99,7 @@ extension ReplicaNode {
     private mutating func beginMerge(at now: Instant) -> Bool {
         // The state says what is live: by the word of one that is not to be trusted nothing is dropped.
         guard isServing, case .idle = checkpointing.phase, checkpoint != nil,
+            !indexUpkeep.isUnderWay,
             now >= merging.nextLookAt ?? now, !isCheckpointHeld(at: now)
         else { return false }
         merging.nextLookAt = now.advanced(by: ReplicaNode.lookInterval)
@@ -118,8 +119,9 @@ extension ReplicaNode {
     private mutating func choose(_ entries: [FooterEntry], from next: Int, at now: Instant) {
         let end = min(next + ReplicaNode.choicesPerTurn, entries.count)
         let handle = merging.inputs[merging.input]
-        for entry in entries[next..<end] where machine.isNewest(store.place(of: entry, in: handle))
-        {
+        for (position, entry) in zip(next..., entries[next..<end]) {
+            store.takeOver(entry, at: position, in: handle, into: &machine)
+            guard machine.isNewest(store.place(of: entry, in: handle)) else { continue }
             merging.live.append(entry)
             merging.liveBytes += entry.length
         }
@@ -127,7 +129,9 @@ extension ReplicaNode {
         guard end == entries.count else { return }
         // The store keeps its own count. No digest would miss an attempt that no entry touches any more.
         let missed = store.liveBytes(of: handle) - merging.liveBytes
-        if missed > 0, !machine.mayHaveDropped, let run = store.run(handle) {
+        if missed > 0, !machine.mayHaveDropped, !store.isCovered(handle),
+            let run = store.run(handle)
+        {
             abandonMerge(at: now)
             return giveUpState("\(run.file): the index in memory misses \(missed) bytes of records")
         }

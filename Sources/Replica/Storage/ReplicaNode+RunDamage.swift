@@ -59,6 +59,8 @@ extension ReplicaNode {
         }
         guard canStartMend(run, at: now) else { return giveUpState(kept) }
         endRunScrub()
+        // A start reads the record indexes of uncovered data files only.
+        if store.isCovered(scrubbing.state.handle) { return discardIndex(kept) }
         restart()
     }
 
@@ -149,7 +151,10 @@ extension ReplicaNode {
         case .record:
             guard let entry = finding.entry else { return .kept }
             let place = store.place(of: entry, in: scrubbing.state.handle)
-            guard machine.isNewest(place) else { return .merged }
+            guard
+                machine.isNewest(place)
+                    || store.isIndexed(entry, at: finding.position, in: scrubbing.state.handle)
+            else { return .merged }
             return machine.writeAgain(place) ? .writtenAgain : .kept
         }
     }

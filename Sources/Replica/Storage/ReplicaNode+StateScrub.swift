@@ -28,6 +28,8 @@ struct StateScrub {
         var offset: Int
         /// Of a record: what the list says of it.
         var entry: FooterEntry?
+        /// The number of records before it.
+        var position: Int
     }
     /// A place of a run, by the run's number.
     struct Place: Hashable {
@@ -284,7 +286,11 @@ extension ReplicaNode {
     /// A place is not what was written, however often it is read.
     private mutating func found(_ failure: StateScrub.Failure, _ scan: RunScan, at now: Instant) {
         var scan = scan
-        var finding = StateScrub.Finding(failure: failure, offset: scan.position)
+        var finding = StateScrub.Finding(
+            failure: failure,
+            offset: scan.position,
+            position: scan.progress.records
+        )
         scrubbing.state.failures = 0
         switch failure.part {
         case .header, .trailer: scan.skipPart()

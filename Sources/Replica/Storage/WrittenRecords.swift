@@ -55,7 +55,10 @@ extension StateStore {
         in machine: inout StateMachine
     ) {
         for (item, location) in written {
-            if let old = machine.settle(item, at: location) { superseded(old) }
+            if let old = machine.settle(item, at: location) {
+                superseded(old)
+                superseded(ordinal: item.ordinal)
+            }
             isLive(location)
         }
     }

@@ -2,6 +2,7 @@ import Digest
 import Journal
 import Raft
 import Replica
+import Store
 import Verification
 
 /// Writes the replica's notices to the operator's log.
@@ -74,6 +75,7 @@ struct NoticeLog {
                 "data files compacted",
                 ["bytes": .number(Int64(before)), "left": .number(Int64(after))]
             )
+        case .index(let notice): write(notice)
         case .storeFailed(let work, let error):
             log.error(
                 "state",
@@ -213,6 +215,25 @@ struct NoticeLog {
                     "evidence": .text(damage.evidence.joined(separator: " ")),
                 ]
             )
+        }
+    }
+
+    func write(_ notice: IndexNotice) {
+        switch notice {
+        case .discarded(let reason):
+            log.warning(
+                "state",
+                "index file is unusable; rebuilding it from the data files",
+                ["reason": .text(reason)]
+            )
+        case .rebuilding(let records, let total):
+            log.info(
+                "state",
+                "building the index file",
+                ["records": .number(Int64(records)), "of": .number(Int64(total))]
+            )
+        case .written(let records):
+            log.info("state", "index file written", ["records": .number(Int64(records))])
         }
     }
 

@@ -49,6 +49,8 @@ struct SimulatedDisk: Disk {
     /// Sorted by name.
     private var names: [Name] = []
     private var durableNames: [Name] = []
+    /// Checkers still read a corrupt index file between its removal and the node's restart.
+    private var removedIndexes: [String: Int] = [:]
     private(set) var operations: UInt64 = 0
     private var changes: UInt64 = 0
     /// Tells the directory from a copy of it.
@@ -160,7 +162,8 @@ struct SimulatedDisk: Disk {
             if let replaced = position(of: to) { names.remove(at: replaced) }
             names.insert(Name(to, file), at: place(of: to))
         case .remove(let name):
-            _ = try number(of: name)
+            let file = try number(of: name)
+            if IndexName.number(of: name) != nil { removedIndexes[name] = file }
             names.remove(at: place(of: name))
         case .truncate(let name, let size):
             let file = try number(of: name)
@@ -212,8 +215,10 @@ struct SimulatedDisk: Disk {
 
     /// What a checker reads: no fault comes in between, and no bit has flipped.
     func peek(_ read: DiskRead) -> [UInt8] {
-        guard let position = position(of: read.file) else { return [] }
-        let file = files[names[position].file]
+        guard let number = (try? number(of: read.file)) ?? removedIndexes[read.file] else {
+            return []
+        }
+        let file = files[number]
         var bytes = file.now
         for flip in file.flips where flip.offset < bytes.count { bytes[flip.offset] ^= flip.mask }
         let start = min(read.offset, bytes.count)
@@ -366,7 +371,7 @@ struct SimulatedDisk: Disk {
             guard !candidates.isEmpty else { return nil }
             let picked = random.pick(candidates)
             let (name, file) = (picked.name, picked.file)
-            return kind < 3 || RunName.sequence(name) != nil
+            return kind < 3 || RunName.sequence(name) != nil || IndexName.number(of: name) != nil
                 ? flip(name, file, &random) : zeroPage(name, file, &random)
         case 5, 6:
             guard !full.isEmpty else { return nil }

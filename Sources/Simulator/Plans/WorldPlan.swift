@@ -253,6 +253,7 @@ package struct WorldPlan: Sendable {
         state.checkpointsReplayed = slices.pick([1, .max, .max, .max])
         state.deadlinesPerTurn = slices.pick([1, 1, 3, 1000])
         state.quarantinedAttempts = slices.pick([30, 500_000, 500_000])
+        state.index = IndexPolicy(seed: seed)
         settleStory()
     }
 

@@ -110,6 +110,7 @@ extension World {
                 }
             }
             trace.note(now, "n\(host.number + 1) merged runs: \(before) bytes became \(after)")
+        case .index(let notice): note(notice, host)
         case .backupGivenUp: trace.note(now, "n\(host.number + 1) gives a backup up")
         case .storeFailed(let work, let error):
             trace.note(now, "n\(host.number + 1): a \(work) failed: \(error)")
@@ -169,6 +170,15 @@ extension World {
         case .identity(let notice): note(notice, host)
         case .digest(let notice): note(notice, host)
         case .placement(let notice): note(notice, host)
+        }
+    }
+
+    private func note(_ notice: IndexNotice, _ host: Host) {
+        trace.note(now, "n\(host.number + 1)'s index file: \(notice)")
+        switch notice {
+        case .written: statistics.indexRewrites += 1
+        case .discarded(let reason): checkThatDamaged(host, reason)
+        case .rebuilding: break
         }
     }
 

@@ -7,11 +7,13 @@ extension StateMachine {
     /// ``forEachCanonicalChunk(_:)`` hands over, but the attempts' order.
     ///
     /// - Parameters:
+    ///   - indexed: the records that only the index file lists.
     ///   - version: of the bytes at a place, which another number stands for as soon as they change.
     ///   - read: reads a record that is not in memory.
     ///   - known: what was decoded before, of the same log.
     /// - Returns: the sum.
     package func canonicalFingerprint(
+        indexed: [RecordPlace] = [],
         version: (RecordPlace) -> UInt64,
         reading read: (RecordPlace) -> [UInt8],
         remembering known: inout CanonicalRecords
@@ -25,15 +27,16 @@ extension StateMachine {
             guard encodeCanonical(attempts[position], into: &buffer) else { continue }
             fingerprint &+= CanonicalRecords.fingerprint(of: buffer)
         }
-        settled.forEachUnloaded { place in
+        for place in unloadedPlaces + indexed {
+            if place.isIndex {
+                let (record, sum) = known.indexRecord(at: place, version: version(place), read)
+                if !record.isExpired(retention) { fingerprint &+= sum }
+                continue
+            }
             let record = decoded(at: place, version, read, &known)
-            guard !retention.isForgotten(record.value) else { return }
+            guard !retention.isForgotten(record.value) else { continue }
             fingerprint &+=
                 retention.isCompact(record.value) ? record.compactFingerprint : record.fingerprint
-        }
-        index.forEachUnloaded { place in
-            let (record, sum) = known.indexRecord(at: place, version: version(place), read)
-            if !record.isExpired(retention) { fingerprint &+= sum }
         }
         return fingerprint &+ residentIndexFingerprint
     }

@@ -142,11 +142,11 @@ extension StateMachine {
             if case .again = command.action {
                 destination = attempts[position].dialing?.destination
             }
-            index.unloaded(hash(IndexKey.subject(attempts[position].subject)), into: &places)
+            unloaded(indexRecord: hash(IndexKey.subject(attempts[position].subject)), into: &places)
         default: return
         }
         if let destination {
-            index.unloaded(hash(IndexKey.number(destination.digest)), into: &places)
+            unloaded(indexRecord: hash(IndexKey.number(destination.digest)), into: &places)
         }
     }
 }

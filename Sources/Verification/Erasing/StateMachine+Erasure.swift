@@ -65,7 +65,7 @@ extension StateMachine {
             for key in record.callIDs.map(IndexKey.call)
                 + [.subject(record.subject), number].compactMap(\.self)
             {
-                index.unloaded(hash(key), into: &places)
+                unloaded(indexRecord: hash(key), into: &places)
             }
         }
         guard let subject = erasure.subject else { return }

@@ -59,6 +59,7 @@ package struct StateMachine: ~Copyable {
     var reporters = RepeatReporters()
 
     var settled = SettledIndex()
+    var indexFile = IndexFileGuard()
     var paging = Paging()
     var index = IndexTable()
     /// Makes the type one that is passed by its address: without it, each call of a method that does not

@@ -27,7 +27,7 @@ struct IndexTable: Sendable {
     private(set) var unloadedCount = 0
     private var slots = ChunkedArray<Slot>()
     private var free: [Int] = []
-    /// All records, from their creation on.
+    /// Records from their creation on, until the index file takes over.
     private var places = SettledIndex()
     private var dirty: [Int] = []
     private var checkpoint: [Int] = []
@@ -37,6 +37,7 @@ struct IndexTable: Sendable {
     private var hand = 0
 
     var dirtyCount: Int { dirty.count }
+    var isSplit: Bool { places.isSplit }
 
     /// Changes a slot and keeps the cache's size in step.
     private mutating func update(_ position: Int, _ change: (inout Slot) -> Void) {
@@ -150,6 +151,14 @@ struct IndexTable: Sendable {
     mutating func place(_ place: RecordPlace) {
         places.insertUnloaded(place)
         unloadedCount += 1
+    }
+
+    mutating func removeUnloaded(part: Int, of parts: Int, _ isRemoved: (RecordPlace) -> Bool)
+        -> [UInt64]
+    {
+        let removed = places.removeUnloaded(part: part, of: parts, isRemoved)
+        unloadedCount -= removed.count
+        return removed
     }
 
     mutating func load(_ record: IndexRecord, from place: RecordPlace, keptUntil: UInt64) {

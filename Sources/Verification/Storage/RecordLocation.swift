@@ -55,6 +55,13 @@ package struct RecordPlace: Hashable, Sendable {
         self.location = location
         self.isIndex = isIndex
     }
+
+    /// Stands for the records that the index file may list under a hash.
+    package static func lookup(_ hash: UInt64) -> RecordPlace {
+        RecordPlace(hash: hash, location: RecordLocation(word: 0))
+    }
+
+    package var isLookup: Bool { location.word == 0 }
 }
 
 /// The hash under which an attempt stands in the index of settled records.

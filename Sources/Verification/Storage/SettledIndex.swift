@@ -20,6 +20,7 @@ struct SettledIndex: Sendable {
     private(set) var count = 0
 
     var isEmpty: Bool { count == 0 }
+    var isSplit: Bool { shards.count > 1 }
 
     private func shard(_ hash: UInt64) -> Int {
         Int(hash >> (64 - Self.shardBits)) & (shards.count - 1)
@@ -139,6 +140,28 @@ struct SettledIndex: Sendable {
 
     mutating func removeUnloaded(_ place: RecordPlace) -> Bool {
         remove(place.hash, place.location.word)
+    }
+
+    /// Removes unloaded records from a part of the shards, and shrinks those.
+    ///
+    /// - Returns: their hashes.
+    mutating func removeUnloaded(part: Int, of parts: Int, _ isRemoved: (RecordPlace) -> Bool)
+        -> [UInt64]
+    {
+        var removed: [UInt64] = []
+        for shard in stride(from: part, to: shards.count, by: parts) {
+            for (at, slot) in shards[shard].enumerated() where slot.word != 0 {
+                guard slot.word & RecordLocation.residentBit == 0,
+                    isRemoved(RecordPlace(hash: slot.hash, location: .init(word: slot.word)))
+                else { continue }
+                shards[shard][at] = Self.empty
+                counts[shard] -= 1
+                removed.append(slot.hash)
+            }
+            resize(shard, to: Int(counts[shard]) * 2 + 8)
+        }
+        count -= removed.count
+        return removed
     }
 
     /// The positions in memory of records whose IDs have the hash.

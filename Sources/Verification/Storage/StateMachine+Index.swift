@@ -4,7 +4,7 @@ extension StateMachine {
     func indexValue(_ key: IndexKey) -> ArraySlice<UInt8>? {
         let hash = self.hash(key)
         if let record = index.record(key, hash, retention) { return record.value }
-        invariant(!index.hasUnloaded(hash), "an index record is read before it is loaded")
+        invariant(!hasUnloaded(indexRecord: hash), "an index record is read before it is loaded")
         return nil
     }
 
@@ -39,14 +39,14 @@ extension StateMachine {
     /// Whether a record has to be loaded before it is read.
     package func isUnloaded(_ key: RecordKey) -> Bool {
         if case .attempt(let id) = key {
-            return position(of: id) == nil && settled.hasUnloaded(hash(id))
+            return position(of: id) == nil && hasUnloaded(attempt: hash(id))
         }
-        return index.hasUnloaded(recordHash(of: key))
+        return hasUnloaded(indexRecord: recordHash(of: key))
     }
 
     package func unloaded(_ key: RecordKey, into places: inout [RecordPlace]) {
         if case .attempt(let id) = key { return unloaded(id, into: &places) }
-        index.unloaded(recordHash(of: key), into: &places)
+        unloaded(indexRecord: recordHash(of: key), into: &places)
     }
 
     private func recordHash(of key: RecordKey) -> UInt64 {
@@ -67,12 +67,14 @@ extension StateMachine {
 
     /// The index records to be loaded before an encoded command can be applied.
     func unloadedIndex(forCommand payload: [UInt8], into places: inout [RecordPlace]) {
-        guard index.unloadedCount > 0, let names = try? Command.indexedNames(in: payload) else {
-            return
-        }
+        guard indexFile.isInUse || index.unloadedCount > 0,
+            let names = try? Command.indexedNames(in: payload)
+        else { return }
         if Command.isAboutDial(payload) { unloadedIndex(forDial: payload, into: &places) }
-        if let call = names.call { index.unloaded(hash(.call, call), into: &places) }
-        if let subject = names.subject { index.unloaded(hash(.subject, subject), into: &places) }
+        if let call = names.call { unloaded(indexRecord: hash(.call, call), into: &places) }
+        if let subject = names.subject {
+            unloaded(indexRecord: hash(.subject, subject), into: &places)
+        }
         // An open attempt is always in memory. A decided one, whose fraud report or check can lock, has to be loaded first.
         guard let text = names.judgedAttempt,
             let id = AttemptID(String(decoding: text, as: UTF8.self)),
@@ -81,6 +83,6 @@ extension StateMachine {
                 || attempts[position].flow.definition.checker != nil,
             !attempts[position].subject.isEmpty
         else { return }
-        index.unloaded(hash(IndexKey.subject(attempts[position].subject)), into: &places)
+        unloaded(indexRecord: hash(IndexKey.subject(attempts[position].subject)), into: &places)
     }
 }

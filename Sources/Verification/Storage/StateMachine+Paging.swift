@@ -44,7 +44,7 @@ extension StateMachine {
     mutating func find(_ id: AttemptID) -> Int? {
         if let position = position(of: id) { return use(position) }
         invariant(
-            settled.isEmpty || !settled.hasUnloaded(hash(id)),
+            !mayNeedLoads || !hasUnloaded(attempt: hash(id)),
             "entry \(appliedIndex.number) applied before its load"
         )
         return nil
@@ -66,7 +66,7 @@ extension StateMachine {
     func look<Result>(_ id: AttemptID, _ body: (AttemptRecord) -> Result) -> Result? {
         guard let position = position(of: id) else {
             invariant(
-                settled.isEmpty || !settled.hasUnloaded(hash(id)),
+                !mayNeedLoads || !hasUnloaded(attempt: hash(id)),
                 "\(id) is read before it is loaded"
             )
             return nil
@@ -83,13 +83,13 @@ extension StateMachine {
 
     private func peek<Result>(
         _ id: AttemptID,
-        _ hash: UInt64,
+        _ indexed: [RecordPlace],
         _ read: (RecordPlace) -> AttemptRecord?,
         _ body: (AttemptRecord) -> Result
     ) -> Result? {
-        var places: [RecordPlace] = []
-        unloaded(hash, into: &places)
-        for place in places {
+        var places = indexed
+        unloaded(hash(id), into: &places)
+        for place in places where !place.isLookup && !place.isIndex {
             guard var record = read(place), record.id == id,
                 !retention.isForgotten(record)
             else { continue }
@@ -108,8 +108,11 @@ extension StateMachine {
     }
 
     /// An attempt that need not be in memory: for checkers, which may read at once.
+    ///
+    /// `indexed` is what a lookup in the index file would add.
     package func attempt(
         _ id: AttemptID,
+        indexed: [RecordPlace] = [],
         version: (RecordPlace) -> UInt64,
         reading read: (RecordPlace) -> [UInt8],
         remembering known: inout CanonicalRecords
@@ -117,7 +120,7 @@ extension StateMachine {
         if position(of: id) != nil { return attempt(id) }
         return peek(
             id,
-            hash(id),
+            indexed,
             { place in decoded(at: place, version, read, &known).value },
             { $0.view }
         )
@@ -126,10 +129,11 @@ extension StateMachine {
     /// The timeline of an attempt that need not be in memory.
     package func timeline(
         _ id: AttemptID,
+        indexed: [RecordPlace] = [],
         reading read: (RecordPlace) -> [UInt8]
     ) -> [TimelineEntry]? {
         if position(of: id) != nil { return timeline(id) }
-        return peek(id, hash(id), { decode(read($0)) }, { $0.timeline })
+        return peek(id, indexed, { decode(read($0)) }, { $0.timeline })
     }
 
     /// The record of an attempt in memory, as a run would hold it; takes a walk through all that are.
@@ -167,13 +171,12 @@ extension StateMachine {
             attempts.residences[position].isReferenced = true
             return retention.isForgotten(attempts[position]) ? .absent : .resident
         }
-        guard !settled.isEmpty else { return .absent }
-        return settled.hasUnloaded(hash(id)) ? .unloaded : .absent
+        return mayNeedLoads && hasUnloaded(attempt: hash(id)) ? .unloaded : .absent
     }
 
     /// The records to be loaded before an attempt is asked for.
     package func unloaded(_ id: AttemptID, into places: inout [RecordPlace]) {
-        guard !settled.isEmpty, position(of: id) == nil else { return }
+        guard mayNeedLoads, position(of: id) == nil else { return }
         unloaded(hash(id), into: &places)
     }
 
@@ -183,7 +186,7 @@ extension StateMachine {
             return unloaded(for: erasure, into: &places)
         }
         unloadedIndex(forCommand: payload, into: &places)
-        guard !settled.isEmpty else { return }
+        guard mayNeedLoads else { return }
         if let id = Command.attemptID(in: payload) {
             unloaded(hash(id), into: &places)
         } else if Command.isRepeats(payload), let command = try? Command(decoding: payload),
@@ -199,11 +202,13 @@ extension StateMachine {
                 places.append(RecordPlace(hash: hash, location: RecordLocation(word: word)))
             }
         }
+        if indexFile.needsLookup(hash) { places.append(.lookup(hash)) }
     }
 
     /// Whether a record is still where a load was begun from, and not in memory.
     package func wants(_ place: RecordPlace) -> Bool {
-        place.isIndex ? index.isUnloaded(place) : settled.holdsUnloaded(place)
+        if place.isLookup { return indexFile.needsLookup(place.hash) }
+        return place.isIndex ? index.isUnloaded(place) : settled.holdsUnloaded(place)
     }
 
     /// Takes a record into memory.
@@ -373,8 +378,8 @@ extension StateMachine {
 
     /// Attempts in memory.
     package var residentCount: Int { attempts.count }
-    /// Attempts with a record in the state store.
-    package var settledCount: Int { settled.count }
+    /// Attempts with a record in the state store; an estimate once there is an index file.
+    package var settledCount: Int { max(0, settled.count + indexFile.attempts) }
     /// Where all settled attempts lie that are not in memory; for checkers.
     package var unloadedPlaces: [RecordPlace] {
         var places: [RecordPlace] = []
@@ -390,7 +395,9 @@ extension StateMachine {
     /// Records of all kinds that the next checkpoint writes.
     package var dirtyRecordCount: Int { paging.dirty.count + index.dirtyCount }
     /// Whether an entry may need a record from the disk.
-    package var mayNeedLoads: Bool { !settled.isEmpty || index.unloadedCount > 0 }
+    package var mayNeedLoads: Bool {
+        indexFile.isInUse || !settled.isEmpty || index.unloadedCount > 0
+    }
     /// Whether a record may be missing from the index in memory for a good reason.
     package var mayHaveDropped: Bool { !retention.keepsAll || index.hasDropped }
     /// Index records ever created.

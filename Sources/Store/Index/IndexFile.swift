@@ -1,0 +1,114 @@
+import Digest
+import Journal
+import Raft
+import Verification
+
+/// Names of index files; each rewrite takes a new one, so that no read sees a file change.
+package enum IndexName {
+    private static let names = NumberedName("INDEX-")
+
+    static func file(_ number: UInt64) -> String { names.file(number) }
+
+    /// - Returns: nil for another kind of file.
+    package static func number(of name: String) -> UInt64? { names.number(of: name) }
+}
+
+/// What stays in memory of an index file: all but its pages of entries, which are sorted by hash.
+///
+/// The file is local and derived from the data files; docs/internals/formats.md has its layout.
+struct IndexFile: Sendable {
+    /// A data file of the checkpoint that the index was made from.
+    struct Source: Sendable {
+        var sequence: UInt64
+        var checksum: UInt32
+        /// Where its records begin in `live`; nil if the index does not cover it.
+        var firstBit: Int?
+        var liveBytes = 0
+        var attempts = 0
+    }
+
+    let name: String
+    var hash: AttemptHash
+    /// The log index and time of that checkpoint, and the number of its next data file.
+    var checkpoint: (index: UInt64, time: UInt64, nextRun: UInt64)
+    var pageEntries: Int
+    var count = 0
+    var sources: [Source] = []
+    /// The first hash of each page.
+    var fences: [UInt64] = []
+    var filter: HashFilter
+    /// A bit for each record of a covered data file, set if it has an entry.
+    var live: [UInt64] = []
+    /// The hashes of open attempts.
+    var open: [UInt64] = []
+
+    var pageSize: Int { pageEntries * IndexEntry.size + 8 }
+
+    /// Whether the checkpoint descends from the one that this file was made from.
+    ///
+    /// Then a covered data file that it lacks was compacted, and its new ones have the newer versions.
+    func fits(_ manifest: Manifest, _ hash: AttemptHash) -> Bool {
+        let checksums = Dictionary(sources.map { ($0.sequence, $0.checksum) }) { first, _ in first }
+        let older = manifest.runs.filter { $0.sequence < checkpoint.nextRun }
+        return hash == self.hash && checkpoint.index <= manifest.entry.index.number
+            && checkpoint.nextRun <= manifest.nextRun && !older.isEmpty
+            && older.allSatisfy { checksums[$0.sequence] == $0.footerChecksum }
+    }
+
+    /// Whether a record of a covered data file has an entry.
+    func lists(_ position: Int, of source: Int) -> Bool {
+        guard let first = sources[source].firstBit else { return false }
+        return live[(first + position) / 64] & 1 &<< UInt64(first + position) != 0
+    }
+
+    // MARK: Pages
+
+    /// Equal hashes can span pages, and can begin on the page before the first that starts with them.
+    func pages(of hash: UInt64) -> Range<Int> {
+        max(0, countOfFences { $0 < hash } - 1)..<countOfFences { $0 <= hash }
+    }
+
+    private func countOfFences(_ isCounted: (UInt64) -> Bool) -> Int {
+        var (low, high) = (0, fences.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if isCounted(fences[middle]) { low = middle + 1 } else { high = middle }
+        }
+        return low
+    }
+
+    func read(_ pages: Range<Int>) -> DiskRead {
+        DiskRead(
+            number: 0,
+            file: name,
+            offset: pages.lowerBound * pageSize,
+            count: pages.count * pageSize
+        )
+    }
+
+    /// Seeded with the page's number, so that a misplaced page does not pass.
+    static func checksum(of bytes: ArraySlice<UInt8>, page: Int) -> UInt32 {
+        CRC32C.checksum(of: bytes, continuing: UInt32(truncatingIfNeeded: page))
+    }
+
+    /// Verifies the pages that a read returned, and calls `body` with the offset of each entry.
+    func forEachEntry(in bytes: [UInt8], of read: DiskRead, _ body: (Int) -> Void)
+        throws(JournalError)
+    {
+        for start in stride(from: 0, to: read.count, by: pageSize) {
+            let (page, end) = ((read.offset + start) / pageSize, start + pageSize - 4)
+            guard bytes.count == read.count,
+                Self.checksum(of: bytes[start..<end], page: page) == bytes.uint32(at: end)
+            else {
+                throw .damaged(
+                    file: name,
+                    offset: read.offset + start,
+                    what: "the checksum of a page does not match"
+                )
+            }
+            for entry in 0..<min(pageEntries, count - page * pageEntries) {
+                body(start + entry * IndexEntry.size)
+            }
+        }
+    }
+}

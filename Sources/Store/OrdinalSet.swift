@@ -1,0 +1,31 @@
+/// Ordinals seen: a bit each, in chunks made as they are needed.
+struct OrdinalSet {
+    private static let chunkBits: UInt64 = 16
+    private var chunks: [[UInt64]] = []
+
+    /// - Returns: false if it was in already.
+    mutating func insert(_ ordinal: UInt64) -> Bool {
+        let (chunk, word, bit) = Self.position(of: ordinal)
+        while chunks.count <= chunk { chunks.append([]) }
+        if chunks[chunk].isEmpty {
+            chunks[chunk] = [UInt64](repeating: 0, count: 1 << (Int(Self.chunkBits) - 6))
+        }
+        guard chunks[chunk][word] & bit == 0 else { return false }
+        chunks[chunk][word] |= bit
+        return true
+    }
+
+    func contains(_ ordinal: UInt64) -> Bool {
+        let (chunk, word, bit) = Self.position(of: ordinal)
+        return chunk < chunks.count && !chunks[chunk].isEmpty && chunks[chunk][word] & bit != 0
+    }
+
+    private static func position(of ordinal: UInt64) -> (chunk: Int, word: Int, bit: UInt64) {
+        // The top bit marks index records; rotating it down keeps the numbers dense.
+        let ordinal = ordinal << 1 | ordinal >> 63
+        return (
+            Int(ordinal >> chunkBits), Int(ordinal & ((1 << chunkBits) - 1)) >> 6,
+            1 << (ordinal & 63)
+        )
+    }
+}
