@@ -272,6 +272,10 @@ package struct RequestHandler {
     {
         guard !replica.isCutOffByDisk else { return giveUp(read, .diskStalled, &replica, now) }
         state = .reading(read)
+        // By the time the intake needs this, the attempt may count as unloaded again.
+        if read == .existence, let callback {
+            self.callback?.notDecidedBefore = replica.decisionBound(of: callback)
+        }
         replica.beginRead(
             context: context,
             maxHold: deadline?.timeLeft(at: now) ?? client.maxHold,
@@ -333,6 +337,7 @@ package struct RequestHandler {
         _ now: Instant
     ) -> RequestStep {
         received.level = replica.machine.level
+        received.notDecidedBefore = nil
         if received.level == .one { received.origin.client = nil }
         received.isNotification = received.level >= .three && isNotification
         received.dial = received.level >= .three ? dial : nil

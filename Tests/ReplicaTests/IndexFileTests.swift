@@ -1,6 +1,7 @@
 import Journal
 import Raft
 import Replica
+import Requests
 import Store
 import Testing
 import Verification
@@ -227,5 +228,60 @@ struct IndexFileTests {
         )
         #expect(cluster.members[2].disk.files[file] == sound)
         #expect(cluster.members[2].run == (isRecord ? 1 : 2))
+    }
+
+    @Test("lets a single node repair the record index of a covered file")
+    func scrubAlone() throws {
+        let cluster = try indexed {
+            $0.scrubBytesPerSecond = 1 << 20
+            $0.scrubInterval = .seconds(3)
+        }
+        let file = try #require(try StateScrubTests().runs(cluster, 0).first)
+        let sound = try #require(cluster.members[0].disk.files[file])
+        try cluster.members[0].disk.flip(file, at: sound.count - 50)
+        cluster.run(for: .seconds(30))
+        #expect(cluster.members[0].disk.files[file] == sound)
+        #expect(cluster.members[0].run == 2)
+    }
+
+    @Test("does not restart a node that the majority needs for a page that only a rewrite reads")
+    func waitsForMajority() throws {
+        let cluster = try indexed(size: 3)
+        cluster.crash(2)
+        let file = try #require(indexFiles(cluster, 1).first)
+        try cluster.members[1].disk.flip(file, at: 3)
+        try StateScrubTests().decide(30..<40, cluster)
+        cluster.run(for: .seconds(10))
+        #expect(cluster.members[1].run == 1)
+        try cluster.start(2)
+        #expect(cluster.run(atMost: .seconds(10)) { cluster.members[1].run == 2 })
+    }
+
+    @Test("does not age a queued callback whose unknown attempt the next filter matches")
+    func queuedAcrossRewrite() throws {
+        let cluster = try indexed(size: 3) {
+            $0.state.index.minRecords = 1
+            $0.state.index.filterBits = 0
+            $0.state.retention = RetentionSettings(retentionSeconds: 900, forgetAfterSeconds: 900)
+        }
+        cluster.cutOff(2)
+        try cluster.open("new", at: 0)
+        let id = Example.id("new")
+        var handler = RequestHandler(id, context: 7000, arrivedAt: cluster.now)
+        _ = cluster.with(2) { handler.admit(&$0, at: cluster.now) }
+        cluster.run(atMost: .seconds(1)) { cluster.loaded[7000] == true }
+        let callback = Example.callback("new", .digits, digits: Example.right)
+        _ = cluster.with(2) { handler.start(.callback(callback, .init()), &$0, at: cluster.now) }
+        try #require(
+            cluster.run(atMost: .seconds(4)) {
+                cluster.look(2) { $0.machine.isUnloaded(.attempt(id)) } == true
+            }
+        )
+        cluster.with(2) { handler.abandon(&$0, at: cluster.now) }
+        try #require(cluster.intake(at: 2) == 1)
+        cluster.heal()
+        cluster.run(atMost: .seconds(10)) { cluster.intake(at: 2) == 0 }
+        #expect(presence("new", cluster) == .resident)
+        #expect(cluster.view("new", at: 0)?.state == .verified)
     }
 }

@@ -35,7 +35,10 @@ extension ReplicaNode {
             indexUpkeep.abandon(&store, until: now.advanced(by: configuration.state.retryAfter))
             if let sequence = RunName.sequence(read.file) {
                 scrubbing.state.urgent = store.run(after: sequence - 1, through: sequence)
-            } else if indexUpkeep.noteFailure(limit: ReplicaNode.maxLoadFailures) {
+            } else if indexUpkeep.noteFailure(limit: ReplicaNode.maxLoadFailures),
+                // No request needs the page, so the cluster must not lose its majority for it.
+                isAlone || peers.voters(at: now).count >= raft.membership.quorum
+            {
                 discardIndex("\(error)")
             }
         }

@@ -49,6 +49,9 @@ extension ReplicaNode {
             scrubbing.state.restsUntil = told
             return
         }
+        // A start reads the record indexes of uncovered data files only.
+        let isCovered = store.isCovered(scrubbing.state.handle)
+        if isAlone, isCovered, canStartMend(run, at: now) { discardIndex(kept) }
         guard mayGiveUp(at: now) else { return endRunScrub() }
         guard raft.role != .leader else {
             guard raft.isTransferring || wholeSuccessor(at: now) != nil else {
@@ -59,9 +62,7 @@ extension ReplicaNode {
         }
         guard canStartMend(run, at: now) else { return giveUpState(kept) }
         endRunScrub()
-        // A start reads the record indexes of uncovered data files only.
-        if store.isCovered(scrubbing.state.handle) { return discardIndex(kept) }
-        restart()
+        if isCovered { discardIndex(kept) } else { restart() }
     }
 
     /// Asks the others for the records that only they still have.
@@ -85,7 +86,7 @@ extension ReplicaNode {
         scrubbing.state.findings.allSatisfy {
             $0.failure.part == .list && !$0.failure.isUnread && $0.offset >= run.footerOffset
         } && scrubbing.state.known.values.count { $0 == .kept } == 1 && store.mended.isEmpty
-            && peers.voters(at: now).count >= raft.membership.quorum
+            && (isAlone || peers.voters(at: now).count >= raft.membership.quorum)
     }
 
     mutating func noteKept(at now: Instant) {

@@ -171,7 +171,7 @@ extension MetricsPage {
         text.counter("verdict_checkpoints_total", "Checkpoints made.", replica.counters.checkpoints)
         text.counter(
             "verdict_state_failures_total",
-            "Failed checkpoints, compactions and removals of state files.",
+            "Failed checkpoints, compactions, index rewrites and removals of state files.",
             replica.counters.storeFailures
         )
         text.counter(
@@ -186,7 +186,7 @@ extension MetricsPage {
         )
         text.gauge(
             "verdict_attempts_settled",
-            "Attempts with a record on disk.",
+            "Attempts with a record on disk; an estimate once there is an index file.",
             replica.machine.settledCount
         )
         text.counter(
