@@ -28,7 +28,7 @@ struct IndexFileWriter: Sendable {
     }
 
     var isSealed: Bool { sections != nil }
-    var wantsEntries: Bool { !isSealed && buffer.count < 2 * pieceSize }
+    var wantsEntries: Bool { !isSealed && buffer.count < 2 * pieceSize + file.pageSize }
 
     mutating func append(_ entry: IndexEntry) {
         if roomInPage == 0 {
