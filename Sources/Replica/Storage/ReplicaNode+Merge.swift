@@ -33,6 +33,7 @@ struct Merging {
     /// one that nobody needs.
     var isCareful = false
     var nextLookAt: Instant?
+    var pace = CompactionPace()
     /// The state as of this entry has said what the newest merge may drop.
     var chosenAt = LogIndex.zero
 
@@ -87,7 +88,9 @@ extension ReplicaNode {
                 nextInput()
                 return true
             }
-            readRecords(entries, from: next)
+            if merging.pace.admits(applied: appliedIndex, at: now) {
+                readRecords(entries, from: next)
+            }
             return false
         case .writing: return false
         case .moving(let next):
