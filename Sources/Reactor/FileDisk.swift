@@ -38,6 +38,7 @@ package struct FileDisk: Disk, Sendable {
     /// Directories that are in each directory, or, made by the file system, at the root of a volume.
     private static let notFiles = [".", "..", "lost+found"]
     private static let maxOpenFiles = 64
+    private static let freedAtOnce = 8 << 20
     private static let zeroesAhead = 256 * 1024
     /// A write that ends nearer than this to the frontier moves it.
     private static let zeroesMargin = 32 * 1024
@@ -123,6 +124,7 @@ package struct FileDisk: Disk, Sendable {
                 filled += got
             }
         }
+        if bytes.count < room, clinux_is_removed(number) != 0 { code = ENOENT }
         withExtendedLifetime(opened) {}
         guard code == 0 else { throw DiskError(operation: "read \(file)", code: code) }
         return bytes
@@ -167,6 +169,7 @@ package struct FileDisk: Disk, Sendable {
         case .remove(let file):
             check(file)
             let number = directory.descriptor.number
+            let opened = try? open(file)
             do {
                 _ = try perform("remove \(file)") { unsafe unlinkat(number, file, 0) }
             } catch {
@@ -175,10 +178,23 @@ package struct FileDisk: Disk, Sendable {
             }
             files[file] = nil
             frontiers[file] = nil
+            if let opened { freeInSteps(opened) }
         case .truncate(let file, let size):
             let number = try open(file).descriptor.number
             _ = try perform("truncate \(file)") { ftruncate(number, off_t(size)) }
             frontiers[file] = nil
+        }
+    }
+
+    /// Frees the space of a removed file; all at once, that would stall the log's syncs for half a millisecond per MiB.
+    private func freeInSteps(_ file: FileDescriptorBox) {
+        var status = stat()
+        // A hard link keeps its content, and no crash may bring a shortened file back.
+        guard unsafe fstat(file.descriptor.number, &status) == 0, status.st_nlink == 0,
+            status.st_size > Self.freedAtOnce, fsync(directory.descriptor.number) == 0
+        else { return }
+        for size in stride(from: status.st_size - Self.freedAtOnce, to: 0, by: -Self.freedAtOnce) {
+            guard ftruncate(file.descriptor.number, size) == 0 else { return }
         }
     }
 

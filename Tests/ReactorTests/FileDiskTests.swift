@@ -67,6 +67,24 @@ struct FileDiskTests {
         }
     }
 
+    @Test(
+        "a large file is shortened before it goes, unless a hard link keeps it",
+        arguments: [false, true]
+    )
+    func largeRemoval(isLinked: Bool) throws {
+        let directory = try TemporaryDirectory()
+        var (disk, other) = (
+            try FileDisk(directory: directory.path), try FileDisk(directory: directory.path)
+        )
+        try disk.perform(.create(file: "a", size: 20 << 20))
+        if isLinked { try #require(unsafe link("\(directory.path)/a", "\(directory.path)/b") == 0) }
+        #expect(try other.size(of: "a") == 20 << 20)
+        try disk.perform(.remove(file: "a"))
+        #expect(try disk.list() == (isLinked ? ["b"] : []))
+        // It still has the file open.
+        #expect(try other.size(of: "a") == (isLinked ? 20 : 4) << 20)
+    }
+
     @Test("the root of a new volume is empty, whatever the file system keeps there")
     func rootOfVolume() throws {
         let directory = try TemporaryDirectory()
