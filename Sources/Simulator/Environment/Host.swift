@@ -190,3 +190,8 @@ final class Host {
         clockSetAt = now
     }
 }
+
+extension Host {
+    /// A flipped bit in an index file is found only when its page is read, however long after the node has recovered.
+    func mayHaveRottenIndex(_ error: String) -> Bool { hasLost && error.hasPrefix("INDEX-") }
+}

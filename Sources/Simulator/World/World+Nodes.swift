@@ -127,7 +127,7 @@ extension World {
                 remembering: &checker.canonical
             )
         } catch {
-            guard !host.disk.isStateDamaged else { return }
+            guard !host.disk.isStateDamaged, !host.mayHaveRottenIndex("\(error)") else { return }
             checker.fail(
                 "state store",
                 "n\(host.number + 1) has a checkpoint that cannot be used: \(error)",

@@ -204,7 +204,7 @@ extension World {
     private func checkThatDamaged(_ host: Host, _ what: String) {
         guard !checker.records[host.number].isRotten, !host.isCorrupt,
             host.disk.failedReads == 0, !host.disk.isStateDamaged,
-            !host.fetchesDamage,
+            !host.fetchesDamage, !host.mayHaveRottenIndex(what),
             // A start on a full disk leaves that file as it was.
             !(what.hasPrefix(RunName.manifest) && host.hasLost)
         else { return }
