@@ -108,6 +108,18 @@ struct ErasureTests {
         #expect(script.chain == ["va_1"] && script.machine.retention.lastErasure == nil)
     }
 
+    @Test("a shared call's record expires when it would have without the erasure")
+    func sharedCallExpires() {
+        var script = Script.verified(1)
+        script.keep(details: 1000, outcomes: nil)
+        script.open(.code, 2) { ($0.subject, $0.call) = ("bob", "CA-of-ann-1") }
+        script.advance(seconds: 900)
+        script.erase(1)
+        script.advance(seconds: 800)
+        script.apply(.tick)
+        #expect(!script.holds("CA-of-ann-1"))
+    }
+
     @Test("a call that another attempt shares keeps that one, and a number's count goes")
     func sharedRecords() {
         var script = Script.verified(1)

@@ -36,7 +36,8 @@ extension StateMachine {
             if others.attempts.isEmpty {
                 eraseIndex(.call(call))
             } else if others.attempts.count < all.count {
-                putIndex(.call(call), time: time, others.encode)
+                // A record keeps its own time, so that the erasure does not make the call ID last longer.
+                putIndex(.call(call), time: LogTime(milliseconds: 0), others.encode)
             }
         }
         if let number = record.dialing?.destination.digest { eraseIndex(.number(number)) }
