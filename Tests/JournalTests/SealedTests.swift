@@ -132,7 +132,10 @@ struct SealedTests {
     @Test("removes a corrupt segment that expires before it is repaired")
     func retentionOfCorrupt() throws {
         var (disk, model) = try longLog(truncating: false)
-        var opened = try open(&disk, after: model.checkpoint(at: model.hardState.commitIndex.number))
+        var opened = try open(
+            &disk,
+            after: model.checkpoint(at: model.hardState.commitIndex.number)
+        )
         let file = disk.list().filter { $0.hasSuffix(".seg") }[2]
         let isSealed = opened.journal.foundDamage(in: file)
         try #require(isSealed)
