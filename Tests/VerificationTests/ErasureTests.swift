@@ -117,7 +117,7 @@ struct ErasureTests {
         script.erase(1)
         script.advance(seconds: 800)
         script.apply(.tick)
-        #expect(!script.holds("CA-of-ann-1"))
+        #expect(script.holds("CA-of-ann-1") == false)
     }
 
     @Test("a call that another attempt shares keeps that one, and a number's count goes")
