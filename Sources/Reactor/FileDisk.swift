@@ -178,7 +178,7 @@ package struct FileDisk: Disk, Sendable {
             }
             files[file] = nil
             frontiers[file] = nil
-            if let opened { freeInSteps(opened) }
+            if let opened { try freeInSteps(opened) }
         case .truncate(let file, let size):
             let number = try open(file).descriptor.number
             _ = try perform("truncate \(file)") { ftruncate(number, off_t(size)) }
@@ -187,12 +187,14 @@ package struct FileDisk: Disk, Sendable {
     }
 
     /// Frees the space of a removed file; all at once, that would stall the log's syncs for half a millisecond per MiB.
-    private func freeInSteps(_ file: FileDescriptorBox) {
+    private mutating func freeInSteps(_ file: FileDescriptorBox) throws(DiskError) {
         var status = stat()
-        // A hard link keeps its content, and no crash may bring a shortened file back.
+        // A hard link keeps its content.
         guard unsafe fstat(file.descriptor.number, &status) == 0, status.st_nlink == 0,
-            status.st_size > Self.freedAtOnce, fsync(directory.descriptor.number) == 0
+            status.st_size > Self.freedAtOnce
         else { return }
+        // No crash may bring a shortened file back.
+        try perform(.syncDirectory)
         for size in stride(from: status.st_size - Self.freedAtOnce, to: 0, by: -Self.freedAtOnce) {
             guard ftruncate(file.descriptor.number, size) == 0 else { return }
         }
