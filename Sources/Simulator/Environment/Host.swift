@@ -100,6 +100,8 @@ final class Host {
 
     /// Its directory was replaced or its disk damaged, ever.
     var hasLost = false
+    /// The index files in which a bit has flipped.
+    var rottenIndexFiles: Set<String> = []
     /// It was removed while `hasLost` held, so nobody repairs its disk.
     var leftWithDamage = false
     var wasKilledInGap = false
@@ -193,5 +195,7 @@ final class Host {
 
 extension Host {
     /// A flipped bit in an index file is found only when its page is read, however long after the node has recovered.
-    func mayHaveRottenIndex(_ error: String) -> Bool { hasLost && error.hasPrefix("INDEX-") }
+    func mayHaveRottenIndex(_ error: String) -> Bool {
+        rottenIndexFiles.contains { error.hasPrefix($0) }
+    }
 }

@@ -501,6 +501,13 @@ struct SimulatedDisk: Disk {
         return (name, offset, nil, [])
     }
 
+    var rottenIndexFiles: [String] {
+        durableNames.filter {
+            IndexName.number(of: $0.name) != nil && !files[$0.file].flips.isEmpty
+        }
+        .map(\.name)
+    }
+
     /// Runs of the state in which bits flipped.
     var damagedRuns: [String] {
         names.filter { $0.isRun && !files[$0.file].flips.isEmpty }.map(\.name)

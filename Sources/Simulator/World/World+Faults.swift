@@ -261,6 +261,7 @@ extension World {
         checker.damaged(host.number)
         host.hasLost = true
         host.hasKeptState = false
+        host.rottenIndexFiles.formUnion(host.disk.rottenIndexFiles)
         trace.note(now, "n\(host.number + 1): \(what)")
     }
 

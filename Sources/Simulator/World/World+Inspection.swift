@@ -16,7 +16,7 @@ extension World {
                 // Damage may lie where nobody has looked yet.
                 if host.hasLost || host.leftWithDamage { continue }
                 // A removed node that lost power has not restarted to repair its torn write.
-                if host.process == nil, host.standing != .member { continue }
+                if host.process == nil, host.standing == .removed { continue }
                 let checkpoint = host.process?.replica.checkpoint?.index ?? .zero
                 if let damage = try LogInspection(&disk, after: checkpoint).damage.first {
                     checker.fail(
