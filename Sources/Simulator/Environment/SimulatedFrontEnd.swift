@@ -136,8 +136,10 @@ extension World {
             }
             if open.level >= .three {
                 open.flowLimits = self.plan.outcomes.flowLimits[Int(plan.kind.rawValue) - 1]
-                open.isClientLimited = plan.seed.isMultiple(of: 2)
-                if open.isClientLimited || changes && request.post.isMultiple(of: 2) {
+                let isLimited = plan.seed.isMultiple(of: 2)
+                // The limit is lifted in the end: another attempt may hold the call for longer than the run.
+                open.isClientLimited = isLimited && request.tries < 60
+                if isLimited || changes && request.post.isMultiple(of: 2) {
                     open.origin.client = changes ? "other" : "limited"
                 }
             }
