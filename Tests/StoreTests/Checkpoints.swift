@@ -192,7 +192,7 @@ struct Life: ~Copyable {
         while let batch = store.nextBatch(mayPublish: true) {
             let result = perform(batch)
             switch store.completed(batch.number, result) {
-            case .wrote, .merge, .setAside, .marked, .repaired: break
+            case .wrote, .merge, .setAside, .marked, .repaired, .indexed: break
             case .checkpoint:
                 for (item, location) in written {
                     if let old = machine.settle(item, at: location) { store.superseded(old) }

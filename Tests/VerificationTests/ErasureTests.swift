@@ -115,9 +115,11 @@ struct ErasureTests {
         script.open(.code, 2) { ($0.subject, $0.call) = ("bob", "CA-of-ann-1") }
         script.advance(seconds: 900)
         script.erase(1)
+        let afterErasure = script.machine.attemptIDs(ofCall: "CA-of-ann-1")
         script.advance(seconds: 800)
         script.apply(.tick)
-        #expect(script.holds("CA-of-ann-1") == false)
+        let atEnd = script.machine.attemptIDs(ofCall: "CA-of-ann-1")
+        #expect(afterErasure == [Script.id(2)] && atEnd.isEmpty)
     }
 
     @Test("a call that another attempt shares keeps that one, and a number's count goes")
