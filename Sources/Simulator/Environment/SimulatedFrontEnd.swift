@@ -138,7 +138,7 @@ extension World {
                 open.flowLimits = self.plan.outcomes.flowLimits[Int(plan.kind.rawValue) - 1]
                 let isLimited = plan.seed.isMultiple(of: 2)
                 // The limit is lifted in the end: another attempt may hold the call for longer than the run.
-                open.isClientLimited = isLimited && request.tries < 60
+                open.isClientLimited = isLimited && now < self.plan.chaosEnds
                 if isLimited || changes && request.post.isMultiple(of: 2) {
                     open.origin.client = changes ? "other" : "limited"
                 }
