@@ -120,7 +120,9 @@ package struct Counters: Hashable, Sendable {
 
     mutating func open() { attempts[Int(AttemptState.open.rawValue)] += 1 }
     mutating func decide(_ state: AttemptState) {
-        attempts[Int(AttemptState.open.rawValue)] -= 1
+        // A diverged state may have miscounted, and has to last until the digests are compared.
+        let open = Int(AttemptState.open.rawValue)
+        if attempts[open] > 0 { attempts[open] -= 1 }
         attempts[Int(state.rawValue)] += 1
     }
     mutating func count(_ disposition: Disposition, by more: UInt64 = 1) {
