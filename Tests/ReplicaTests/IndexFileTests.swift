@@ -133,6 +133,22 @@ struct IndexFileTests {
         expectAllFound(cluster)
     }
 
+    @Test("never calls an attempt unknown when pages of an older index file are copied over it")
+    func overwritten() throws {
+        let cluster = try indexed()
+        let older = try #require(cluster.members[0].disk.files[indexFiles(cluster)[0]])
+        try StateScrubTests().decide(30..<50, cluster)
+        cluster.run(for: .seconds(5))
+        let file = try #require(indexFiles(cluster).first)
+        try cluster.members[0].disk.perform(
+            .write(file: file, offset: 0, bytes: Array(older[..<640]))
+        )
+        let found = decided.map { presence("a\($0)", cluster) }
+        #expect(!found.contains(.absent))
+        cluster.run(for: .seconds(10))
+        expectAllFound(cluster)
+    }
+
     @Test("is rebuilt if a start reads a corrupt page")
     func corruptPageAtStartup() throws {
         let cluster = try indexed()

@@ -7,14 +7,14 @@ extension IndexFile {
     private static let magic: UInt64 = 0x3158_4544_4e49_4456  // "VDINDEX1"
     private static let sectionCount = 5
     private static let trailerSize = 8 + 8 * sectionCount + 8
-    private static let fixedWords = 8
+    private static let fixedWords = 9
     private static let sourceWords = 5
     private static let wordsPerRead = 1 << 17
 
     var sections: [[UInt64]] {
         var head = [
             hash.key, UInt64(hash.bits), checkpoint.index, checkpoint.time, checkpoint.nextRun,
-            UInt64(pageEntries), UInt64(count), UInt64(filter.size),
+            UInt64(pageEntries), UInt64(count), UInt64(filter.size), UInt64(salt),
         ]
         for source in sources {
             head += [
@@ -79,6 +79,7 @@ extension IndexFile {
             hash: AttemptHash(key: head[0], bits: number(1)),
             checkpoint: (head[2], head[3], head[4]),
             pageEntries: number(5),
+            salt: UInt32(truncatingIfNeeded: head[8]),
             count: number(6),
             fences: sections[1],
             filter: HashFilter(size: number(7), words: sections[2]),

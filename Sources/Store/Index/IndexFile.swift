@@ -32,6 +32,8 @@ struct IndexFile: Sendable {
     /// The log index and time of that checkpoint, and the number of its next data file.
     var checkpoint: (index: UInt64, time: UInt64, nextRun: UInt64)
     var pageEntries: Int
+    /// Differs between files with other entries.
+    var salt: UInt32 = 0
     var count = 0
     var sources: [Source] = []
     /// The first hash of each page.
@@ -86,9 +88,9 @@ struct IndexFile: Sendable {
         )
     }
 
-    /// Seeded with the page's number, so that a misplaced page does not pass.
-    static func checksum(of bytes: ArraySlice<UInt8>, page: Int) -> UInt32 {
-        CRC32C.checksum(of: bytes, continuing: UInt32(truncatingIfNeeded: page))
+    /// Seeded, so that neither a misplaced page nor one of another file passes.
+    func checksum(of bytes: ArraySlice<UInt8>, page: Int) -> UInt32 {
+        CRC32C.checksum(of: bytes, continuing: salt &+ UInt32(truncatingIfNeeded: page))
     }
 
     /// Verifies the pages that a read returned, and calls `body` with the offset of each entry.
@@ -98,7 +100,7 @@ struct IndexFile: Sendable {
         for start in stride(from: 0, to: read.count, by: pageSize) {
             let (page, end) = ((read.offset + start) / pageSize, start + pageSize - 4)
             guard bytes.count == read.count,
-                Self.checksum(of: bytes[start..<end], page: page) == bytes.uint32(at: end)
+                checksum(of: bytes[start..<end], page: page) == bytes.uint32(at: end)
             else {
                 throw .damaged(
                     file: name,

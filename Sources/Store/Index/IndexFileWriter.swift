@@ -24,6 +24,10 @@ struct IndexFileWriter: Sendable {
         reservation = pages * (file.pageSize + 8) + 8 * (file.filter.size + file.live.count)
         self.file = file
         self.file.fences.reserveCapacity(pages)
+        // The summary's first section names the data files, which determine the entries.
+        var head: [UInt8] = []
+        for word in self.file.sections[0] { head.append(littleEndian: word) }
+        self.file.salt = CRC32C.checksum(of: head)
         self.pieceSize = pieceSize
     }
 
@@ -56,7 +60,7 @@ struct IndexFileWriter: Sendable {
     private mutating func endPage() {
         buffer.append(zeroes: roomInPage * IndexEntry.size + 4)
         let page = buffer.suffix(file.pageSize - 4)
-        let checksum = IndexFile.checksum(of: consume page, page: file.fences.count - 1)
+        let checksum = file.checksum(of: consume page, page: file.fences.count - 1)
         buffer.append(littleEndian: checksum)
         roomInPage = 0
     }
