@@ -18,6 +18,11 @@ let inlinable: [SwiftSetting] = [
     .unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))
 ]
 
+/// For modules whose state lives in classes. The debug build, whose tests `Tests/soak` runs, still checks exclusive access.
+let unchecked: [SwiftSetting] = [
+    .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))
+]
+
 /// For code whose speed does not matter: optimisation is most of a build's time.
 let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
@@ -79,11 +84,7 @@ let package = Package(
                 "Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store",
                 "Digest",
             ],
-            // A world is an object that every event goes through. Exclusive access is checked in the debug
-            // build, in which the same seeds are the same runs.
-            swiftSettings: strict + [
-                .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))
-            ]
+            swiftSettings: strict + unchecked
         ),
 
         // The commit in `verdict --version`. SwiftPM notices an edit of the plugin only once this file changes.
@@ -116,7 +117,7 @@ let package = Package(
 
         // Effects.
         room("TLS", ["CLibSSL"]),
-        room("Reactor", ["CLinux", "Journal", "TLS"]),
+        room("Reactor", ["CLinux", "Journal", "TLS"], flags: inlinable + unchecked),
         room(
             "Configuration",
             [
@@ -131,7 +132,7 @@ let package = Package(
                 "HTTP",
                 "Providers", "Reactor", "Requests", "TLS", "Console",
             ],
-            flags: []
+            flags: unchecked
         ),
 
         // The command line.
