@@ -70,7 +70,7 @@ package struct RequestHandler {
         case checking
         case awaitingOtherCheck(until: Instant)
         /// If the intake fails, and `maySubmit`, the callback goes to the log under `id`.
-        case queueing(Decision?, id: RequestID?, maySubmit: Bool)
+        indirect case queueing(Decision?, id: RequestID?, maySubmit: Bool)
     }
 
     /// The callback as it was submitted or queued.

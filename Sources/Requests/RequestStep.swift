@@ -9,7 +9,7 @@ package enum RequestStep {
     /// Call `resume` when the replica reports on the request's context.
     case waiting(RequestWait)
     /// Ask the checker, and call `resume` with the result.
-    case check(CheckOrder)
+    indirect case check(CheckOrder)
     case reply(RequestReply)
 }
 
@@ -26,16 +26,16 @@ package enum RequestWait: Hashable, Sendable {
 }
 
 package enum RequestReply {
-    case opened(AttemptView, isNew: Bool)
+    indirect case opened(AttemptView, isNew: Bool)
     /// The number of the dial that a client has asked for.
     case dialled(AttemptID, UInt8, isNew: Bool)
     /// The log has the callback.
-    case decided(Decision)
+    indirect case decided(Decision)
     /// The callback is durable in the intake; it has a decision if its attempt is terminal already.
-    case queued(Decision?)
+    indirect case queued(Decision?)
     /// The call's current step; nothing was recorded.
-    case polled(Answer)
-    case attempt(AttemptView?)
+    indirect case polled(Answer)
+    indirect case attempt(AttemptView?)
     case timeline(AttemptID, [TimelineEntry]?)
     /// The state machine refused the committed command.
     case refused(Refusal)

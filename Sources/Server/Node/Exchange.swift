@@ -11,12 +11,12 @@ final class Exchange {
     /// What it waits for, other than its handler.
     enum Step {
         /// A poll is held; it gets this answer unless the attempt is decided first.
-        case awaitingOutcome(Answer)
+        indirect case awaitingOutcome(Answer)
         case transferring(NodeID)
         /// The leader was asked to transfer leadership to this node.
         case awaitingLeader(NodeID, until: Instant)
         case readingBackup
-        case querying(QueryHandler, then: (QueryReply, Exchange) -> Void)
+        indirect case querying(QueryHandler, then: (QueryReply, Exchange) -> Void)
         /// An operator's command is on its way through the log.
         case committing(then: (Applied, Exchange) -> Void)
     }

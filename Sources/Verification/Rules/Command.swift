@@ -1,9 +1,11 @@
 /// What an entry of the log asks of the state machine.
+///
+/// Large cases are indirect, here and in the results, so that passing one on copies a pointer.
 package enum Command: Hashable, Sendable {
-    case open(OpenAttempt)
-    case callback(Callback)
+    indirect case open(OpenAttempt)
+    indirect case callback(Callback)
     /// A flow's definition, named by its digest; the same again changes nothing.
-    case defineFlow(FlowDefinition)
+    indirect case defineFlow(FlowDefinition)
     /// Repeats that nodes answered from their own state, counted there and reported in batches.
     case repeats(RepeatBatch)
     /// Carries nothing but its time, so that deadlines pass when there is no traffic.
@@ -21,7 +23,7 @@ package enum Command: Hashable, Sendable {
     case webhook(WebhookCommand)
     /// Replaces a node's public keys for cosignatures.
     case cosigner(Cosigner)
-    case dial(DialCommand)
+    indirect case dial(DialCommand)
     case erase(Erasure)
 
     /// The lowest level that has this command, and its format version.
@@ -128,7 +130,7 @@ package struct FlowDefinition: Hashable, Sendable {
     /// Pause between polls of a waiting call, in seconds.
     package var waitSeconds: UInt8
     /// `nil` at level 1.
-    package var call: CallSettings?
+    @Indirect package var call: CallSettings?
 
     package init(
         digest: FlowDigest = FlowDigest(bytes: []),

@@ -141,13 +141,13 @@ package enum Refusal: Hashable, Sendable {
 /// The result of applying one command.
 package enum Applied: Hashable, Sendable {
     /// Opened, or opened before with the same meaning (`isNew` false).
-    case opened(isNew: Bool, AttemptView)
-    case decided(Decision)
+    indirect case opened(isNew: Bool, AttemptView)
+    indirect case decided(Decision)
     case flowDefined(FlowDigest)
     /// Another call was asked for, now or earlier under the same key.
     case dialled(isNew: Bool, dial: UInt8)
     /// The node that proposed these digits may ask the checker once.
-    case reserved(CheckPermit)
+    indirect case reserved(CheckPermit)
     /// Another request about these digits has no result yet.
     case beingChecked
     /// Attempts that had not been erased before.
