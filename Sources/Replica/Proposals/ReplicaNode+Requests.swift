@@ -39,7 +39,7 @@ extension ReplicaNode {
         maxHold: Duration? = nil,
         at now: Instant
     ) -> Submission {
-        let needsDefinition = definition.map { machine.flow($0.digest) == nil } ?? false
+        let needsDefinition = definition.map { !machine.hasFlow($0.digest) } ?? false
         let submission = proposer.submit(
             command,
             definition: needsDefinition ? definition : nil,

@@ -54,7 +54,7 @@ extension StateMachine {
         )
         attempts[position].checks.append(request)
         updateChecks(of: position, ending: open?.endsAt, starting: request.endsAt)
-        digest.fold(attempts[position])
+        foldAttempt(at: position)
         return .reserved(
             CheckPermit(checker: flow.checker ?? "", flow: flow.name, subject: subject)
         )

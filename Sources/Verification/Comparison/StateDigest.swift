@@ -79,11 +79,6 @@ package struct StateDigest: Sendable {
         if block.count >= StateDigest.blockSize { hashBlock() }
     }
 
-    mutating func fold(_ attempt: borrowing AttemptRecord) {
-        attempt.fold(into: &block)
-        if block.count >= StateDigest.blockSize { hashBlock() }
-    }
-
     /// Ends an entry that may have changed the state.
     mutating func endEntry(_ index: EntryIndex) {
         changedAt = index.number

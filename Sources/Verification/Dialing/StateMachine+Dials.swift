@@ -81,7 +81,7 @@ extension StateMachine {
             deadlines.set(attempts[position].deadline, of: position)
         }
         trackDial(of: position)
-        digest.fold(attempts[position])
+        foldAttempt(at: position)
         return applied
     }
 

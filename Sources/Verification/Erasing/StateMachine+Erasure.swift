@@ -46,7 +46,7 @@ extension StateMachine {
         }
         willChange(position)
         attempts[position].erase(keepingLinkTo: link)
-        digest.fold(attempts[position])
+        foldAttempt(at: position)
     }
 
     private mutating func eraseIndex(_ key: IndexKey) {

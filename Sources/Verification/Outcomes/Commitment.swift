@@ -48,12 +48,12 @@ extension AttemptRecord {
         bytes.append(committed: opened, origin)
         bytes.append(varint: UInt64(count))
         let lines = callbacks.span
-        for at in 0..<count { lines[at].commit(into: &bytes) }
+        for at in 0..<count { lines.read(at) { $0.commit(into: &bytes) } }
         return bytes
     }
 
     private func wording(lines: Int) -> ProvedWording {
-        let flow = flow.definition
+        var flow: FlowDefinition { self.flow.definition }
         var calls: [String] = []
         for line in callbacks[..<lines]
         where line.gavePrompt && line.provider != Callback.ownProvider {

@@ -193,7 +193,7 @@ extension StateMachine {
         var entry: [UInt8] = []
         entry.reserveCapacity(128)
         let isFraud = attempts[position].isFraud && level >= .three
-        FeedEntry.encode(attempts[position], isFraud: isFraud, at: moment, into: &entry)
+        attempts.read(position) { FeedEntry.encode($0, isFraud: isFraud, at: moment, into: &entry) }
         if attempts[position].level > .one { attempts[position].feedSequence = feed.count }
         append(entry, to: .outcomes, at: moment.time)
     }

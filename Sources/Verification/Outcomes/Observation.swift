@@ -18,7 +18,7 @@ extension StateMachine {
         let observation = Observation(
             index: deadlinesPassedFor ?? appliedIndex,
             flow: attempts[position].flow.definition.name,
-            event: event(attempts[position])
+            event: attempts.read(position, event)
         )
         observations?.append(observation)
     }
@@ -49,9 +49,10 @@ extension AttemptRecord {
     /// An app may report on a platform's call through the JSON API, so the platform comes first.
     private func provider(of call: String?) -> String? {
         var found: String?
-        for line in callbacks where line.call == call && line.showsCall {
-            guard line.provider == Callback.ownProvider else { return line.provider }
-            found = line.provider
+        let lines = callbacks.span
+        for at in lines.indices where lines.read(at, { $0.call == call && $0.showsCall }) {
+            found = lines[at].provider
+            if found != Callback.ownProvider { break }
         }
         return found
     }

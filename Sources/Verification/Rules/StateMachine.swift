@@ -265,6 +265,10 @@ package struct StateMachine: ~Copyable {
         }
     }
 
+    mutating func foldAttempt(at position: Int) {
+        digest.fold { bytes in attempts.read(position) { $0.fold(into: &bytes) } }
+    }
+
     mutating func noteDecision(of position: Int) {
         trackDial(of: position)
         counters.decide(attempts[position].state)
@@ -317,15 +321,15 @@ package struct StateMachine: ~Copyable {
         }
         if let refusal = link(&record, as: open) { return .refused(refusal) }
         if let dial = open.dial { countCall(to: dial.destination, dial.terms) }
-        let position = insert(record)
+        let position = insert(consume record)
         trackDial(of: position)
         if let call = open.call { indexCall(call, of: position, takesOver: open.level >= .three) }
         openedCount += 1
         willChange(position)
-        deadlines.set(attempts[position].deadline, of: position)
+        deadlines.set(attempts.read(position) { $0.deadline }, of: position)
         counters.open()
-        digest.fold(attempts[position])
-        return .opened(isNew: true, attempts[position].openedView)
+        foldAttempt(at: position)
+        return .opened(isNew: true, attempts.read(position) { $0.openedView })
     }
 
     private mutating func apply(_ callback: Callback, at moment: Moment) -> Applied {
@@ -357,12 +361,14 @@ package struct StateMachine: ~Copyable {
     private mutating func record(_ callback: Callback, in position: Int, at moment: Moment)
         -> Applied
     {
-        let (state, deadline) = (attempts[position].state, attempts[position].deadline)
+        let (state, deadline) = attempts.read(position) { ($0.state, $0.deadline) }
         let (tries, isLocked) = (attempts[position].triesUsed, isLockedOut(callback, at: position))
         let dialStatus = attempts[position].dialing?.newest.status
         defer { noteCallback(at: position, afterDial: dialStatus) }
-        let wasReported = attempts[position].fraudReportedAt != nil
-        let newCall = callback.call.flatMap { attempts[position].names(call: $0) ? nil : $0 }
+        let wasReported = attempts.read(position) { $0.fraudReportedAt != nil }
+        let newCall = callback.call.flatMap { call in
+            attempts.read(position) { $0.names(call: call) } ? nil : call
+        }
         switch attempts[position].receive(
             callback,
             at: moment,
@@ -373,7 +379,7 @@ package struct StateMachine: ~Copyable {
         case .decided(let decision, let isCounted):
             if isCounted { counters.count(decision.disposition) }
             if attempts[position].state != state { noteDecision(of: position) }
-            if let newCall, attempts[position].names(call: newCall) {
+            if let newCall, attempts.read(position, { $0.names(call: newCall) }) {
                 indexCall(newCall, of: position)
             }
             // The checker has judged the guess, even if the attempt was decided meanwhile.
@@ -382,14 +388,14 @@ package struct StateMachine: ~Copyable {
             if isWrong || state == .open && attempts[position].state == .verified {
                 countGuess(of: position, isWrong: isWrong, at: moment)
             }
-            if !wasReported, attempts[position].fraudReportedAt != nil {
+            if !wasReported, attempts.read(position, { $0.fraudReportedAt != nil }) {
                 raise(.fraudReported, for: position, at: moment)
                 lockAfterFraud(of: position, at: moment)
                 observe({ _ in .fraudReported }, of: position)
             }
-            let newDeadline = attempts[position].deadline
+            let newDeadline = attempts.read(position) { $0.deadline }
             if newDeadline != deadline { deadlines.set(newDeadline, of: position) }
-            digest.fold(attempts[position])
+            foldAttempt(at: position)
             return .decided(decision)
         }
     }
@@ -406,7 +412,7 @@ package struct StateMachine: ~Copyable {
             willChange(position)
             attempts[position].countRepeats(item, of: line)
             counters.count(.repeated, by: UInt64(item.count))
-            digest.fold(attempts[position])
+            foldAttempt(at: position)
         }
     }
 
@@ -508,6 +514,8 @@ package struct StateMachine: ~Copyable {
     }
 
     package func flow(_ digest: FlowDigest) -> FlowDefinition? { flows[digest]?.definition }
+
+    package func hasFlow(_ digest: FlowDigest) -> Bool { flows[digest] != nil }
 
     package var flowCount: Int { flows.count }
 }

@@ -63,6 +63,12 @@ struct AttemptSlab: Sendable {
         @inline(__always) _modify { yield &records[position] }
     }
 
+    /// Use it to call a method of a record on a hot path: the subscript would copy the record for that.
+    @inline(__always)
+    func read<Result>(_ position: Int, _ body: (AttemptRecord) -> Result) -> Result {
+        records.read(position, body)
+    }
+
     /// - Returns: the record's position.
     mutating func append(_ record: consuming AttemptRecord) -> Int {
         if let position = free.popLast() {

@@ -17,6 +17,13 @@ struct ChunkedArray<Element: Sendable>: Sendable {
         _modify { yield &chunks[position >> Self.chunkBits][position & (Self.chunkSize - 1)] }
     }
 
+    /// Passes an element to `body` in place, where `body(self[position])` would copy it.
+    @inline(__always)
+    func read<Result>(_ position: Int, _ body: (Element) -> Result) -> Result {
+        let chunk = chunks[position >> Self.chunkBits]
+        return chunk.span.read(position & (Self.chunkSize - 1)) { body($0) }
+    }
+
     mutating func append(_ element: consuming Element) {
         if count.isMultiple(of: Self.chunkSize) {
             chunks.append([])
@@ -24,5 +31,13 @@ struct ChunkedArray<Element: Sendable>: Sendable {
         }
         chunks[chunks.count - 1].append(element)
         count += 1
+    }
+}
+
+extension Span where Element: ~Copyable {
+    /// The compiler may not copy the element here, and Swift 6.3 adds no copy when it specializes the call.
+    @inline(__always)
+    func read<Result>(_ index: Int, _ body: (borrowing Element) -> Result) -> Result {
+        body(self[index])
     }
 }

@@ -53,8 +53,8 @@ extension StateMachine {
     private mutating func use(_ position: Int) -> Int? {
         attempts.residences[position].isReferenced = true
         guard attempts[position].verdict != nil else { return position }
-        if retention.isForgotten(attempts[position]) { return nil }
-        if retention.isCompact(attempts[position]), !attempts[position].isCompact {
+        if attempts.read(position, retention.isForgotten) { return nil }
+        if attempts.read(position, retention.isCompact), !attempts[position].isCompact {
             // The checkpoint under way may be of a time when it was not.
             if attempts.residences[position].freeze == .waiting { encodeEarly(position) }
             attempts[position].dropDetails()
@@ -71,14 +71,13 @@ extension StateMachine {
             )
             return nil
         }
-        guard attempts[position].verdict != nil else { return body(attempts[position]) }
-        if retention.isForgotten(attempts[position]) { return nil }
-        guard retention.isCompact(attempts[position]), !attempts[position].isCompact else {
-            return body(attempts[position])
+        return attempts.read(position) { record in
+            if retention.isForgotten(record) { return nil }
+            guard retention.isCompact(record), !record.isCompact else { return body(record) }
+            var compact = record
+            compact.dropDetails()
+            return body(compact)
         }
-        var record = attempts[position]
-        record.dropDetails()
-        return body(record)
     }
 
     private func peek<Result>(
@@ -169,7 +168,7 @@ extension StateMachine {
     package mutating func presence(of id: AttemptID) -> Presence {
         if let position = position(of: id) {
             attempts.residences[position].isReferenced = true
-            return retention.isForgotten(attempts[position]) ? .absent : .resident
+            return attempts.read(position, retention.isForgotten) ? .absent : .resident
         }
         return mayNeedLoads && hasUnloaded(attempt: hash(id)) ? .unloaded : .absent
     }
