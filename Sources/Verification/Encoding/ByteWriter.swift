@@ -6,12 +6,14 @@ extension [UInt8] {
     mutating func append(varint value: UInt64) {
         // Most are small.
         guard value >= 0x80 else { return append(UInt8(truncatingIfNeeded: value)) }
-        var rest = value
-        while rest >= 0x80 {
-            append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
+        append(addingCapacity: 10) { bytes in
+            var rest = value
+            while rest >= 0x80 {
+                bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
+                rest >>= 7
+            }
+            bytes.append(UInt8(truncatingIfNeeded: rest))
         }
-        append(UInt8(truncatingIfNeeded: rest))
     }
 
     mutating func append(fixed value: UInt64) {
@@ -23,7 +25,11 @@ extension [UInt8] {
     /// Length, then UTF-8.
     mutating func append(text: String) {
         append(varint: UInt64(text.utf8.count))
-        append(contentsOf: text.utf8)
+        // The generic method needs twice the instructions.
+        let isDone: Void? = unsafe text.utf8.withContiguousStorageIfAvailable {
+            unsafe append(contentsOf: $0)
+        }
+        if isDone == nil { append(contentsOf: text.utf8) }
     }
 
     /// 0, or 1 and the text.
