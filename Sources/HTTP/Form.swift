@@ -161,6 +161,11 @@ package struct Form: Sendable {
 }
 
 extension Form {
+    /// The first of `sortedDistinctIndices`.
+    package var firstSortedIndex: Int? {
+        places.indices.min { compare(places[$0], places[$1]) < 0 }
+    }
+
     /// The pairs' indices, sorted by the bytes of their names, then of their values; of equal pairs
     /// one.
     package func sortedDistinctIndices() -> [Int] {

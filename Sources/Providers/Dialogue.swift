@@ -294,12 +294,11 @@ private struct Links {
 
     /// `origins` is in the form of `Callback.publicOrigin`.
     init(attempt: AttemptID? = nil, origins: String? = nil) {
-        let parts = (origins ?? "").split(separator: " ", omittingEmptySubsequences: false).map {
-            $0.isEmpty ? nil : String($0)
+        let parts = origins?.split(separator: " ", omittingEmptySubsequences: false) ?? []
+        func part(_ at: Int) -> String? {
+            at < parts.count && !parts[at].isEmpty ? String(parts[at]) : nil
         }
-        (self.attempt, origin, fallbackOrigin) = (
-            attempt, parts[0], parts.count > 1 ? parts[1] : nil
-        )
+        (self.attempt, origin, fallbackOrigin) = (attempt, part(0), part(1))
     }
 
     /// What comes before the platform's name.

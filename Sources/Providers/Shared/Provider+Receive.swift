@@ -90,13 +90,12 @@ private struct CallbackReader {
     /// The dial that the request's URL names with a valid mark, or else the URL that has failed.
     var dial: UInt8? {
         guard let attempt = context.attempt else { return nil }
-        for query in [request.query.map { Array($0.utf8) }, failedURL?.query] {
-            guard let query, query.count > StepQuery.dial.utf8.count + 32,
-                let dial = context.keys.dial(in: try? Form(query), of: attempt)
-            else { continue }
-            return dial
+        func dial(in query: some Collection<UInt8>) -> UInt8? {
+            guard query.count > StepQuery.dial.utf8.count + 32 else { return nil }
+            return context.keys.dial(in: try? Form(Array(query)), of: attempt)
         }
-        return nil
+        return request.query.flatMap { dial(in: $0.utf8) }
+            ?? failedURL.flatMap { dial(in: $0.query) }
     }
 
     /// The path and the query of the URL that has failed.
@@ -259,7 +258,7 @@ private struct CallbackReader {
         }
         if let digits = report.digits, !digits.isEmpty, poll == nil {
             guard let shape = DigitsShape(of: digits.bytes),
-                digits.bytes.allSatisfy("0123456789*#ABCD".utf8.contains)
+                digits.bytes.allSatisfy({ $0.isDigit || "*#ABCD".utf8.contains($0) })
             else { throw .malformed(field: "Digits", detail: "not 1 to 32 keys of a telephone") }
             callback.digits = digits
             callback.shape = shape

@@ -27,7 +27,8 @@ enum StepQuery {
     static func isHandedOut(_ query: Form) -> Bool { names.contains { query.count($0) > 0 } }
 
     static func isHandedOut(_ request: Request) -> Bool {
-        (try? parse(request.query)).map(isHandedOut) ?? false
+        guard let query = request.query else { return false }
+        return (try? parse(query)).map(isHandedOut) ?? false
     }
 
     /// What the URL's token covers besides the attempt; a platform may reorder the query or add to it.

@@ -142,7 +142,7 @@ package enum TwilioSignature {
     /// `va_12` could be replayed as one for `va_1` with a field named `2` in front. The fields are
     /// signed in order of their names, and all callbacks have one of these as the first.
     static func checkBoundary(_ form: Form) throws(CallbackError) {
-        guard let first = form.sortedDistinctIndices().first else { return }
+        guard let first = form.firstSortedIndex else { return }
         switch String(asciiOnly: form.name(first)) {
         case "AccountSid": return
         case "AddOns", "AnsweredBy", "ApiVersion", "CallDuration", "CallSid":

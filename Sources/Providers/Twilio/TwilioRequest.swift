@@ -9,6 +9,13 @@ struct TwilioRequest {
     let request: Request
     let form: Form
     let level: FeatureLevel
+    /// A request to a step's URL wants a document, whatever other fields it has.
+    private let isStep: Bool
+
+    init(request: Request, form: Form, level: FeatureLevel) {
+        (self.request, self.form, self.level) = (request, form, level)
+        isStep = level > .one && StepQuery.isHandedOut(request)
+    }
 
     /// Fields of callbacks about a recording, stream, transcription or conference; Twilio plays no response to them.
     private static let otherSubjects = [
@@ -38,9 +45,6 @@ struct TwilioRequest {
         }
         return report
     }
-
-    /// A request to a step's URL wants a document, whatever other fields it has.
-    private var isStep: Bool { level > .one && StepQuery.isHandedOut(request) }
 
     private var isAtFallbackURL: Bool { form.count("ErrorCode") + form.count("ErrorUrl") > 0 }
 

@@ -108,7 +108,7 @@ package struct BodyReader {
         if hasProof, signingKey == nil {
             throw .invalid(field: "proof", "needs signing_keys in this node's secrets file")
         }
-        var stated: OpenAttempt.Stated = []
+        var stated = OpenAttempt.Stated(rawValue: 0)
         if body.proof == true { stated.insert(.proof) }
         if givesSpokenCode { stated.insert(.spokenCode) }
         if generates { stated.insert(.generate) }

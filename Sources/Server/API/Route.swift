@@ -164,8 +164,8 @@ package struct Route: Hashable, Sendable {
             default: if method == .head { return .route(route) }
             }
         }
-        for pattern in Pattern.all where pattern.methods.contains(method) {
-            if let match = pattern.match(target) { return match }
+        for pattern in Pattern.all where pattern.mayMatch(target) {
+            if pattern.methods.contains(method), let match = pattern.match(target) { return match }
         }
         let allowed = Pattern.all.filter { $0.match(target) != nil }.flatMap(\.methods).map(\.name)
         return allowed.isEmpty
@@ -196,7 +196,7 @@ package enum RouteMatch: Hashable, Sendable {
 }
 
 /// A path template, parsed for matching.
-private struct Pattern {
+private final class Pattern: Sendable {
     enum Parameter: String {
         case attempt, aliasAttempt, provider, subject, name, backup, file, node
     }
@@ -218,9 +218,11 @@ private struct Pattern {
     }()
 
     let route: Route, methods: [Request.Method], parts: [Part]
+    private let start: [UInt8]
 
     init(_ route: Route, _ template: String) {
         (self.route, methods) = (route, route.kind.row.methods)
+        start = Array(template.utf8.prefix { $0 != UInt8(ascii: "{") })
         parts = template.split { $0 == "{" || $0 == "}" }.map { part in
             if part.hasPrefix("/") { return .text(Array(part.utf8)) }
             guard let parameter = Parameter(rawValue: String(part)) else {
@@ -230,11 +232,20 @@ private struct Pattern {
         }
     }
 
+    /// A quick test of the text before the first parameter.
+    func mayMatch(_ target: String) -> Bool {
+        let bytes = target.utf8.span
+        guard bytes.count >= start.count else { return false }
+        // Templates differ most at the end of that text.
+        for at in start.indices.reversed() where bytes[at] != start[at] { return false }
+        return true
+    }
+
     /// Returns `nil` if the path does not fit the template.
     func match(_ target: String) -> RouteMatch? {
         let (bytes, slash) = (target.utf8.span, UInt8(ascii: "/"))
         var (route, offset) = (self.route, 0)
-        var attempt: Substring?
+        var attempt: String?
         for part in parts {
             switch part {
             case .text(let text):
@@ -247,7 +258,7 @@ private struct Pattern {
                 guard parameter == .attempt || bytes.pathByte(at: offset) != nil else { return nil }
                 let start = offset
                 while let byte = bytes.pathByte(at: offset), byte != slash { offset += 1 }
-                let value = Substring(target.utf8.prefix(offset).dropFirst(start))
+                let value = String(Substring(target.utf8.prefix(offset).dropFirst(start)))
                 switch parameter {
                 case .attempt, .aliasAttempt:
                     attempt = value
@@ -257,11 +268,11 @@ private struct Pattern {
                     {
                         offset += 1
                     }
-                case .provider where Token.isValid(value.utf8),
-                    .name where Token.isValid(value.utf8),
+                case .provider where Token.isValid(text: value),
+                    .name where Token.isValid(text: value),
                     .backup where !value.isEmpty, .subject:
-                    route.name = String(value)
-                case .file where !value.isEmpty: route.file = String(value)
+                    route.name = value
+                case .file where !value.isEmpty: route.file = value
                 case .node where value.utf8.allSatisfy(\.isDigit) && UInt32(value) != nil:
                     route.member = UInt32(value)
                 default: return nil

@@ -18,10 +18,20 @@ package struct ProvedWording: Hashable, Sendable {
     /// The service that judged the digits.
     package var checker: String?
 
-    var variables: [Variable] {
-        let lists = [spokenVariables, promptedCalls].map { $0.joined(separator: " ") }
-        let checker = checker.map { [Variable(name: Self.checkerName, value: $0)] } ?? []
-        return checker + zip(Self.names, [flow, language, prompt] + lists).map(Variable.init)
+    /// Appends the attempt's variables and then the wording, as one list of variables.
+    func encode(after variables: [Variable], into bytes: inout [UInt8]) {
+        func add(_ name: String, _ value: String) {
+            bytes.append(text: name)
+            bytes.append(text: value)
+        }
+        bytes.append(varint: UInt64(variables.count + Self.names.count + (checker == nil ? 0 : 1)))
+        for variable in variables { add(variable.name, variable.value) }
+        if let checker { add(Self.checkerName, checker) }
+        add(Self.names[0], flow)
+        add(Self.names[1], language)
+        add(Self.names[2], prompt)
+        add(Self.names[3], spokenVariables.joined(separator: " "))
+        add(Self.names[4], promptedCalls.joined(separator: " "))
     }
 }
 

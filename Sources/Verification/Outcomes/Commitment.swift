@@ -40,10 +40,14 @@ extension AttemptRecord {
             verdict?.callback.map { $0 + 1 }
             ?? callbacks.count { line in verdict.map { line.index < $0.moment.index } ?? true }
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(128 + 192 * callbacks.count)
+        bytes.reserveCapacity(384 + 192 * callbacks.count)
         salt.encode(into: &bytes)
         bytes.append(text: subject)
-        bytes.append(level >= .three ? variables + wording(lines: count).variables : variables)
+        if level >= .three {
+            wording(lines: count).encode(after: variables, into: &bytes)
+        } else {
+            bytes.append(variables)
+        }
         bytes.append(optionalText: verifiedCall)
         bytes.append(committed: opened, origin)
         bytes.append(varint: UInt64(count))
@@ -55,9 +59,9 @@ extension AttemptRecord {
     private func wording(lines: Int) -> ProvedWording {
         var flow: FlowDefinition { self.flow.definition }
         var calls: [String] = []
-        for line in callbacks[..<lines]
-        where line.gavePrompt && line.provider != Callback.ownProvider {
-            if let call = line.call, !calls.contains(call) { calls.append(call) }
+        let all = callbacks.span
+        for at in 0..<lines where all[at].gavePrompt && all[at].provider != Callback.ownProvider {
+            if let call = all[at].call, !calls.contains(call) { calls.append(call) }
         }
         let used = variables.isEmpty ? [] : PromptTemplate.variables(of: flow, in: [.first])
         return ProvedWording(

@@ -383,8 +383,14 @@ public struct CallbackKey: Hashable, Sendable, CustomStringConvertible {
     ///
     /// - Precondition: `call` is a valid `CallID`.
     package init(provider: String, call: String, event: EventKind, sequence: UInt64?) {
-        let call = CallID.escaped(call)
-        text = "\(provider)/call/\(call)/\(event.name)/\(sequence.map(String.init) ?? "-")"
+        let (call, number) = (CallID.escaped(call), sequence.map { String($0) } ?? "-")
+        // Interpolation would allocate again for almost every part.
+        var text = ""
+        text.reserveCapacity(provider.utf8.count + call.utf8.count + 40)
+        text += provider + "/call/"
+        text += call
+        text += "/" + event.name + "/" + number
+        self.text = text
     }
     /// A key of digits that came without a step to number the try.
     ///

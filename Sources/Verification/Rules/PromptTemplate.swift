@@ -33,7 +33,8 @@ package enum PromptTemplate {
 
     /// Replaces in one pass, so that a value is never read as a template; a name without a value stays as it is.
     fileprivate static func fill(_ text: String, value: (String) -> String?) -> String {
-        guard text.utf8.contains(UInt8(ascii: "{")) else { return text }
+        let span = text.utf8.span
+        guard span.indices.contains(where: { span[$0] == UInt8(ascii: "{") }) else { return text }
         let parts = Array(text.utf8).split(
             separator: UInt8(ascii: "{"),
             omittingEmptySubsequences: false
