@@ -12,6 +12,10 @@ package struct BenchCall {
         .open, .initiated, .ringing, .voice, .answered, .decide, .completed,
     ]
     static let digits = "482913"
+    /// The digits of each number in a text.
+    static let width = 16
+    /// A number whose digits, like those of its customer, stand in no text by chance.
+    static let sample = 1_234_567_890_123_456
     static let variables = [
         Variable(name: "amount", value: "1,249.50 dollars"),
         Variable(name: "payee", value: "Northwind Garden Supplies"),
@@ -36,14 +40,18 @@ package struct BenchCall {
     ///
     /// All runs have the same subjects, so that a node restored from `--state` has to load their records.
     package var subject: String {
-        var random = ChaosRandom(seed: 0, stream: "", number)
-        let customer = number.isMultiple(of: 2) ? number / 2 : random.below(number / 2 + 1)
-        return "customer-\(Self.padded(UInt64(customer), radix: 10))"
+        "customer-\(Self.padded(UInt64(Self.customer(of: number)), radix: 10))"
     }
 
-    private static func padded(_ value: UInt64, radix: Int) -> String {
+    static func customer(of number: Int) -> Int {
+        guard !number.isMultiple(of: 2) else { return number / 2 }
+        var random = ChaosRandom(seed: 0, stream: "", number)
+        return random.below(number / 2 + 1)
+    }
+
+    static func padded(_ value: UInt64, radix: Int) -> String {
         let text = String(value, radix: radix)
-        return String(repeating: "0", count: max(0, 16 - text.utf8.count)) + text
+        return String(repeating: "0", count: max(0, width - text.utf8.count)) + text
     }
 
     /// What a status callback reports; `nil` for the other steps.

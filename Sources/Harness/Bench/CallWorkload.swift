@@ -1,7 +1,6 @@
 import Client
 import Digest
 import HTTP
-import Providers
 import Reactor
 import Verification
 
@@ -12,13 +11,14 @@ package struct CallWorkload: BenchRequests {
     /// A node may acknowledge the four status callbacks before they are in the log.
     let recordedCallbacks: ClosedRange<UInt64> = 2...6
 
-    private let hosts: [String]
-    private let origins: [String]
-    private let ingestToken: String
+    /// A request before and after its signature, and the text that is signed; an open has no signature.
+    private typealias Parts = (head: CallTemplate, signed: CallTemplate?, rest: CallTemplate)
+
+    /// By node and kind.
+    private let requests: [[Kind: Parts]]
     private let key: HMACKey
     private let run: UInt64
-    /// One for the whole run, so that a retry has the same bytes.
-    private let timestamp: String
+    private let opened, gathers, redirects: CallTemplate
 
     private static let account = "AC" + String(repeating: "0", count: 32)
     private static let variables = BenchCall.variables.map { "\"\($0.name)\":\"\($0.value)\"" }
@@ -32,49 +32,70 @@ package struct CallWorkload: BenchRequests {
         twilioSecret: String,
         run: UInt64
     ) {
-        (self.hosts, self.origins, self.ingestToken, self.run) = (hosts, origins, ingestToken, run)
+        self.run = run
         key = HMACKey(algorithm: .sha1, key: Array(twilioSecret.utf8))
+        let call = BenchCall(BenchCall.sample, run: run)
+        // One time for the whole run, so that a retry has the same bytes.
         let date = IMFFixdate.string(secondsSinceEpoch: Clock.wallMilliseconds() / 1000)
-        timestamp = "\(date.dropLast(3))+0000"
+        requests = zip(hosts, origins).map { host, origin in
+            var requests: [Kind: Parts] = [:]
+            for kind in BenchCall.steps {
+                let (head, signed, body) =
+                    kind == .open
+                    ? Self.open(call, token: ingestToken)
+                    : Self.callback(kind, of: call, at: origin, time: "\(date.dropLast(3))+0000")
+                let rest = "\r\nHost: \(host)\r\nContent-Length: \(body.utf8.count)\r\n\r\n\(body)"
+                requests[kind] = (
+                    CallTemplate(head), signed.map(CallTemplate.init), CallTemplate(rest)
+                )
+            }
+            return requests
+        }
+        opened = CallTemplate(
+            #"{"attempt":"\#(call.attempt)","flow":"login","subject":"\#(call.subject)""#
+        )
+        gathers = CallTemplate("action=\"../twilio/\(call.attempt)?step=1")
+        redirects = CallTemplate(
+            "<Response><Redirect method=\"POST\">\(call.target)</Redirect></Response>"
+        )
     }
 
     func attemptName(_ number: Int) -> String { BenchCall(number, run: run).attempt }
 
     package func append(_ kind: Kind, attempt: Int, node: Int, to bytes: inout [UInt8]) {
-        let call = BenchCall(attempt, run: run)
-        let (head, body) = kind == .open ? open(call) : callback(kind, of: call, node: node)
-        bytes += head.utf8
-        bytes += "\r\nHost: \(hosts[node])\r\nContent-Length: \(body.utf8.count)\r\n\r\n".utf8
-        bytes += body.utf8
+        guard let (head, signed, rest) = requests[node][kind] else { return }
+        head.append(for: attempt, to: &bytes)
+        if let signed { bytes += Base64.encode(key.authenticate(signed.bytes(for: attempt))) }
+        rest.append(for: attempt, to: &bytes)
     }
 
-    private func open(_ call: BenchCall) -> (head: String, body: String) {
+    private static func open(_ call: BenchCall, token: String) -> (String, String?, String) {
         let head = """
             PUT /v1/attempts/\(call.attempt) HTTP/1.1\r
-            Authorization: Bearer \(ingestToken)\r
+            Authorization: Bearer \(token)\r
             Content-Type: application/json
             """
         let body = """
-            {"flow":"login","subject":"\(call.subject)","variables":{\(Self.variables)},\
+            {"flow":"login","subject":"\(call.subject)","variables":{\(variables)},\
             "challenge":{"digits":"\(BenchCall.digits)"},"targets":{"verified":"\(call.target)"}}
             """
-        return (head, body)
+        return (head, nil, body)
     }
 
-    private func callback(_ kind: Kind, of call: BenchCall, node: Int)
-        -> (head: String, body: String)
+    private static func callback(_ kind: Kind, of call: BenchCall, at origin: String, time: String)
+        -> (String, String?, String)
     {
         let progress = BenchCall.progress(kind)
         var path = "/v1/callbacks/twilio/\(call.attempt)"
         var form = [
-            ("AccountSid", Self.account), ("ApiVersion", "2010-04-01"), ("CallSid", call.call),
+            ("AccountSid", account), ("ApiVersion", "2010-04-01"), ("CallSid", call.call),
             ("CallStatus", progress?.word ?? "in-progress"), ("Direction", "outbound-api"),
             ("From", "+12025550100"), ("To", "+12025550101"),
         ]
         if let progress {
             form += [
                 ("CallbackSource", "call-progress-events"),
-                ("SequenceNumber", "\(progress.sequence)"), ("Timestamp", timestamp),
+                ("SequenceNumber", "\(progress.sequence)"), ("Timestamp", time),
             ]
         } else if kind != .voice {
             path += "?step=1"
@@ -83,10 +104,11 @@ package struct CallWorkload: BenchRequests {
         let head = """
             POST \(path) HTTP/1.1\r
             Content-Type: application/x-www-form-urlencoded\r
-            X-Twilio-Signature: \(TwilioSignature.sign(url: origins[node] + path, form: form, key: key))
+            X-Twilio-Signature:\u{20}
             """
         return (
-            head, form.map { "\($0)=\(PercentEncoding.encode($1.utf8))" }.joined(separator: "&")
+            head, origin + path + form.sorted(by: <).map(+).joined(),
+            form.map { "\($0)=\(PercentEncoding.encode($1.utf8))" }.joined(separator: "&")
         )
     }
 
@@ -99,12 +121,10 @@ package struct CallWorkload: BenchRequests {
         isRetried: Bool
     ) -> BenchWorkload.Judgement {
         if answer.status == 503 || answer.status == 408 { return .unavailable }
-        let (call, body) = (BenchCall(attempt, run: run), bytes[answer.body])
+        let body = bytes[answer.body]
         if kind == .open {
             guard answer.status == 201 || answer.status == 200 && isRetried else { return .wrong }
-            let start =
-                #"{"attempt":"\#(call.attempt)","flow":"login","subject":"\#(call.subject)""#
-            return body.starts(with: start.utf8) ? .right : .wrong
+            return body.starts(with: opened.bytes(for: attempt)) ? .right : .wrong
         }
         guard answer.status == 200 else { return .wrong }
         let isStatus = BenchCall.progress(kind) != nil
@@ -120,15 +140,13 @@ package struct CallWorkload: BenchRequests {
         }
         if kind == .voice {
             // The prompt is the cluster's own.
-            let action = Array("action=\"../twilio/\(call.attempt)?step=1".utf8)
             let isGather = body.starts(with: "<Response><Gather ".utf8)
-            return isGather && body.firstRange(of: action) != nil ? .right : .wrong
+            let action = gathers.bytes(for: attempt)
+            return isGather && body.indices.contains { body[$0...].starts(with: action) }
+                ? .right : .wrong
         }
-        let expected =
-            isStatus
-            ? "<Response/>"
-            : "<Response><Redirect method=\"POST\">\(call.target)</Redirect></Response>"
-        return body.elementsEqual(expected.utf8) ? .right : .wrong
+        let expected = isStatus ? Array("<Response/>".utf8) : redirects.bytes(for: attempt)
+        return body.elementsEqual(expected) ? .right : .wrong
     }
 }
 
