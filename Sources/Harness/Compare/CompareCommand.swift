@@ -11,7 +11,8 @@ package enum CompareCommand {
         summary: "compare throughput and latency with PostgreSQL, etcd or another Verdict binary",
         details: """
             Runs the same insert-if-absent job against three replicas of each system, in alternating rounds.
-            Workload fresh inserts new keys; dup repeats existing keys. Each measurement has a new cluster,
+            Workload fresh inserts new keys; dup repeats existing keys. Workload call plays whole verifications,
+            which PostgreSQL handles with a stored procedure; etcd sits it out. Each measurement has a new cluster,
             and only one cluster runs at a time. The programs of PostgreSQL and etcd must be in PATH;
             cluster/compare provides them. Exits 1 if a server fails or a response is wrong.
 
@@ -20,7 +21,11 @@ package enum CompareCommand {
         options: [
             .init(name: "--systems", value: "LIST", help: "verdict,postgresql,etcd (default all)"),
             .init(name: "--baseline", value: "FILE", help: "also measure this verdict binary"),
-            .init(name: "--workload", value: "LIST", help: "fresh,dup (default both)"),
+            .init(
+                name: "--workload",
+                value: "LIST",
+                help: "any of fresh,dup,call (default fresh,dup)"
+            ),
             .init(name: "--rounds", value: "N", help: "1…100 (default 3)"),
             .init(name: "--seconds", value: "S", help: "1…600 per measurement (default 5)"),
             .init(name: "--warmup", value: "S", help: "0…600 per measurement (default 1)"),
@@ -64,7 +69,8 @@ package enum CompareCommand {
             // Rotating the order spreads the machine's drift over all systems.
             let first = (round - 1) % settings.systems.count
             for workload in settings.workloads {
-                for system in settings.systems[first...] + settings.systems[..<first] {
+                for system in settings.systems[first...] + settings.systems[..<first]
+                where system != .etcd || workload != .call {
                     let path = "\(directory)/\(round)-\(workload)-\(system)"
                     try makeDirectory(path)
                     let processes = CompareProcesses(path, signals)
@@ -151,7 +157,7 @@ package struct CompareSettings {
     package enum System: String, CaseIterable, Encodable {
         case verdict, baseline, postgresql, etcd
     }
-    package enum Workload: String, CaseIterable, Encodable { case fresh, dup }
+    package enum Workload: String, CaseIterable, Encodable { case fresh, dup, call }
 
     /// The number of keys that `dup` repeats.
     static let existingKeys = 2000
@@ -179,10 +185,13 @@ package struct CompareSettings {
         }
         if baseline != nil { named.append(.baseline) }
         systems = System.allCases.filter(named.contains)
-        let wanted: [Workload] = try arguments.cases("--workload") ?? Workload.allCases
+        let wanted: [Workload] = try arguments.cases("--workload") ?? [.fresh, .dup]
         workloads = Workload.allCases.filter(wanted.contains)
         guard !systems.isEmpty else { throw arguments.failure("--systems is empty") }
         guard !workloads.isEmpty else { throw arguments.failure("--workload is empty") }
+        guard systems != [.etcd] || !workloads.contains(.call) else {
+            throw arguments.failure("etcd cannot run the workload call; add another system")
+        }
         if let report = try arguments.path("--report"),
             !FileManager.default.isWritableFile(
                 atPath: URL(filePath: report).deletingLastPathComponent().path

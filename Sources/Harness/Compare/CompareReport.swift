@@ -119,9 +119,16 @@ package struct CompareReport {
             over all server processes; share is the client's part of the total. Each client has one thread.
             Each measurement starts an empty cluster. A commit is acknowledged once two of three replicas have synced it.
             """
-        return [legend]
+        return [legend] + (settings.workloads.contains(.call) ? [Self.callWork] : [])
             + settings.systems.map { "\($0): \(versions[$0.rawValue] ?? "")\n\(Self.work(of: $0))" }
     }
+
+    private static let callWork = """
+        call: a verification is an open and six callbacks. For each callback, a PostgreSQL function recognises a repeat,
+        records the callback, decides at most once, and appends the outcome to an outbox, all in one transaction.
+        PostgreSQL checks no signature, renders no response, and keeps no guess limit, Merkle tree, or index by subject or call.
+        Verdict acknowledges the last callback, which follows the decision, once its own disk has it, and commits it then.
+        """
 
     private static func work(of system: System) -> String {
         switch system {

@@ -9,7 +9,7 @@ final class PostgresTarget: CompareTarget {
     private(set) var version = ""
     var client: pid_t { pgbench?.pid ?? 0 }
     private let processes: CompareProcesses
-    private let workload: CompareSettings.Workload
+    private let job: PostgresJob
     private let base: Int
     private var pgbench: SupervisedProcess?
     /// The measured interval in microseconds since 1970, as in pgbench's log.
@@ -22,31 +22,13 @@ final class PostgresTarget: CompareTarget {
         throws
     {
         self.processes = processes
-        self.workload = workload
+        job = PostgresJob(workload, connections: connections)
         base = try RelayedCluster.freeBasePort(nodes: 3)
         version = try processes.run(["postgres", "--version"])
         try startServers(connections: connections)
-        let isFresh = workload == .fresh
-        let keys = CompareSettings.existingKeys
-        let row = """
-            'bench-00000000-' || :id, 'login', 'bench-00000000-' || :id, 'verified', \
-            'https://bank.example/ivr/bench-00000000-' || :id, now()
-            """
-        try query(
-            """
-            CREATE TABLE outcomes (attempt text COLLATE "C" PRIMARY KEY, flow text, subject text,
-              outcome text, target text, decided timestamptz);
-            INSERT INTO outcomes SELECT \(row.replacing(":id", with: "id"))
-              FROM generate_series(1, \(isFresh ? 0 : keys)) id
-            """
-        )
-        let script = """
-            \\set n :n + 1
-            \\set id \(isFresh ? "1000000000 + :n * \(connections) + :client_id" : "random(1, \(keys))")
-            INSERT INTO outcomes VALUES (\(row)) ON CONFLICT DO NOTHING;
-            """
-        let path = "\(processes.directory)/insert.sql"
-        try save(script, to: path)
+        try query(job.schema)
+        let path = "\(processes.directory)/script.sql"
+        try save(job.script, to: path)
         pgbench = try processes.start(
             "pgbench",
             [
@@ -145,12 +127,8 @@ final class PostgresTarget: CompareTarget {
                 latency.add(nanoseconds: UInt64(max(0, fields[2])) * 1000)
             }
         }
-        let rows = Int(try query("SELECT count(*) FROM outcomes")) ?? 0
-        guard workload == .fresh ? rows >= transactions : rows == CompareSettings.existingKeys
-        else {
-            throw processes.failure(
-                "PostgreSQL has \(rows) rows after \(transactions) transactions"
-            )
+        guard try query(job.check(transactions)) == "t" else {
+            throw processes.failure("PostgreSQL's tables do not fit \(transactions) transactions")
         }
         return latency
     }

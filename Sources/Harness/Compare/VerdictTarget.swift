@@ -29,9 +29,11 @@ final class VerdictTarget: CompareTarget {
         }
         let ports = (1...3).map { base + $0 }
         try processes.wait(for: "/readyz", onPorts: ports)
+        let file = try local.load()
         loop = try BenchLoop(
-            workload: try BenchWorkload(try local.load(), name: "bench"),
-            name: workload == .fresh ? .fresh : .dup,
+            workload: try workload == .call
+                ? CallWorkload(file) : BenchWorkload(file, name: "bench"),
+            name: BenchWorkload.Name(rawValue: workload.rawValue) ?? .fresh,
             addresses: try ports.map { (try .find(loopback($0)), "127.0.0.1:\($0)", nil) },
             connections: connections,
             prepared: CompareSettings.existingKeys,
