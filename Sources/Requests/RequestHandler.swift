@@ -147,7 +147,7 @@ package struct RequestHandler {
             self.client = client
             (isNotification, dial) = (callback.isNotification, callback.dial)
             self.callback = callback
-            guard callback.event == .poll else { return take(callback, shouldMove, &replica, now) }
+            guard callback.event == .poll else { return take(shouldMove, &replica, now) }
             if replica.machine.hasFinalAnswer(for: attempt, call: callback.call) {
                 return finish(.poll, &replica, now)
             }
@@ -273,9 +273,7 @@ package struct RequestHandler {
         guard !replica.isCutOffByDisk else { return giveUp(read, .diskStalled, &replica, now) }
         state = .reading(read)
         // By the time the intake needs this, the attempt may count as unloaded again.
-        if read == .existence, let callback {
-            self.callback?.notDecidedBefore = replica.decisionBound(of: callback)
-        }
+        if read == .existence { callback?.notDecidedBefore = replica.decisionBound(of: attempt) }
         replica.beginRead(
             context: context,
             maxHold: deadline?.timeLeft(at: now) ?? client.maxHold,
@@ -309,14 +307,14 @@ package struct RequestHandler {
             hasCheckedLevel = true
             return .restart
         case .existence:
-            guard let callback, replica.machine.state(of: attempt) != nil else {
+            guard callback != nil, replica.machine.state(of: attempt) != nil else {
                 return .reply(
                     .notFound(
                         replica.machine.retention.refuses(attempt) ? .tooOld : .unknownAttempt
                     )
                 )
             }
-            return take(callback, shouldMove, &replica, now)
+            return take(shouldMove, &replica, now)
         case .poll:
             let answer = replica.machine.pollAnswer(
                 for: attempt,
@@ -329,24 +327,21 @@ package struct RequestHandler {
 
     // MARK: The log
 
-    /// Answers a callback from the local state, or queues it, or submits it.
-    private mutating func take(
-        _ received: consuming Callback,
-        _ shouldMove: Bool,
-        _ replica: inout ReplicaNode,
-        _ now: Instant
-    ) -> RequestStep {
-        received.level = replica.machine.level
-        received.notDecidedBefore = nil
-        if received.level == .one { received.origin.client = nil }
-        received.isNotification = received.level >= .three && isNotification
-        received.dial = received.level >= .three ? dial : nil
-        if flows != nil { received.requiredFlow = replica.machine.flow(of: attempt)?.name }
-        self.callback = consume received
+    /// Answers the callback from the local state, or queues it, or submits it.
+    private mutating func take(_ shouldMove: Bool, _ replica: inout ReplicaNode, _ now: Instant)
+        -> RequestStep
+    {
+        let (level, state) = (replica.machine.level, replica.machine.state(of: attempt))
+        callback?.level = level
+        callback?.notDecidedBefore = nil
+        if level == .one { callback?.origin.client = nil }
+        callback?.isNotification = level >= .three && isNotification
+        callback?.dial = level >= .three ? dial : nil
+        if flows != nil { callback?.requiredFlow = replica.machine.flow(of: attempt)?.name }
         let mayBePIN = hidePIN(&replica)
         guard let callback else { return .reply(.unavailable(.undecided)) }
         // An opener never changes. If the ID is forgotten and reused, `notDecidedBefore` stops the callback.
-        if let opener = client.requiredOpener, replica.machine.state(of: attempt) != nil {
+        if let opener = client.requiredOpener, state != nil {
             guard replica.machine.opener(of: attempt) == opener else { return .reply(.notOpener) }
             isOpenerChecked = true
         }
@@ -366,7 +361,7 @@ package struct RequestHandler {
         }
         if shouldMove { return undecided(.undecided, &replica, now) }
         // This node may be behind, but a callback for an attempt that does not exist must write no entry.
-        if replica.machine.state(of: attempt) == nil, replica.diskRoom != .none || mayBePIN {
+        if state == nil, replica.diskRoom != .none || mayBePIN {
             return read(.existence, &replica, now)
         }
         if mayBePIN, callback.entry == nil { return .reply(.unavailable(.notServing)) }
@@ -400,12 +395,9 @@ package struct RequestHandler {
             at: now
         ) {
         case .taken(let id):
-            if var submitted = callback.take() {
-                submitted.origin.request = id
-                // The record may be evicted before the intake needs this.
-                submitted.notDecidedBefore = replica.decisionBound(of: submitted)
-                callback = submitted
-            }
+            callback?.origin.request = id
+            // The record may be evicted before the intake needs this.
+            callback?.notDecidedBefore = replica.decisionBound(of: attempt)
             state = .committing
             return .waiting(.commit(id))
         case .refused(.tooManyPending): return undecided(.overloaded, as: known, &replica, now)
@@ -459,6 +451,7 @@ package struct RequestHandler {
     private mutating func hidePIN(_ replica: inout ReplicaNode) -> Bool {
         guard callback?.event == .digits else { return false }
         guard callback?.entry == nil else { return true }
+        guard replica.machine.hasCheckers || client.mayEnterPIN else { return false }
         guard replica.isServing, replica.isAtHand(attempt),
             let flow = replica.machine.flow(of: attempt)
         else { return client.mayEnterPIN }

@@ -59,9 +59,12 @@ extension ReplicaNode {
     /// The caller must have it taken in before it answers.
     package mutating func lateDecision(on callback: Callback) -> Decision? {
         guard isServing, condition != .excluded, isAtHand(callback.attempt) else { return nil }
-        var callback = callback
+        guard let held = intake.record(of: callback) else {
+            return machine.lateDecision(on: callback)
+        }
         // A retry gets the first response, though the level may have risen since.
-        if let held = intake.record(of: callback) { callback.level = held.callback.level }
+        var callback = callback
+        callback.level = held.callback.level
         return machine.lateDecision(on: callback)
     }
 
@@ -94,9 +97,9 @@ extension ReplicaNode {
     /// memory: for the intake, which may take the callback later.
     ///
     /// - Returns: `nil` if that is not needed: nothing is ever forgotten, or the ID is never run again.
-    package mutating func decisionBound(of callback: Callback) -> LogTime? {
+    package mutating func decisionBound(of attempt: AttemptID) -> LogTime? {
         guard machine.retention.settings.forgetAfterSeconds != nil else { return nil }
-        return machine.earliestDecision(of: callback.attempt)
+        return machine.earliestDecision(of: attempt)
     }
 
     /// Takes a callback into the intake, from which it comes into the log as soon as that can be.

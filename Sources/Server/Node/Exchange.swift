@@ -36,7 +36,7 @@ final class Exchange {
     /// The client's limit on all waits together.
     var holdLimit: Duration?
     /// Set for a platform's callback; other requests get JSON.
-    var platform: (provider: any Provider, received: NormalizedCallback)?
+    var platform: PlatformRequest?
     /// The attempt of a platform's callback; at a fixed URL, set once the call's attempt is found.
     var platformAttempt: AttemptID?
     /// Takes the place of any error: the request came to the fallback URL, so the platform has nowhere else to go.
@@ -58,7 +58,19 @@ final class Exchange {
     }
 
     /// The response that acknowledges a callback without a decision, if that is enough.
-    var acknowledgement: Response? { platform.flatMap { $0.acknowledgement(of: $1) } }
+    var acknowledgement: Response? {
+        platform.flatMap { $0.provider.acknowledgement(of: $0.received) }
+    }
+}
+
+/// A class, so that reading it does not copy the callback.
+final class PlatformRequest {
+    let provider: any Provider
+    let received: NormalizedCallback
+
+    init(_ received: NormalizedCallback, from provider: any Provider) {
+        (self.received, self.provider) = (received, provider)
+    }
 }
 
 /// Exchanges by the slot of their connection, which has one at a time.

@@ -16,15 +16,15 @@ extension NodeLoop {
 
     /// Answers a poll with the attempt's current step, or holds it if the call could only wait.
     func answerPoll(_ step: Answer, _ exchange: Exchange) {
-        guard case .wait = step.next, let (provider, received) = exchange.platform,
-            received.event == .poll,
+        guard case .wait = step.next, let platform = exchange.platform,
+            platform.received.event == .poll,
             replica.machine.flow(step.flow)?.level != .one
         else {
             metrics.polls += 1
             return answer(exchange, response(step, exchange))
         }
         let deadline = exchange.startedAt.advanced(
-            by: min(provider.traits.maxHold, configuration.timers.requestHold)
+            by: min(platform.provider.traits.maxHold, configuration.timers.requestHold)
         )
         heldPolls.hold(exchange.context, for: step.attempt, until: deadline)
         if replica.newlyDecided == nil { replica.newlyDecided = [] }
@@ -65,9 +65,10 @@ extension NodeLoop {
     ///
     /// A client that cannot be held gets the problem for `reason`.
     func holdOn(_ exchange: Exchange, else reason: Unavailability = .undecided) {
-        guard let (provider, received) = exchange.platform else {
+        guard let platform = exchange.platform else {
             return answer(exchange, problem(reason).response)
         }
+        let (provider, received) = (platform.provider, platform.received)
         var destination: PublicOrigin?
         switch failover.destination {
         case .node(let origin): destination = origin
@@ -99,13 +100,13 @@ extension NodeLoop {
 
     /// Whether a live call should leave at once, instead of waiting here for a quorum.
     func shouldMove(_ exchange: Exchange) -> Bool {
-        guard replica.isWithoutQuorum(at: now), let (provider, received) = exchange.platform,
-            received.wantsDocument
+        guard replica.isWithoutQuorum(at: now), let platform = exchange.platform,
+            platform.received.wantsDocument
         else { return false }
         return switch failover.destination {
         case .here: false
         case .node: true
-        case .fallbackURL: isDueForFallback(received, from: provider)
+        case .fallbackURL: isDueForFallback(platform.received, from: platform.provider)
         }
     }
 

@@ -22,15 +22,16 @@ extension NodeLoop {
             note(received, from: provider, exchange)
             return perform(step, exchange)
         }
+        let level = replica.machine.level(of: attempt)
         // A node that catches up would read the request by the rules of an old level.
-        if replica.machine.state(of: attempt) == nil, !replica.isFullyUpgraded,
+        if level == nil, !replica.isFullyUpgraded,
             exchange.handler?.hasCheckedLevel == false,
             replica.condition != .healthy || !replica.isWithoutQuorum(at: now)
         {
             note(received, from: provider, exchange)
             return start(.checkLevel(.init(maxHold: provider.traits.maxHold / 2)), exchange)
         }
-        if let level = replica.machine.flow(of: attempt)?.level, level != received.level {
+        if let level, level != received.level {
             received = try receive(request, from: provider, level: level, exchange)
         }
         note(received, from: provider, exchange)
@@ -170,7 +171,7 @@ extension NodeLoop {
         from provider: any Provider,
         _ exchange: Exchange
     ) {
-        exchange.platform = (provider, received)
+        exchange.platform = PlatformRequest(received, from: provider)
         exchange.apology =
             received.isLastResort
             ? dialogue(provider, received, of: exchange.platformAttempt).apology() : nil

@@ -109,14 +109,14 @@ extension NodeLoop {
         guard let flow = replica.machine.flow(answer.flow) else {
             fatalError("invariant broken: an attempt's flow \(answer.flow) is not known")
         }
-        guard let (provider, received) = exchange.platform else {
+        guard let platform = exchange.platform else {
             let call = exchange.handler?.callback?.call
             let code = answer.prepare(for: exchange.client, call: call, of: flow, keys: bodies.keys)
             return json(AnswerBody.bytes(answer, proof: proof, code: code))
         }
         return Dialogue(
-            provider,
-            received,
+            platform.provider,
+            platform.received,
             flow: flow,
             variables: answer.variables,
             keys: bodies.keys

@@ -14,7 +14,18 @@ extension AttemptRecord {
         isSubjectLocked: Bool = false
     ) -> Receipt {
         identifyCall(by: callback)
-        let callback = identified(callback, limits: limits)
+        guard let renamed = identified(callback, limits: limits) else {
+            return receive(identified: callback, at: moment, limits, isSubjectLocked)
+        }
+        return receive(identified: renamed, at: moment, limits, isSubjectLocked)
+    }
+
+    private mutating func receive(
+        identified callback: Callback,
+        at moment: Moment,
+        _ limits: VerificationLimits,
+        _ isSubjectLocked: Bool
+    ) -> Receipt {
         if let first = position(of: callback.key) {
             let differs = callbacks[first].differences(from: callback)
             guard differs.isEmpty else {
@@ -366,15 +377,23 @@ extension AttemptRecord {
 }
 
 extension AttemptRecord {
+    /// The first answer again, if an identified callback is recorded with the same meaning.
+    func repeatedDecision(on callback: Callback) -> Decision? {
+        guard let line = position(of: callback.key),
+            callbacks.span.read(line, { $0.differences(from: callback).isEmpty })
+        else { return nil }
+        return Decision(disposition: .repeated, answer: answer(toCallback: line))
+    }
+
     /// The decision on a callback of a key that is new, once the attempt is decided: what `receive` will say of
     /// it, or of the first one of its key if that comes into the log before.
     ///
     /// - Returns: nil while the attempt is open, if the key is known, if there is no room for another line, or if a
     ///   fraud report that is still on its way would change the answer.
     func lateDecision(on callback: Callback, limits: VerificationLimits) -> Decision? {
-        let callback = identified(callback, limits: limits)
-        guard state.isTerminal, position(of: callback.key) == nil,
-            refusal(ofLine: callback, limits: limits) == nil
+        guard state.isTerminal else { return nil }
+        let callback = identified(callback, limits: limits) ?? callback
+        guard position(of: callback.key) == nil, refusal(ofLine: callback, limits: limits) == nil
         else { return nil }
         let check = check(callback)
         let reply = lateReply(to: callback, check)

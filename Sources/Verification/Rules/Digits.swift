@@ -143,10 +143,12 @@ extension AttemptRecord {
     ///
     /// If the key may have the right code, `repeated` confirms a guess. After a few guesses every further one is
     /// therefore treated as a retry. That must not depend on whether a late entry was right: its sender was not told.
-    func identified(_ callback: Callback, limits: VerificationLimits) -> Callback {
+    ///
+    /// - Returns: `nil` if the callback is recorded as it is, as nearly all are.
+    func identified(_ callback: Callback, limits: VerificationLimits) -> Callback? {
         guard callback.event == .digits, max(level, callback.level) > .one,
             let first = position(of: callback.key), callbacks[first].digits != callback.digits
-        else { return callback }
+        else { return nil }
         let numbered = callback.key.text + "."
         let isReport = level >= .three && isFraudKey(callback)
         let isNewEntry = callback.isFromPlatform || isReport

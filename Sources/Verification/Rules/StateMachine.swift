@@ -426,21 +426,19 @@ package struct StateMachine: ~Copyable {
     package func knownAnswer(to callback: Callback) -> Decision? {
         look(callback.attempt) { record -> Decision? in
             if record.isCompact { return record.decisionWithoutDetails(callback) }
-            let callback = record.identified(callback, limits: limits)
-            guard let line = record.position(of: callback.key),
-                record.callbacks[line].differences(from: callback).isEmpty
-            else { return nil }
-            return Decision(
-                disposition: .repeated,
-                answer: record.answer(toCallback: line)
-            )
+            guard let renamed = record.identified(callback, limits: limits) else {
+                return record.repeatedDecision(on: callback)
+            }
+            return record.repeatedDecision(on: renamed)
         } ?? nil
     }
 
     /// The key under which the timeline has a callback: further digits at one step have a numbered one.
     package func recordedKey(of callback: Callback) -> CallbackKey {
         guard callback.event == .digits else { return callback.key }
-        return look(callback.attempt) { $0.identified(callback, limits: limits).key }
+        return look(callback.attempt) {
+            $0.identified(callback, limits: limits)?.key ?? callback.key
+        }
             ?? callback.key
     }
 
@@ -457,11 +455,10 @@ package struct StateMachine: ~Copyable {
 
     /// The answer to an open that is known here with the same meaning, without the log.
     package func knownAnswer(to open: OpenAttempt) -> AttemptView? {
-        guard let flow = flows[open.flow] else { return nil }
-        return look(open.attempt) { record in
-            guard !record.isCompact, record.differences(from: open, flow: flow).isEmpty else {
-                return nil
-            }
+        look(open.attempt) { record in
+            guard !record.isCompact, let flow = flows[open.flow],
+                record.differences(from: open, flow: flow).isEmpty
+            else { return nil }
             return record.openedView
         } ?? nil
     }
@@ -489,6 +486,10 @@ package struct StateMachine: ~Copyable {
     /// The flow definition that an attempt was opened with, whose level is the attempt's.
     package func flow(of attempt: AttemptID) -> FlowDefinition? {
         look(attempt) { $0.flow.definition }
+    }
+
+    package func level(of attempt: AttemptID) -> FeatureLevel? {
+        look(attempt) { $0.flow.definition.level }
     }
 
     /// The client that opened an attempt; level 1 records none, and retention removes it.
