@@ -47,6 +47,55 @@ func spells(_ bytes: [UInt8], _ range: Range<Int>, _ word: [UInt8]) -> Bool {
     return true
 }
 
+extension Span<UInt8> {
+    /// The first index in `range` of a byte below `limit` (at most 0x80) or equal to `a` or `b`; else the range's end.
+    @inline(__always)
+    func firstIndex(in range: Range<Int>, below limit: UInt8 = 0, or a: UInt8, _ b: UInt8) -> Int {
+        var rest = extracting(range)
+        // Eight bytes at a time take a quarter of the instructions.
+        while rest.count >= 8 {
+            var word: UInt64 = 0
+            for offset in 0..<8 { word |= UInt64(rest[offset]) &<< (8 &* offset) }
+            let found = word.marks(below: limit) | word.marks(equalTo: a) | word.marks(equalTo: b)
+            if found != 0 { return range.upperBound - rest.count + found.trailingZeroBitCount / 8 }
+            rest = rest.extracting(droppingFirst: 8)
+        }
+        for offset in rest.indices
+        where rest[offset] < limit || rest[offset] == a || rest[offset] == b {
+            return range.upperBound - rest.count + offset
+        }
+        return range.upperBound
+    }
+
+    @inline(__always)
+    func firstIndex(in range: Range<Int>, of byte: UInt8) -> Int {
+        firstIndex(in: range, or: byte, byte)
+    }
+
+    /// `token` of RFC 9110 §5.6.2.
+    var isToken: Bool {
+        for index in indices where !(self[index].isLetter || self[index].isTokenByte) {
+            return false
+        }
+        return !isEmpty
+    }
+}
+
+extension UInt64 {
+    private static var ones: UInt64 { 0x0101_0101_0101_0101 }
+
+    /// Sets the top bit of each byte that is below `limit`; only the lowest mark is certain, since borrows spread upwards.
+    @inline(__always)
+    fileprivate func marks(below limit: UInt8) -> UInt64 {
+        (self &- Self.ones &* UInt64(limit)) & ~self & (Self.ones &* 0x80)
+    }
+
+    @inline(__always)
+    fileprivate func marks(equalTo byte: UInt8) -> UInt64 {
+        (self ^ Self.ones &* UInt64(byte)).marks(below: 1)
+    }
+}
+
 extension String {
     /// As `utf8.contains(where:)`, whose indices make it several times slower.
     @inlinable @inline(__always)

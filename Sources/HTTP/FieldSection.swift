@@ -33,9 +33,8 @@ struct FieldSection: Sendable {
         var start = sectionStart
         for line in firstField..<lineEnds.count {
             let end = base + lineEnds[line]
-            var colon = start
-            while colon < end, bytes[colon].isTokenByte { colon += 1 }
-            guard colon < end, colon > start, bytes[colon] == UInt8(ascii: ":") else {
+            let colon = bytes.span.firstIndex(in: start..<end, of: UInt8(ascii: ":"))
+            guard colon < end, bytes.span.extracting(start..<colon).isToken else {
                 throw MessageError(
                     400,
                     bytes[start].isBlank

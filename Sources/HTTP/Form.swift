@@ -66,40 +66,44 @@ package struct Form: Sendable {
     /// Decodes pairs; empty ones (`&&`) are skipped, a name without `=` has an empty value.
     package init(_ text: [UInt8], maxPairs: Int = Form.maxPairs) throws(FormError) {
         guard !text.isEmpty else { return }
-        // Decoding never lengthens a text, so it is done in place.
-        var decoded = text
-        var length = 0
-        var output = decoded.mutableSpan
-        let input = text.span
+        bytes = text
         places.reserveCapacity(min(maxPairs, 24))
-        var index = 0
-        while index < input.count {
-            guard input[index] != UInt8(ascii: "&") else {
-                index += 1
-                continue
-            }
+        let input = text.span
+        var start = 0
+        while start < input.count {
+            let end = input.firstIndex(in: start..<input.count, of: UInt8(ascii: "&"))
+            defer { start = end + 1 }
+            guard start < end else { continue }
             guard places.count < maxPairs else { throw .tooManyPairs(limit: maxPairs) }
-            let start = length
-            var middle: Int?
-            while index < input.count, input[index] != UInt8(ascii: "&") {
-                var byte = input[index]
-                index += 1
-                if byte == UInt8(ascii: "="), middle == nil {
-                    middle = length
-                    continue
-                }
-                if byte == UInt8(ascii: "+") {
-                    byte = .space
-                } else if byte == UInt8(ascii: "%") {
-                    byte = try PercentDecoding.escape(in: input, at: &index)
-                }
-                output[length] = byte
-                length += 1
+            let sign = input.firstIndex(in: start..<end, of: UInt8(ascii: "="))
+            var place = Place(name: start..<sign, value: min(sign + 1, end)..<end)
+            if input.firstIndex(in: start..<end, or: UInt8(ascii: "%"), UInt8(ascii: "+")) < end {
+                place.name = try decode(place.name, of: input)
+                place.value = try decode(place.value, of: input)
             }
-            let end = middle ?? length
-            places.append(Place(name: start..<end, value: end..<length))
+            places.append(place)
         }
-        bytes = decoded
+    }
+
+    /// Decodes a part of the text over its copy in `bytes`, which works because decoding never lengthens.
+    private mutating func decode(_ range: Range<Int>, of text: Span<UInt8>) throws(FormError)
+        -> Range<Int>
+    {
+        let input = text.extracting(range)
+        var output = bytes.mutableSpan
+        var (index, end) = (0, range.lowerBound)
+        while index < input.count {
+            var byte = input[index]
+            index += 1
+            if byte == UInt8(ascii: "+") {
+                byte = .space
+            } else if byte == UInt8(ascii: "%") {
+                byte = try PercentDecoding.escape(in: input, at: &index)
+            }
+            output[end] = byte
+            end += 1
+        }
+        return range.lowerBound..<end
     }
 
     /// The pairs of a target's query; none without one.
@@ -136,8 +140,7 @@ package struct Form: Sendable {
 
     /// The first value of a name, which compares with case.
     package func first(_ name: String) -> ArraySlice<UInt8>? {
-        for place in places where isNamed(place, name) { return bytes[place.value] }
-        return nil
+        firstIndex(of: name.utf8.span, from: 0).map(value)
     }
 
     package func firstText(_ name: String) -> String? {
@@ -146,17 +149,24 @@ package struct Form: Sendable {
 
     /// How often a name occurs.
     package func count(_ name: String) -> Int {
-        places.reduce(0) { $0 + (isNamed($1, name) ? 1 : 0) }
+        let name = name.utf8.span
+        var (count, next) = (0, 0)
+        while let index = firstIndex(of: name, from: next) {
+            (count, next) = (count + 1, index + 1)
+        }
+        return count
     }
 
     @inline(__always)
-    private func isNamed(_ place: Place, _ name: String) -> Bool {
-        guard place.name.count == name.utf8.count else { return false }
-        let (wanted, own) = (name.utf8.span, bytes.span)
-        for offset in wanted.indices where own[place.name.lowerBound + offset] != wanted[offset] {
-            return false
+    private func firstIndex(of name: Span<UInt8>, from start: Int) -> Int? {
+        let (all, text) = (places.span, bytes.span)
+        search: for index in start..<all.count
+        where all[index].name.upperBound &- all[index].name.lowerBound == name.count {
+            let own = text.extracting(all[index].name)
+            for offset in name.indices where own[offset] != name[offset] { continue search }
+            return index
         }
-        return true
+        return nil
     }
 }
 

@@ -34,9 +34,11 @@ struct HeadScanner: Sendable {
             let limit = base + self.limit(inFirstLine: inFirstLine, limits)
             let end = min(span.count, limit)
             while index < end {
+                index = span.firstIndex(in: index..<end, below: 0x20, or: 0x7f, 0x7f)
+                guard index < end else { break }
                 let byte = span[index]
-                guard (byte < 0x20 && byte != .tab) || byte == 0x7f else {
-                    index &+= 1
+                guard byte != .tab else {
+                    index += 1
                     continue
                 }
                 guard byte == .carriageReturn else {

@@ -47,34 +47,43 @@ package struct Headers: Sendable {
 
     /// The first value of a field, whose name is given in lower case.
     package func first(_ name: String) -> String? {
-        for place in places where isNamed(place, lowercase: name) { return text(in: place.value) }
-        return nil
+        firstIndex(of: name.utf8.span, from: 0).map { text(in: places[$0].value) }
     }
 
     /// The first value of a field, whose name is given in lower case, as bytes.
     package func firstBytes(_ name: String) -> ArraySlice<UInt8>? {
-        for place in places where isNamed(place, lowercase: name) {
-            return bytes[Int(place.value.lowerBound)..<Int(place.value.upperBound)]
-        }
-        return nil
+        firstIndex(of: name.utf8.span, from: 0).map(value)
     }
 
     /// How often a field occurs, whose name is given in lower case.
     package func count(_ name: String) -> Int {
-        places.reduce(0) { $0 + (isNamed($1, lowercase: name) ? 1 : 0) }
+        let name = name.utf8.span
+        var (count, next) = (0, 0)
+        while let index = firstIndex(of: name, from: next) {
+            (count, next) = (count + 1, index + 1)
+        }
+        return count
     }
 
     /// Whether there is one `Content-Type` and it is this type, given in lower case, with any
     /// parameters.
     package func hasMediaType(_ type: String) -> Bool {
-        guard count("content-type") == 1, let value = firstBytes("content-type"),
-            value.count >= type.utf8.count
+        let field = "content-type"
+        let (name, wanted) = (field.utf8.span, type.utf8.span)
+        guard let index = firstIndex(of: name, from: 0),
+            firstIndex(of: name, from: index + 1) == nil
         else { return false }
-        let (wanted, own) = (type.utf8.span, value.span)
+        let value = value(index)
+        guard value.count >= wanted.count else { return false }
+        let own = value.span
         for offset in wanted.indices where own[offset].lowercased != wanted[offset] { return false }
         let rest = value.dropFirst(wanted.count)
         guard let next = rest.first(where: { !$0.isBlank }) else { return true }
         return next == UInt8(ascii: ";")
+    }
+
+    private func value(_ index: Int) -> ArraySlice<UInt8> {
+        bytes[Int(places[index].value.lowerBound)..<Int(places[index].value.upperBound)]
     }
 
     private func text(in range: Range<UInt32>) -> String {
@@ -82,12 +91,16 @@ package struct Headers: Sendable {
     }
 
     @inline(__always)
-    private func isNamed(_ place: Place, lowercase name: String) -> Bool {
-        guard place.name.count == name.utf8.count else { return false }
-        let (wanted, own, start) = (name.utf8.span, bytes.span, Int(place.name.lowerBound))
-        for offset in wanted.indices where own[start + offset].lowercased != wanted[offset] {
-            return false
+    private func firstIndex(of name: Span<UInt8>, from start: Int) -> Int? {
+        let (all, text) = (places.span, bytes.span)
+        search: for index in start..<all.count
+        where all[index].name.upperBound &- all[index].name.lowerBound == name.count {
+            let own = text.extracting(droppingFirst: Int(all[index].name.lowerBound))
+            for offset in name.indices where own[offset].lowercased != name[offset] {
+                continue search
+            }
+            return index
         }
-        return true
+        return nil
     }
 }

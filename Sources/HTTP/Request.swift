@@ -47,9 +47,7 @@ package struct Request: Sendable {
     /// Searches bytes: walking characters is many times slower.
     private var questionMark: String.Index? {
         let bytes = target.utf8.span
-        for offset in bytes.indices where bytes[offset] == UInt8(ascii: "?") {
-            return target.utf8.index(target.startIndex, offsetBy: offset)
-        }
-        return nil
+        let offset = bytes.firstIndex(in: bytes.indices, of: UInt8(ascii: "?"))
+        return offset < bytes.count ? target.utf8.index(target.startIndex, offsetBy: offset) : nil
     }
 }

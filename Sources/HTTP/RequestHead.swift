@@ -103,7 +103,7 @@ struct RequestHead {
     private static func target(_ bytes: [UInt8], _ range: Range<Int>, _ method: Request.Method)
         throws(MessageError) -> String
     {
-        guard !bytes[range].contains(UInt8(ascii: "#")) else {
+        guard bytes.span.firstIndex(in: range, of: UInt8(ascii: "#")) == range.upperBound else {
             throw MessageError(400, "a fragment in the request target")
         }
         if bytes[range.lowerBound] == UInt8(ascii: "/") {

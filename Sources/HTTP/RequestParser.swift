@@ -13,7 +13,7 @@
 /// ```
 /// Whoever wants no more than one request at a time stops pulling, and stops reading when
 /// `bufferedByteCount` is more than it will hold.
-package struct RequestParser: Sendable {
+@usableFromInline package struct RequestParser: Sendable {
     package enum Step: Sendable {
         /// Nothing to do until more bytes come.
         case needsMore
@@ -44,9 +44,9 @@ package struct RequestParser: Sendable {
     }
 
     package let limits: MessageLimits
-    private var buffer: [UInt8] = []
+    @usableFromInline private(set) var buffer: [UInt8] = []
     /// What lies before it in `buffer` is used up.
-    private var position = 0
+    @usableFromInline private(set) var position = 0
     private var state = State.start
     private var scanner = HeadScanner(hasFirstLine: true)
     private var chunks = ChunkedDecoder()
@@ -68,7 +68,7 @@ package struct RequestParser: Sendable {
     }
 
     /// Bytes that were fed and not used yet.
-    @inline(__always)
+    @inlinable
     package var bufferedByteCount: Int { buffer.count - position }
 
     /// Bytes in memory: what is not used yet, and what is used up and not yet dropped, which at the
@@ -173,10 +173,9 @@ package struct RequestParser: Sendable {
     }
 
     private mutating func finish() -> Step {
-        guard let request = pending else {
+        guard let request = pending.take() else {
             fatalError("invariant broken: a request ended that had not begun")
         }
-        pending = nil
         skippedEmptyLine = false
         if request.keepsAlive {
             state = .start

@@ -69,7 +69,13 @@ struct JSONScanner {
     }
 
     /// Skips blanks and comments.
+    @inline(__always)
     mutating func skipBlank() throws(JSONSyntaxError) {
+        // Request bodies seldom have any.
+        if dialect == .json5 || current ?? 0 <= 0x20 { try skipBlanksAndComments() }
+    }
+
+    private mutating func skipBlanksAndComments() throws(JSONSyntaxError) {
         while let byte = current {
             if byte == 0x20 || byte == 0x09 || byte == 0x0a || byte == 0x0d {
                 advance()
@@ -161,7 +167,7 @@ struct JSONScanner {
         let quote = current
         let opening = line
         position += 1
-        if let plain = plainString(until: quote) {
+        if let quote, let plain = plainString(until: quote) {
             position += plain.utf8.count + 1
             return plain
         }
@@ -191,18 +197,12 @@ struct JSONScanner {
         return string
     }
 
-    /// The rest of a string that is all printable ASCII without escapes, as nearly all are.
-    private func plainString(until quote: UInt8?) -> String? {
-        let bytes = text.span
-        var end = position
-        while end < bytes.count, bytes[end] != quote {
-            guard (0x20..<0x7f).contains(bytes[end]), bytes[end] != 0x5c else { return nil }
-            end += 1
-        }
-        guard end < bytes.count,
-            let content = try? UTF8Span(validating: bytes.extracting(position..<end))
-        else { return nil }
-        return String(copying: content)
+    /// The rest of a string that is all ASCII without escapes, as nearly all are.
+    private func plainString(until quote: UInt8) -> String? {
+        let end = text.span.firstIndex(in: position..<text.count, below: 0x20, or: quote, 0x5c)
+        guard end < text.count, text[end] == quote else { return nil }
+        let string = String(decoding: text[position..<end], as: UTF8.self)
+        return string.utf8Span.isKnownASCII ? string : nil
     }
 
     private func unclosed(_ content: ArraySlice<UInt8>) -> String {

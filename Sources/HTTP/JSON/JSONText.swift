@@ -127,7 +127,8 @@ package struct JSONText: Sendable {
     private mutating func quote(_ text: String) {
         bytes.append(UInt8(ascii: "\""))
         defer { bytes.append(UInt8(ascii: "\"")) }
-        guard text.hasByte(where: { $0 < 0x20 || $0 == 0x22 || $0 == 0x5c }) else {
+        let all = text.utf8.span
+        guard all.firstIndex(in: all.indices, below: 0x20, or: 0x22, 0x5c) < all.count else {
             return bytes.append(contentsOf: text.utf8)
         }
         for byte in text.utf8 {

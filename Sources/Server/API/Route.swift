@@ -164,7 +164,8 @@ package struct Route: Hashable, Sendable {
             default: if method == .head { return .route(route) }
             }
         }
-        for pattern in Pattern.all where pattern.mayMatch(target) {
+        let bytes = target.utf8.span
+        for pattern in Pattern.all where pattern.mayMatch(bytes) {
             if pattern.methods.contains(method), let match = pattern.match(target) { return match }
         }
         let allowed = Pattern.all.filter { $0.match(target) != nil }.flatMap(\.methods).map(\.name)
@@ -202,18 +203,18 @@ private final class Pattern: Sendable {
     }
     enum Part { case text([UInt8]), parameter(Parameter) }
 
-    /// Callbacks come first, because they are most of the traffic.
+    /// Callbacks and opens come first, because they are most of the traffic.
     static let all: [Pattern] = {
-        let callbacks: [RouteKind] = [.platformCallback, .callback, .inboundCallback]
+        let frequent: [RouteKind] = [.platformCallback, .openAttempt, .callback, .inboundCallback]
         // Relative URLs in a response from `/v1/callbacks/NAME` resolve to `/v1/NAME/ATTEMPT`.
         let aliases = providerNames.map {
             Pattern(Route(.platformCallback, name: $0), "/v1/\($0)/{aliasAttempt}")
         }
         var redirect = Route(.console)
         redirect.isRedirect = true
-        let others = RouteKind.allCases.filter { !callbacks.contains($0) }
-        var all = (callbacks + others).map { Pattern(Route($0), $0.template) }
-        all.insert(contentsOf: aliases, at: callbacks.count)
+        let others = RouteKind.allCases.filter { !frequent.contains($0) }
+        var all = (frequent + others).map { Pattern(Route($0), $0.template) }
+        all.insert(contentsOf: aliases, at: frequent.count)
         return all + [Pattern(redirect, "/console")]
     }()
 
@@ -233,8 +234,7 @@ private final class Pattern: Sendable {
     }
 
     /// A quick test of the text before the first parameter.
-    func mayMatch(_ target: String) -> Bool {
-        let bytes = target.utf8.span
+    func mayMatch(_ bytes: Span<UInt8>) -> Bool {
         guard bytes.count >= start.count else { return false }
         // Templates differ most at the end of that text.
         for at in start.indices.reversed() where bytes[at] != start[at] { return false }
@@ -258,7 +258,7 @@ private final class Pattern: Sendable {
                 guard parameter == .attempt || bytes.pathByte(at: offset) != nil else { return nil }
                 let start = offset
                 while let byte = bytes.pathByte(at: offset), byte != slash { offset += 1 }
-                let value = String(Substring(target.utf8.prefix(offset).dropFirst(start)))
+                let value = bytes.extracting(start..<offset).text
                 switch parameter {
                 case .attempt, .aliasAttempt:
                     attempt = value
@@ -290,6 +290,12 @@ private final class Pattern: Sendable {
 }
 
 extension Span<UInt8> {
+    /// The text between two ASCII characters of a string.
+    fileprivate var text: String {
+        guard let text = try? UTF8Span(validating: self) else { return "" }
+        return String(copying: text)
+    }
+
     /// Returns `nil` where the path of a request target ends.
     fileprivate func pathByte(at offset: Int) -> UInt8? {
         offset < count && self[offset] != UInt8(ascii: "?") ? self[offset] : nil

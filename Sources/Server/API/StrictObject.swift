@@ -12,12 +12,13 @@ struct StrictObject {
     /// Opens the object; `path` is where it stands in the body.
     init(_ node: JSONNode, at path: FieldPath = .root, members: [String]) throws(Problem) {
         guard case .object(let entries) = node else { throw .invalid(path, "must be an object") }
-        for (index, entry) in entries.enumerated() {
-            guard members.contains(where: entry.name.hasSameBytes) else {
-                throw .invalid(path.appending(entry.name), "is not a known field")
+        for index in entries.indices {
+            let name = entries[index].name
+            guard members.indices.contains(where: { members[$0].hasSameBytes(as: name) }) else {
+                throw .invalid(path.appending(name), "is not a known field")
             }
-            guard !entries[..<index].contains(where: { $0.name.hasSameBytes(as: entry.name) })
-            else { throw .invalid(path.appending(entry.name), "must appear only once") }
+            guard !(0..<index).contains(where: { entries[$0].name.hasSameBytes(as: name) })
+            else { throw .invalid(path.appending(name), "must appear only once") }
         }
         self.entries = entries
         self.path = path
@@ -94,8 +95,10 @@ struct StrictObject {
     }
 
     private func node(_ name: String) -> JSONNode? {
-        let node = entries.first { $0.name.hasSameBytes(as: name) }?.value
-        return if case .null? = node { nil } else { node }
+        for index in entries.indices where entries[index].name.hasSameBytes(as: name) {
+            return if case .null = entries[index].value { nil } else { entries[index].value }
+        }
+        return nil
     }
 
     private func wrong(_ name: String, _ expected: String) -> Problem {
@@ -104,8 +107,12 @@ struct StrictObject {
 }
 
 extension String {
+    @inline(__always)
     fileprivate func hasSameBytes(as other: String) -> Bool {
-        guard utf8.count == other.utf8.count else { return false }
+        utf8.count == other.utf8.count && startsLike(other)
+    }
+
+    private func startsLike(_ other: String) -> Bool {
         let (own, others) = (utf8.span, other.utf8.span)
         for index in own.indices where own[index] != others[index] { return false }
         return true
