@@ -40,20 +40,22 @@ package enum RFC3339 {
     package static func append(milliseconds: UInt64, into bytes: inout [UInt8]) {
         let milliseconds = min(milliseconds, latest)
         let time = CivilTime(secondsSinceEpoch: milliseconds / 1000)
-        CivilTime.append(time.year, digits: 4, into: &bytes)
-        bytes.append(UInt8(ascii: "-"))
-        CivilTime.append(time.month, digits: 2, into: &bytes)
-        bytes.append(UInt8(ascii: "-"))
-        CivilTime.append(time.day, digits: 2, into: &bytes)
-        bytes.append(UInt8(ascii: "T"))
-        CivilTime.append(time.hour, digits: 2, into: &bytes)
-        bytes.append(UInt8(ascii: ":"))
-        CivilTime.append(time.minute, digits: 2, into: &bytes)
-        bytes.append(UInt8(ascii: ":"))
-        CivilTime.append(time.second, digits: 2, into: &bytes)
-        bytes.append(UInt8(ascii: "."))
-        CivilTime.append(Int(milliseconds % 1000), digits: 3, into: &bytes)
-        bytes.append(UInt8(ascii: "Z"))
+        bytes.append(addingCapacity: 24) { text in
+            func add(_ number: Int, then separator: Unicode.Scalar? = nil) {
+                text.append(UInt8(ascii: "0") + UInt8(number / 10))
+                text.append(UInt8(ascii: "0") + UInt8(number % 10))
+                if let separator { text.append(UInt8(ascii: separator)) }
+            }
+            add(time.year / 100)
+            add(time.year % 100, then: "-")
+            add(time.month, then: "-")
+            add(time.day, then: "T")
+            add(time.hour, then: ":")
+            add(time.minute, then: ":")
+            add(time.second, then: ".")
+            text.append(UInt8(ascii: "0") + UInt8(milliseconds % 1000 / 100))
+            add(Int(milliseconds % 100), then: "Z")
+        }
     }
 
     /// Milliseconds since the epoch; decimals past the third are cut off.

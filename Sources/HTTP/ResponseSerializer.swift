@@ -6,12 +6,13 @@ package enum ResponseSerializer {
     /// Appends a whole response.
     ///
     /// `date` is in `IMFFixdate` form, cached by the caller since it changes once a second. For a
-    /// HEAD request (`headOnly`) the body's length is told and the body is not sent.
+    /// HEAD request (`headOnly`) the body's length is told and the body is not sent. `lastLines` come from `lines(of:)`.
     package static func append(
         _ response: Response,
         date: String,
         keepAlive: Bool,
         headOnly: Bool = false,
+        lastLines: [UInt8] = [],
         into bytes: inout [UInt8]
     ) {
         let hasBody = response.status >= 200 && response.status != 204 && response.status != 304
@@ -40,15 +41,23 @@ package enum ResponseSerializer {
                 ? "\r\nConnection: keep-alive\r\n".utf8 : "\r\nConnection: close\r\n".utf8
         )
         append(response.headers, into: &bytes)
+        bytes.append(contentsOf: lastLines)
         bytes.append(contentsOf: "\r\n".utf8)
         if hasBody && !headOnly { bytes.append(contentsOf: response.body) }
+    }
+
+    /// Serializes headers once, for all the responses that have them.
+    package static func lines(of headers: Headers) -> [UInt8] {
+        var bytes: [UInt8] = []
+        append(headers, into: &bytes)
+        return bytes
     }
 
     static func append(_ headers: Headers, into bytes: inout [UInt8]) {
         for place in headers.places {
             let name = headers.bytes[Int(place.name.lowerBound)..<Int(place.name.upperBound)]
             invariant(
-                !name.isEmpty && name.allSatisfy(\.isTokenByte),
+                name.span.isToken,
                 "header name \(String(decoding: name, as: UTF8.self)) is no token"
             )
             bytes.append(contentsOf: name)
@@ -65,8 +74,12 @@ package enum ResponseSerializer {
     private static func append(value: some Collection<UInt8>, into bytes: inout [UInt8]) {
         let start = bytes.count
         bytes.append(contentsOf: value)
+        let range = start..<bytes.count
+        guard bytes.span.firstIndex(in: range, below: 0x20, or: 0x7f, 0x7f) < bytes.count else {
+            return
+        }
         var written = bytes.mutableSpan
-        for index in start..<written.count {
+        for index in range {
             let byte = written[index]
             if (byte < 0x20 && byte != .tab) || byte == 0x7f { written[index] = .space }
         }

@@ -82,7 +82,9 @@ struct XMLText {
         write("<")
         write(name)
         for case (let name, let value?) in attributes {
-            write(" \(name)=\"")
+            write(" ")
+            write(name)
+            write("=\"")
             escape(value)
             write("\"")
         }

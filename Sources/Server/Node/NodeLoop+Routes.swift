@@ -177,10 +177,6 @@ extension NodeLoop {
     func answer(_ exchange: Exchange, _ response: consuming Response) {
         if response.status >= 400, let apology = exchange.apology { response = apology }
         auditResult(status: response.status, exchange)
-        // Only the public keys may be cached: a kept poll, read or health check would be stale.
-        if exchange.route?.kind != .proofKeys {
-            response.headers.append("Cache-Control", "no-store")
-        }
         // The time that a client asked to wait is not latency.
         let end = readers.remove(exchange.context)?.since ?? now
         if let route = exchange.route {
@@ -190,7 +186,12 @@ extension NodeLoop {
             metrics.answeredNoRoute(status: response.status)
         }
         exchanges[exchange.context] = nil
-        http.respond(to: exchange.context, response)
+        // Only the public keys may be cached: a kept poll, read or health check would be stale.
+        http.respond(
+            to: exchange.context,
+            response,
+            isCacheable: exchange.route?.kind == .proofKeys
+        )
     }
 
     func json(_ body: [UInt8]) -> Response {

@@ -48,6 +48,8 @@ final class HTTPServer {
     private let timers: NodeConfiguration.Timers
     private var limits = MessageLimits()
     private let nodeHeader: String
+    /// The headers that end a response's head.
+    private let lastLines: (cacheable: [UInt8], other: [UInt8])
     /// Sent to a client beyond the connection limit.
     private let refusal: Response
     /// Nil once the server drains.
@@ -83,6 +85,11 @@ final class HTTPServer {
         limits.headerBytes = configuration.limits.headBytes
         limits.bodyBytes = configuration.limits.bodyBytes
         nodeHeader = String(configuration.node.number)
+        let node = ("Verdict-Node", nodeHeader)
+        lastLines = (
+            ResponseSerializer.lines(of: Headers([node])),
+            ResponseSerializer.lines(of: Headers([("Cache-Control", "no-store"), node]))
+        )
         let (descriptors, configured) = (
             try DescriptorLimit.raise(), configuration.limits.connections
         )
@@ -182,7 +189,13 @@ final class HTTPServer {
                     counters.refused += 1
                     // A handshake only to refuse would add to the overload.
                     if tls.settings.http == nil {
-                        write(refusal, keepsAlive: false, isHead: false, to: stream)
+                        write(
+                            refusal,
+                            lastLines.cacheable,
+                            keepsAlive: false,
+                            isHead: false,
+                            to: stream
+                        )
                     }
                     _ = stream.flush()
                     stream.close()
@@ -368,7 +381,7 @@ final class HTTPServer {
     // MARK: Writing
 
     /// Queues the response to the request in flight; it is dropped if the connection has closed.
-    func respond(to context: UInt64, _ response: consuming Response) {
+    func respond(to context: UInt64, _ response: Response, isCacheable: Bool) {
         guard let connection = connections.find(context) else { return }
         guard let pending = connection.pending.take() else {
             fatalError("invariant broken: a response without a request")
@@ -376,24 +389,32 @@ final class HTTPServer {
         connection.isWatched = false
         let isLast = connection.inputHasEnded && connection.parser.bufferedByteCount == 0
         let keepsAlive = pending.keepsAlive && !connection.isClosing && !isLast && offersKeepAlive
-        write(response, keepsAlive: keepsAlive, isHead: pending.isHead, to: connection.stream)
+        let lines = isCacheable ? lastLines.cacheable : lastLines.other
+        write(
+            response,
+            lines,
+            keepsAlive: keepsAlive,
+            isHead: pending.isHead,
+            to: connection.stream
+        )
         markDirty(connection)
         connection.phaseSince = now
         if keepsAlive { markReady(connection) } else { connection.isClosing = true }
     }
 
     private func write(
-        _ response: consuming Response,
+        _ response: Response,
+        _ lastLines: [UInt8],
         keepsAlive: Bool,
         isHead: Bool,
         to stream: ByteStream
     ) {
-        response.headers.append("Verdict-Node", nodeHeader)
         ResponseSerializer.append(
             response,
             date: date.text,
             keepAlive: keepsAlive,
             headOnly: isHead,
+            lastLines: lastLines,
             into: &stream.output.bytes
         )
     }
