@@ -15,14 +15,15 @@ struct IndexRecord: Sendable {
 
     init(_ key: IndexKey, number: UInt64, time: LogTime, value: [UInt8]) {
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(24 + key.bytes.count + value.count)
+        let length = key.withBytes { $0.count }
+        bytes.reserveCapacity(24 + length + value.count)
         bytes.append(FeatureLevel.two.number)
         bytes.append(IndexRecord.form)
         bytes.append(varint: number)
         bytes.append(fixed: time.milliseconds)
         bytes.append(key.kind.rawValue)
-        bytes.append(counted: key.bytes)
-        keyRange = bytes.count - key.bytes.count..<bytes.count
+        key.encode(into: &bytes)
+        keyRange = bytes.count - length..<bytes.count
         bytes.append(contentsOf: value)
         (self.bytes, self.number, self.time, kind) = (bytes, number, time, key.kind)
     }
@@ -51,6 +52,16 @@ struct IndexRecord: Sendable {
     }
 
     static func isOne(_ stored: ArraySlice<UInt8>) -> Bool { stored.dropFirst().first == form }
+
+    func has(_ key: IndexKey) -> Bool {
+        kind == key.kind
+            && key.withBytes { wanted in
+                let own = bytes.span.extracting(keyRange)
+                guard own.count == wanted.count else { return false }
+                for index in own.indices where own[index] != wanted[index] { return false }
+                return true
+            }
+    }
 
     var key: ArraySlice<UInt8> { bytes[keyRange] }
     var value: ArraySlice<UInt8> { bytes[keyRange.upperBound...] }

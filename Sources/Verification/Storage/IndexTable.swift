@@ -57,8 +57,7 @@ struct IndexTable: Sendable {
     private func position(of key: IndexKey, _ hash: UInt64, _ retention: Retention) -> Int? {
         var found: Int?
         places.forEachResident(hash) { position in
-            guard let record = slots[position].record, record.kind == key.kind,
-                record.key == key.bytes[...], !record.isExpired(retention)
+            guard let record = slots[position].record, record.has(key), !record.isExpired(retention)
             else { return }
             found = position
         }

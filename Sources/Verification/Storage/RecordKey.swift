@@ -20,13 +20,35 @@ struct IndexKey: Sendable {
         var isPage: Bool { self == .feedPage || self == .alertPage }
     }
 
-    let kind: Kind
-    let bytes: [UInt8]
-
-    static func subject(_ text: String) -> IndexKey {
-        IndexKey(kind: .subject, bytes: Array(text.utf8))
+    private enum Storage {
+        case text(String)
+        case bytes([UInt8])
     }
-    static func call(_ text: String) -> IndexKey { IndexKey(kind: .call, bytes: Array(text.utf8)) }
+
+    let kind: Kind
+    /// Subjects and calls stay strings, so that a lookup allocates nothing.
+    private let storage: Storage
+
+    private init(kind: Kind, bytes: [UInt8]) { (self.kind, storage) = (kind, .bytes(bytes)) }
+    private init(kind: Kind, text: String) { (self.kind, storage) = (kind, .text(text)) }
+
+    func withBytes<Result>(_ body: (Span<UInt8>) -> Result) -> Result {
+        switch storage {
+        case .text(let text): body(text.utf8.span)
+        case .bytes(let bytes): body(bytes.span)
+        }
+    }
+
+    /// Appends the key's length and bytes.
+    func encode(into encoded: inout [UInt8]) {
+        switch storage {
+        case .text(let text): encoded.append(text: text)
+        case .bytes(let bytes): encoded.append(counted: bytes)
+        }
+    }
+
+    static func subject(_ text: String) -> IndexKey { IndexKey(kind: .subject, text: text) }
+    static func call(_ text: String) -> IndexKey { IndexKey(kind: .call, text: text) }
     static func number(_ digest: [UInt8]) -> IndexKey { IndexKey(kind: .number, bytes: digest) }
     static func erased(_ number: UInt64) -> IndexKey {
         var bytes: [UInt8] = []
@@ -45,7 +67,9 @@ extension AttemptHash {
         self(bytes) ^ UInt64(kind.rawValue)
     }
 
-    func callAsFunction(_ key: IndexKey) -> UInt64 { self(key.kind, key.bytes[...]) }
+    func callAsFunction(_ key: IndexKey) -> UInt64 {
+        key.withBytes { self($0) } ^ UInt64(key.kind.rawValue)
+    }
 }
 
 extension RecordKey {
