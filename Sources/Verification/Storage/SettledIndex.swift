@@ -11,7 +11,8 @@ struct SettledIndex: Sendable {
         var word: UInt64
     }
 
-    private static let shardBits: UInt64 = 12
+    /// Few enough for the shards' headers to stay in the processor's cache.
+    private static let shardBits: UInt64 = 8
     private static let empty = Slot(hash: 0, word: 0)
     /// Slots of a single shard, at most.
     private static let maxUnsplit = 1024
