@@ -263,6 +263,13 @@ package struct ReplicaNode: ~Copyable {
             || hasIndexWork
     }
 
+    /// The part of a turn that peers and the disk wait for; doing it first lets them work while entries are applied.
+    package mutating func replicate(at now: Instant, wall: WallTime) {
+        sendRequests(at: now, wall: wall)
+        settle(at: now)
+        takeDiskWork(at: now)
+    }
+
     /// What came out since it was taken last.
     package mutating func takeOutput() -> ReplicaOutput {
         var taken = ReplicaOutput()

@@ -12,7 +12,7 @@ import Verification
 /// A node: the one thread that owns its state and carries out what `ReplicaNode` asks for.
 ///
 /// A turn takes in all that is ready (requests, messages, finished disk work), lets the replica make
-/// one batch of it, and only then writes, once a socket. Deliberately not `Sendable`.
+/// one batch of it, and only then writes, to peers before clients. Deliberately not `Sendable`.
 final class NodeLoop {
     /// Nanoseconds of an iteration for new requests; however many come, peers and timers are served too.
     private static let requestTime: UInt64 = 20_000_000
@@ -257,6 +257,8 @@ final class NodeLoop {
     /// A part of the replica's turn, done before it to be measured by itself.
     private func applyCommitted() {
         guard replica.appliedIndex < replica.raft.commitIndex else { return }
+        replica.replicate(at: now, wall: wall)
+        carryOut()
         let start = Clock.monotonic()
         if replica.applyCommitted(at: now) { needsTurn = true }
         metrics.applyTime.observe(nanoseconds: Clock.monotonic() - start)
@@ -309,6 +311,8 @@ final class NodeLoop {
         for read in replica.output.loads { disk.reading.submit(read) }
         if let batch = replica.output.intake { disk.intake.submit(batch) }
         for envelope in replica.output.messages { peers.send(envelope) }
+        // Peers work while this node responds.
+        peers.flush()
         // Answers may submit or read anew, which fills the output again: it is emptied first.
         let completions = replica.output.completions
         let reads = replica.output.reads

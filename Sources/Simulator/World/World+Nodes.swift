@@ -234,6 +234,9 @@ extension World {
         let wall = host.wall(at: now)
         // Less often than in the server, which keeps runs fast.
         if now >= process.dispatchedAt + 100 * WorldPlan.millisecond { dispatch(host, process) }
+        if process.replica.appliedIndex < process.replica.raft.commitIndex {
+            process.replica.replicate(at: instant, wall: wall)
+        }
         let hasMore = process.replica.turn(at: instant, wall: wall)
         checker.observe(node, &process.replica, at: now)
         checker.observeRest(node, &process.replica, at: now)
