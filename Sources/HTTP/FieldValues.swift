@@ -37,13 +37,14 @@ package enum IdempotencyKey {
 
 /// `Authorization: Bearer TOKEN` (RFC 6750 §2.1).
 package enum BearerToken {
+    private static let scheme = Array("bearer".utf8)
+
     /// The token's bytes, to be compared in constant time.
     ///
     /// Any visible ASCII is taken, not only `token68`, since the secrets file allows it.
     ///
     /// - Returns: `nil` for another scheme or other characters.
     package static func parse(_ value: ArraySlice<UInt8>) -> [UInt8]? {
-        let scheme = Array("bearer".utf8)
         guard value.count > scheme.count,
             zip(value, scheme).allSatisfy({ $0.lowercased == $1 }),
             value[value.startIndex + scheme.count] == .space

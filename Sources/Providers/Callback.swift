@@ -54,6 +54,8 @@ package struct NormalizedCallback: Sendable {
     package var dial: UInt8?
     /// False at the fixed URL while the attempt that its only credential is bound to is unknown.
     package var isAuthentic = true
+    /// Has it passed by address; otherwise each function that builds one up copies it (Swift 6.3).
+    private let place: (any Sendable)? = nil
 
     package init(
         call: String,

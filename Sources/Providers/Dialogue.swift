@@ -190,8 +190,9 @@ package struct Dialogue {
         case .credentialsAndToken: script.password = keys.password(of: links.attempt)
         case .tokenOnly: script.statusURL = url(links, [])
         }
-        script.inheritsLanguage = flow.call?.inheritsLanguage == true
-        script.speechLabel = flow.call?.speechLabel ?? ""
+        let call = flow.call
+        script.inheritsLanguage = call?.inheritsLanguage == true
+        script.speechLabel = call?.speechLabel ?? ""
         script.fallbackURLs = links.fallbackURLs(of: verbs)
         var response = provider.render(script)
         // Documents have no place for a recording's words, which tools that play a call want to show.
