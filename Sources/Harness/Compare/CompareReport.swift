@@ -120,7 +120,8 @@ package struct CompareReport {
             Each measurement starts an empty cluster. A commit is acknowledged once two of three replicas have synced it.
             """
         return [legend] + (settings.workloads.contains(.call) ? [Self.callWork] : [])
-            + settings.systems.map { "\($0): \(versions[$0.rawValue] ?? "")\n\(Self.work(of: $0))" }
+            + settings.systems.filter { $0 != .etcd || settings.workloads != [.call] }
+            .map { "\($0): \(versions[$0.rawValue] ?? "")\n\(Self.work(of: $0))" }
     }
 
     private static let callWork = """
@@ -141,7 +142,7 @@ package struct CompareReport {
         case .baseline: "Same load generator and requests as for verdict."
         case .postgresql:
             """
-            pgbench with a prepared INSERT … ON CONFLICT DO NOTHING, over TCP to the primary. One index, no TLS, no
+            pgbench over TCP to the primary; fresh and dup are a prepared INSERT … ON CONFLICT DO NOTHING. One index a table, no TLS, no
             automatic failover. Two streaming standbys, ANY 1 synchronous; shared_buffers 512 MB, max_wal_size 4 GB.
             A repeat writes nothing and involves only the primary.
             """
