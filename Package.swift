@@ -18,7 +18,9 @@ let inlinable: [SwiftSetting] = [
     .unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))
 ]
 
-/// For modules whose state lives in classes. The debug build, whose tests `Tests/soak` runs, still checks exclusive access.
+/// For modules whose state lives in classes.
+///
+/// The debug build, whose tests `Tests/soak` runs, still checks exclusive access.
 let unchecked: [SwiftSetting] = [
     .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))
 ]
