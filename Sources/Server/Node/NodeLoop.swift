@@ -11,8 +11,8 @@ import Verification
 
 /// A node: the one thread that owns its state and carries out what `ReplicaNode` asks for.
 ///
-/// A turn takes in all that is ready (requests, messages, finished disk work), lets the replica make
-/// one batch of it, and only then writes, to peers before clients. Deliberately not `Sendable`.
+/// A turn takes in all that is ready (requests, messages, finished disk work), lets the replica batch
+/// it, and only then writes, to peers before clients. Deliberately not `Sendable`.
 final class NodeLoop {
     /// Nanoseconds of an iteration for new requests; however many come, peers and timers are served too.
     private static let requestTime: UInt64 = 20_000_000
@@ -54,8 +54,8 @@ final class NodeLoop {
     private var mail: [LoopMessage] = []
     /// Another turn is due at once.
     var needsTurn = false
-    /// Nanoseconds of this turn that went into what the disks have done: a merge copies its records there.
-    private var mailTime: UInt64 = 0
+    /// Nanoseconds of this turn that the replica spent on replication ahead of it, and on what the disks have done.
+    private var replicaTime: UInt64 = 0
     private var nextSweepAt: Instant
     var shutdown = Shutdown.notRequested
     var transferIsUnderWay = false
@@ -218,8 +218,8 @@ final class NodeLoop {
         )
         let start = Clock.monotonic()
         if replica.turn(at: now, wall: wall) { needsTurn = true }
-        metrics.replicaTurned(nanoseconds: Clock.monotonic() - start + mailTime)
-        mailTime = 0
+        metrics.replicaTurned(nanoseconds: Clock.monotonic() - start + replicaTime)
+        replicaTime = 0
         metrics.outcomes.collect(from: &replica)
         if nextSweepAt <= now { replica.share(ownDetails) }
         followMembers()
@@ -257,7 +257,9 @@ final class NodeLoop {
     /// A part of the replica's turn, done before it to be measured by itself.
     private func applyCommitted() {
         guard replica.appliedIndex < replica.raft.commitIndex else { return }
+        let replicationStart = Clock.monotonic()
         replica.replicate(at: now, wall: wall)
+        replicaTime += Clock.monotonic() - replicationStart
         carryOut()
         let start = Clock.monotonic()
         if replica.applyCommitted(at: now) { needsTurn = true }
@@ -311,8 +313,6 @@ final class NodeLoop {
         for read in replica.output.loads { disk.reading.submit(read) }
         if let batch = replica.output.intake { disk.intake.submit(batch) }
         for envelope in replica.output.messages { peers.send(envelope) }
-        // Peers work while this node responds.
-        peers.flush()
         // Answers may submit or read anew, which fills the output again: it is emptied first.
         let completions = replica.output.completions
         let reads = replica.output.reads
@@ -322,6 +322,8 @@ final class NodeLoop {
         let disconnects = replica.output.disconnects
         replica.output.removeAll()
         for node in disconnects { peers.disconnect(node) }
+        // Peers work while this node responds.
+        peers.flush()
         takePeerEvents()
         for notice in notices { note(notice) }
         for completion in completions { complete(completion) }
@@ -332,7 +334,7 @@ final class NodeLoop {
 
     private func takeMail() {
         let start = Clock.monotonic()
-        defer { mailTime += Clock.monotonic() - start }
+        defer { replicaTime += Clock.monotonic() - start }
         mailbox.drain(into: &mail)
         for message in mail {
             switch message {

@@ -236,6 +236,9 @@ extension World {
         if now >= process.dispatchedAt + 100 * WorldPlan.millisecond { dispatch(host, process) }
         if process.replica.appliedIndex < process.replica.raft.commitIndex {
             process.replica.replicate(at: instant, wall: wall)
+            checker.observe(node, &process.replica, at: now)
+            _ = carryOut(host, process)
+            guard host.process === process else { return }
         }
         let hasMore = process.replica.turn(at: instant, wall: wall)
         checker.observe(node, &process.replica, at: now)
