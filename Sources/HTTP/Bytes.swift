@@ -115,13 +115,3 @@ extension Unicode.Scalar {
         }
     }
 }
-
-extension [UInt8] {
-    /// Takes the place of the generic method, which needs twice the instructions.
-    package mutating func append(contentsOf text: String.UTF8View) {
-        let isDone: Void? = unsafe text.withContiguousStorageIfAvailable {
-            unsafe append(contentsOf: $0)
-        }
-        if isDone == nil { for byte in text { append(byte) } }
-    }
-}

@@ -25,11 +25,7 @@ extension [UInt8] {
     /// Length, then UTF-8.
     mutating func append(text: String) {
         append(varint: UInt64(text.utf8.count))
-        // The generic method needs twice the instructions.
-        let isDone: Void? = unsafe text.utf8.withContiguousStorageIfAvailable {
-            unsafe append(contentsOf: $0)
-        }
-        if isDone == nil { append(contentsOf: text.utf8) }
+        append(contentsOf: text.utf8)
     }
 
     /// 0, or 1 and the text.
