@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
-"""Measures what requests to carriers and checkers cost a three-node cluster on this machine.
+"""Measures the latency of waiting calls, failover, carriers and checkers in a three-node cluster on this machine.
 
 Usage: VERDICT_BINARY=.build/release/verdict python3 Tests/latency.py
 """
 
+import base64
+import hmac
 import http.client
 import json
 import queue
+import signal
 import socket
 import statistics
 import sys
@@ -21,6 +24,8 @@ from cluster import NODES, Cluster, local_cluster, new_webhook_secret  # noqa: E
 
 SAMPLES = 300
 BACKLOG = 10_000
+FAILOVERS = 9
+TARGET = "https://bank.example/ivr/ok"
 arrivals: queue.Queue[float] = queue.Queue()
 
 
@@ -45,6 +50,7 @@ class Client:
     def __init__(self, cluster: Cluster) -> None:
         self.nodes = [http.client.HTTPSConnection("127.0.0.1", cluster.port + n, context=cluster.tls) for n in NODES]
         self.headers = {"Authorization": f"Bearer {cluster.file['tokens']['ingest']}"}
+        self.secret = cluster.file["providers"]["twilio"]["secret"].encode()
         self.count = 0
 
     def post(self, path: str, body: object) -> float:
@@ -60,6 +66,11 @@ class Client:
         self.count += 1
         return self.post("", {"flow": "login"} | members)
 
+    def warm_up(self) -> None:
+        """New nodes are busy with their first files for a moment."""
+        for _ in range(3000):
+            self.open()
+
     def dial(self, prefix: str) -> float:
         return self.open(dial={"to": f"{prefix}{self.count % 10_000:04}"})
 
@@ -74,13 +85,61 @@ class Client:
         answered = time.perf_counter()
         return arrivals.get(timeout=10) - answered
 
+    def redirect(self) -> float:
+        """Returns the time from an app's report at one node to the redirect of a call that waits at another."""
+        self.open(flow="app", targets={"verified": TARGET})
+        phone, app = (self.nodes[(self.count + n) % len(self.nodes)] for n in (0, 1))
+        self.call(phone, "")
+        phone.getresponse().read()
+        self.call(phone, "poll=1&")
+        time.sleep(0.01)  # Lets the poll arrive first.
+        begun = time.perf_counter()
+        report = json.dumps({"event": "outcome", "outcome": "verified", "channel": "app"}).encode()
+        app.request("POST", f"/v1/attempts/va_{self.count}/callbacks", report, self.headers)
+        document = phone.getresponse().read()
+        seconds = time.perf_counter() - begun
+        assert TARGET.encode() in document, document
+        app.getresponse().read()
+        return seconds
+
+    def call(self, node: http.client.HTTPConnection, query: str) -> None:
+        """Sends a request of a Twilio call, without reading the response."""
+        fields = f"AccountSid=AC{0:032}&CallSid=CA{self.count:032}&CallStatus=in-progress"
+        path = f"/v1/callbacks/twilio/va_{self.count}?{query}{fields}"
+        signature = hmac.digest(self.secret, f"https://{node.host}:{node.port}{path}".encode(), "sha1")
+        node.request("GET", path, headers={"X-Twilio-Signature": base64.b64encode(signature)})
+
+
+def fail_over(cluster: Cluster, trial: int) -> float:
+    """Returns the time from the leader's kill to the response to a deciding callback."""
+    leader = json.loads(cluster.request(1, "GET", "/v1/cluster", role="read")[1])["leader"]
+    survivor, path = leader % len(NODES) + 1, f"/v1/attempts/failover_{trial}"
+    cluster.request(survivor, "PUT", path, {"flow": "login", "challenge": {"digits": "482913"}}, "ingest")
+    entry = {"event": "digits", "digits": "482913", "call": f"CA{trial}", "sequence": 1}
+    begun = time.perf_counter()
+    cluster.stop(leader, signal.SIGKILL)
+    status, text = cluster.request(survivor, "POST", f"{path}/callbacks", entry, "ingest")
+    seconds = time.perf_counter() - begun
+    assert status == 200 and b'"verified"' in text, text
+    cluster.start(leader)
+    return seconds
+
 
 def show(name: str, seconds: Iterable[float]) -> None:
     values = sorted(1000 * value for value in seconds)
     print(f"{name:44} p50 {statistics.median(values):6.2f} ms   p99 {values[len(values) * 99 // 100]:6.2f} ms")
 
 
-def main() -> None:
+def measure_decisions() -> None:
+    with local_cluster() as cluster:
+        cluster.start(*NODES)
+        client = Client(cluster)
+        client.warm_up()
+        show("From an app's report to the call's redirect", (client.redirect() for _ in range(SAMPLES)))
+        show("From the leader's kill to the next decision", (fail_over(cluster, n) for n in range(FAILOVERS)))
+
+
+def measure_outbound_requests() -> None:
     service = ThreadingHTTPServer(("127.0.0.1", 0), Service)
     threading.Thread(target=service.serve_forever, daemon=True).start()
     with local_cluster() as cluster, socket.create_server(("127.0.0.1", 0), backlog=4096) as hanging:
@@ -103,9 +162,7 @@ def main() -> None:
         (cluster.directory / "secrets.json5").write_text(secrets.replace("digest_key:", signing + "digest_key:"))
         cluster.start(*NODES)
         client = Client(cluster)
-        # New nodes are busy with their first files for a moment.
-        for _ in range(3000):
-            client.open()
+        client.warm_up()
         show("Open", (client.open() for _ in range(SAMPLES)))
         show("From an open's response to the carrier", (client.ring() for _ in range(SAMPLES)))
         show("Entry of a code", (client.enter(challenge={"digits": "482913"}) for _ in range(SAMPLES)))
@@ -121,4 +178,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    measure_decisions()
+    measure_outbound_requests()
