@@ -306,6 +306,8 @@ extension World {
     /// What a checker reads: as it was written, though a bit flipped since.
     private func peek(_ read: DiskRead, at host: Host) -> [UInt8] {
         var bytes = host.disk.peek(read)
+        // A few bytes of a data file's footer can equal the start of an index page.
+        guard read.file.hasSuffix(".run") else { return bytes }
         // A copy of a damaged run is damaged as well.
         for (damaged, original) in damagedRecords where bytes.starts(with: damaged) {
             bytes.replaceSubrange(0..<original.count, with: original)
