@@ -77,7 +77,8 @@ extension WorldPlan {
                 let soon = random.below(2 * WorldPlan.second)
                 add(.failRead, at + soon, 6 * WorldPlan.second, peer, amount: 30)
             case .nearRefusal:
-                add(.bitRot, at, random.between(1, 300) * WorldPlan.millisecond, near.rotten)
+                let down = random.between(1, 300) * WorldPlan.millisecond
+                add(.bitRot, at, down, near.rotten, amount: 1)
                 let soon = random.below(300 * WorldPlan.millisecond)
                 add(.blackout, at + soon, random.below(WorldPlan.second), node)
             case .lastLog:
@@ -212,6 +213,11 @@ extension WorldPlan {
         if story == .longAbsence {
             keepsLog = true
             state.checkpointBytes = min(state.checkpointBytes, 4000)
+        }
+        if story == .nearRefusal {
+            // Corruption stops a node from voting only if no checkpoint covers it.
+            state.checkpointBytes = max(state.checkpointBytes, 40_000)
+            state.checkpointAttempts = 100_000
         }
         guard story == .wrongSource || story == .lastLog else { return }
         // What is wrong is in a checkpoint before anybody compares it, and what is read fails; but a log that lost its end
