@@ -160,7 +160,9 @@ extension WorldPlan {
         faults.removeAll { $0.at < 45 * WorldPlan.second }
         guard random.chance(percent: 30) else {
             isOrdered = false
-            loss = 100_000
+            // Availability is checked only without loss, so the loss has to end.
+            loss = 0
+            earlyLoss = (perMillion: 600_000, until: 3 * WorldPlan.second)
             return
         }
         let span = random.between(200, 3000) * WorldPlan.millisecond

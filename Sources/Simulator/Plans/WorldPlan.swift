@@ -25,6 +25,8 @@ package struct WorldPlan: Sendable {
     package var isOrdered: Bool
     /// Per million messages, where the network is not ordered.
     var loss: UInt64 = 0
+    /// Replaces `loss` at the start of the run.
+    var earlyLoss: (perMillion: UInt64, until: UInt64) = (0, 0)
     private(set) var duplication: UInt64 = 0
     private(set) var reordering: UInt64 = 0
     /// Messages pass through the wire format.
@@ -458,7 +460,7 @@ package struct WorldPlan: Sendable {
     }
 
     private mutating func applyExclusions(_ options: RunOptions) {
-        if options.without.contains(.loss) { loss = 0 }
+        if options.without.contains(.loss) { (loss, earlyLoss) = (0, (0, 0)) }
         if options.without.contains(.duplication) { duplication = 0 }
         if options.without.contains(.reordering) { reordering = 0 }
         if options.without.contains(.corruption) { corruption = 0 }

@@ -50,7 +50,8 @@ extension World {
         if network.isBlocked(from: from, to: to) {
             return noteLost(parcel.message, from, to, "the way is cut")
         }
-        if network.chance(from, to, perMillion: plan.loss) {
+        let loss = now < plan.earlyLoss.until ? plan.earlyLoss.perMillion : plan.loss
+        if network.chance(from, to, perMillion: loss) {
             statistics.losses += 1
             return noteLost(parcel.message, from, to, "lost on the way")
         }
