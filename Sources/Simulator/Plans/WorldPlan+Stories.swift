@@ -208,6 +208,8 @@ extension WorldPlan {
         setPace(slowerThan: 10 * longest)
         // One message a round trip catches up with nothing.
         maxInflightAppends = max(maxInflightAppends, 16)
+        // Followers must cope with retrying before an answer can arrive.
+        forwardRetry = 200 * WorldPlan.millisecond
     }
 
     /// What a story needs of how states are kept.

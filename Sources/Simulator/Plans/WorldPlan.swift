@@ -55,7 +55,7 @@ package struct WorldPlan: Sendable {
     /// A batch that takes longer makes a disk count as stalled.
     private(set) var diskStall: UInt64
     private(set) var requestHold: UInt64
-    private(set) var forwardRetry: UInt64
+    var forwardRetry: UInt64
     /// The nodes keep their logs; else a follower that was away for long needs a checkpoint.
     var keepsLog = true
     /// How long decided attempts are kept, by node; empty: as long as the run lasts.
