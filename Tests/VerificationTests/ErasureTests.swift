@@ -122,6 +122,22 @@ struct ErasureTests {
         #expect(afterErasure == [Script.id(2)] && atEnd.isEmpty)
     }
 
+    @Test("an attempt past its retention period does not keep a shared call from being erased")
+    func sharedWithExpired() {
+        var script = Script.newest()
+        script.keep(details: 1000, outcomes: nil)
+        for number in [1, 2] {
+            script.open(.code, number) { ($0.subject, $0.call) = ("bob", "CA-of-bob") }
+            script.advance(seconds: 900)
+            script.apply(.tick)
+        }
+        script.advance(seconds: 110)
+        script.apply(.tick)
+        #expect(script.holds("CA-of-bob") == true)
+        #expect(script.erase(2) == .erased(count: 1))
+        #expect(script.holds("CA-of-bob") == false)
+    }
+
     @Test("a call that another attempt shares keeps that one, and a number's count goes")
     func sharedRecords() {
         var script = Script.verified(1)

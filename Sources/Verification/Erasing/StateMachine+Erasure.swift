@@ -33,7 +33,8 @@ extension StateMachine {
             var others = CallAttempts()
             let all = attemptIDs(ofCall: call)
             others.attempts = all.filter { $0 != record.id }
-            if others.attempts.isEmpty {
+            // An attempt past its retention period is still listed, but no erasure could find the record through it.
+            if others.attempts.allSatisfy({ hit($0, call: call) == nil }) {
                 eraseIndex(.call(call))
             } else if others.attempts.count < all.count {
                 // A record keeps its own time, so that the erasure does not make the call ID last longer.
@@ -67,6 +68,9 @@ extension StateMachine {
                 + [.subject(record.subject), number].compactMap(\.self)
             {
                 unloaded(indexRecord: hash(key), into: &places)
+            }
+            for call in record.callIDs where !isUnloaded(.call(call)) {
+                for other in attemptIDs(ofCall: call) { unloaded(other, into: &places) }
             }
         }
         guard let subject = erasure.subject else { return }
