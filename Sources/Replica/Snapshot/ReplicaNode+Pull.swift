@@ -28,7 +28,11 @@ extension ReplicaNode {
     }
 
     /// Entries are missing, and a connected peer may still have some of them.
-    var isFetchingLog: Bool { missingEntries > 0 && missingEntries != pulling.rest.missing }
+    ///
+    /// A node that does not keep its log may have no place left for them, so nothing waits for those.
+    var isFetchingLog: Bool {
+        configuration.keepsLog && missingEntries > 0 && missingEntries != pulling.rest.missing
+    }
 
     /// Part of the house-keeping: tells when part of the log begins to be missing, and when it is there again.
     mutating func watchGaps() {
