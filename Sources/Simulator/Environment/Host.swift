@@ -102,6 +102,8 @@ final class Host {
     var hasLost = false
     /// The index files in which a bit has flipped.
     var rottenIndexFiles: Set<String> = []
+    /// The backlog of data files that compaction had when the cluster healed.
+    var dataFilesWhenHealed = 0
     /// It was removed while `hasLost` held, so nobody repairs its disk.
     var leftWithDamage = false
     var wasKilledInGap = false

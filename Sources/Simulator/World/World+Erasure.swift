@@ -173,9 +173,9 @@ extension World {
             guard let erasedAt = timeOfErasure(of: person) else { continue }
             for host in members {
                 // One data file is rewritten per second.
-                guard let files = host.process?.replica.stateFiles.count,
-                    max(erasedAt, healed) + 1000 * (seconds + UInt64(files)) < end
-                else { continue }
+                guard let left = host.process?.replica.stateFiles.count else { continue }
+                let files = UInt64(max(left, host.dataFilesWhenHealed))
+                guard max(erasedAt, healed) + 1000 * (seconds + files) < end else { continue }
                 statistics.searchedDisks += 1
                 let file = host.disk.files(holding: Array(person.subject.utf8)).first {
                     // Files that were set aside stay until an operator removes them.

@@ -244,6 +244,8 @@ extension World {
 
     /// A machine goes down and its disk is damaged; never at so many that data could be lost.
     private func rot(_ host: Host, _ duration: UInt64, isOfEnd: Bool) {
+        // The other of two nodes may have corruption that its scrub has not found yet.
+        if hosts.count == 2, hosts[1 - host.number].hasLost { return }
         let lost = hosts.filter {
             checker.records[$0.number].isRotten || $0.isOut
                 || $0.number != host.number && isMending($0)

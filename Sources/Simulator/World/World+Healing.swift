@@ -105,6 +105,7 @@ extension World {
     /// All is well: until the end of the run a few more people call.
     private func rest() {
         healedAt = now
+        for host in hosts { host.dataFilesWhenHealed = host.process?.replica.stateFiles.count ?? 0 }
         trace.note(now, "HEALED")
         if now < plan.restEnds {
             let attempts = plan.restAttempts..<plan.attempts.count
