@@ -69,6 +69,7 @@ let package = Package(
         room("Raft"),
         room("Verification", ["Digest"]),
         room("HTTP"),
+        room("Audio", flags: []),
         room("Providers", ["Verification", "HTTP", "Digest"]),
         room("Chaos", flags: []),
         room("Explorer", ["Providers", "Verification", "HTTP", "Digest"], flags: []),
@@ -147,7 +148,7 @@ let package = Package(
             "CLI",
             [
                 "Client", "Configuration", "Backup", "Raft", "Verification", "Journal", "Store",
-                "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux",
+                "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux", "Audio",
             ],
             flags: unoptimized
         ),
@@ -170,6 +171,7 @@ let package = Package(
         tests(of: "Raft", ["Raft"]),
         tests(of: "Verification", ["Verification", "Digest"]),
         tests(of: "HTTP", ["HTTP"]),
+        tests(of: "Audio", ["Audio"]),
         tests(
             of: "Providers",
             ["Providers", "Verification", "HTTP", "Digest"],

@@ -7,6 +7,8 @@ struct RoomTests {
         ("Raft", []),
         ("Verification", ["Digest"]),
         ("HTTP", []),
+        // For the sine and cosine.
+        ("Audio", ["Glibc"]),
         // An OpenSSL context may be used by one thread at a time; the lock that sees to it is no effect.
         ("Digest", ["COpenSSL", "CCRC32C", "Synchronization"]),
         ("Journal", ["Raft", "Digest"]),
