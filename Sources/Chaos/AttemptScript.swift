@@ -211,7 +211,7 @@ package struct AttemptScript: Hashable, Sendable {
     /// Two calls of one attempt are on different platforms.
     package func platform(of call: Int) -> ScriptedPlatform {
         let all = ScriptedPlatform.allCases
-        return all[(number + max(0, call - 1) * 3) % all.count]
+        return all[(number + max(0, call - 1) * 4) % all.count]
     }
 
     /// The platform's name of one of its calls.

@@ -1,6 +1,6 @@
 /// The voice platform of a scripted call, with what the checks must know about it.
 package enum ScriptedPlatform: String, Hashable, Sendable, CaseIterable {
-    case twilio, signalwire, telnyx, vonage, plivo, jambonz, bandwidth, vxml
+    case twilio, signalwire, telnyx, vonage, plivo, jambonz, bandwidth, vxml, asterisk
 
     /// Whether it has a callback of its own for an event.
     func reports(_ event: ScriptedPost.Event) -> Bool {
@@ -14,7 +14,7 @@ package enum ScriptedPlatform: String, Hashable, Sendable, CaseIterable {
 
     /// What follows the call in a callback's key; `nil` for a poll or another channel's report.
     func keyEnd(of event: ScriptedPost.Event) -> String? {
-        let isNumbered = self == .twilio || self == .telnyx
+        let isNumbered = [.twilio, .telnyx, .asterisk].contains(self)
         return switch event {
         case .initiated: "initiated/" + (isNumbered ? "0" : "~status")
         case .ringing: "ringing/" + (isNumbered ? "1" : "~status")

@@ -30,11 +30,13 @@ package struct PlatformCredentials: Codable, Sendable {
     var plivo: Shared?
     var jambonz: Shared?
     package var bandwidth: Bandwidth?
+    var asterisk: Shared?
 
     /// Draws credentials for a trial, and gives the matching entries of a secrets file's `providers`.
     package static func trial() -> (credentials: PlatformCredentials, settings: [String]) {
         func shared() -> Shared { Shared(secret: randomHex(bytes: 16)) }
         let (twilio, signalwire, plivo, jambonz) = (shared(), shared(), shared(), shared())
+        let asterisk = shared()
         let telnyx = Telnyx(privateSeedHex: randomHex(bytes: 32))
         let vonage = Vonage(secret: randomHex(bytes: 16), apiKey: randomHex(bytes: 4))
         let bandwidth = Bandwidth(username: "trial", password: randomHex(bytes: 16))
@@ -47,6 +49,7 @@ package struct PlatformCredentials: Codable, Sendable {
             #"jambonz: { secrets: ["\#(jambonz.secret)"] },"#,
             #"bandwidth: { accounts: [{ username: "\#(bandwidth.username)", passwords: ["\#(bandwidth.password)"] }] },"#,
             "vxml: { enabled: true },",
+            #"asterisk: { secrets: ["\#(asterisk.secret)"] },"#,
         ]
         let credentials = PlatformCredentials(
             twilio: twilio,
@@ -55,7 +58,8 @@ package struct PlatformCredentials: Codable, Sendable {
             vonage: vonage,
             plivo: plivo,
             jambonz: jambonz,
-            bandwidth: bandwidth
+            bandwidth: bandwidth,
+            asterisk: asterisk
         )
         return (credentials, settings)
     }

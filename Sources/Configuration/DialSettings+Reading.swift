@@ -44,7 +44,7 @@ extension DialSettings {
                     carrier.name, carrier.provider, options.from,
                     "\(Set(carrier.prefixes).sorted())", "\(carrier.callsPerSecond)",
                     options.application, speech.vendor, speech.language, speech.voice,
-                ]
+                ] + (options.endpoint.isEmpty ? [] : [options.endpoint])
             }
     }
 }
@@ -79,6 +79,9 @@ extension CarrierSettings {
             }
         }
         if kind.takesSpeech { options.speech = .init(reading: fields.object("speech")) }
+        if kind.needsEndpoint {
+            options.endpoint = fields.string("endpoint", problem: Self.endpointProblem)
+        }
         let origin = Self.origin(in: fields, of: kind)
         fields.close()
         guard let origin else { return nil }
@@ -92,6 +95,15 @@ extension CarrierSettings {
             origin: origin,
             authority: authority.isEmpty ? nil : fields.document.file.resolve(authority)
         )
+    }
+
+    /// Without the number, every person's call would go to one phone.
+    private static func endpointProblem(_ text: String) -> String? {
+        let rest = text.replacing(CarrierOptions.numberPlaceholder, with: "")
+        let isPlain = rest.utf8.allSatisfy { (0x21...0x7e).contains($0) && !"{}".utf8.contains($0) }
+        return rest != text && isPlain && text.utf8.count <= 200 && text.first?.isLetter == true
+            && rest.contains("/")
+            ? nil : "must be a dial string with {number}, such as PJSIP/{number}@trunk"
     }
 
     /// Reports without quoting the URL, into which somebody may have put credentials.

@@ -186,7 +186,14 @@ extension NodeConfiguration {
             ]
             : []
         let voices = flows.flatMap { VoiceWarnings.of($0, on: secrets.providers.keys.sorted()) }
-        return warnings.map(\.description) + voices.map { "\(source): \($0)" }
+        let undetected = flows.filter { $0.call?.hangsUpOnMachine == true }.flatMap { flow in
+            (dialing?.carriers ?? []).filter {
+                CarrierKind.named($0.provider)?.detectsMachines == false
+            }.map {
+                "flows.\(flow.name).on_machine: the carrier \($0.name) detects no machines, so a mailbox hears the prompt"
+            }
+        }
+        return warnings.map(\.description) + (voices + undetected).map { "\(source): \($0)" }
             + (clients + evidence).map { "\(secretsFile): \($0)" }
             + unsigned.map {
                 "\(source): flows.\($0.name).proof: needs signing_keys in \(secretsFile); "

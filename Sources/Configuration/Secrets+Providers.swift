@@ -18,6 +18,7 @@ extension Secrets {
         read { SignalWireProvider(secrets: $1.secrets($0, "secrets", count)) }
         read { PlivoProvider(secrets: $1.secrets($0, "secrets", count)) }
         read { JambonzProvider(secrets: $1.secrets($0, "secrets", count)) }
+        read { AsteriskProvider(secrets: $1.secrets($0, "secrets", count)) }
         read { VonageProvider(secrets: $1.accounts($0, named: "api_key", secrets: "secrets")) }
         read {
             BandwidthProvider(passwords: $1.accounts($0, named: "username", secrets: "passwords"))

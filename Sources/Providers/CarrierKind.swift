@@ -4,7 +4,7 @@ package import Digest
 package struct CarrierKind: Sendable {
     package static let all = [
         TwilioCarrier.kind, SignalWireCarrier.kind, TelnyxCarrier.kind, VonageCarrier.kind,
-        PlivoCarrier.kind, JambonzCarrier.kind, BandwidthCarrier.kind,
+        PlivoCarrier.kind, JambonzCarrier.kind, BandwidthCarrier.kind, AsteriskCarrier.kind,
     ]
 
     package static func named(_ provider: String) -> CarrierKind? {
@@ -19,6 +19,8 @@ package struct CarrierKind: Sendable {
     package var optionalCredentials: [String] = []
     package var needsApplication = false
     package var takesSpeech = false
+    package var needsEndpoint = false
+    package var detectsMachines = true
     package let make: @Sendable (CarrierOptions, CarrierCredentials) -> any Carrier
 }
 
@@ -38,6 +40,10 @@ package struct CarrierOptions: Hashable, Sendable {
     /// The ID of the vendor's application.
     package var application = ""
     package var speech = Speech()
+    /// What a PBX dials, with `numberPlaceholder` for the number.
+    package var endpoint = ""
+
+    package static let numberPlaceholder = "{number}"
 
     package init(from: String) { self.from = from }
 }

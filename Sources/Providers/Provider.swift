@@ -25,6 +25,7 @@ extension Provider {
 package let providerNames = [
     TwilioProvider.name, SignalWireProvider.name, TelnyxProvider.name, VonageProvider.name,
     PlivoProvider.name, JambonzProvider.name, BandwidthProvider.name, VoiceXMLProvider.name,
+    AsteriskProvider.name,
 ]
 
 /// How a platform differs in what the shared code has to do for it.

@@ -57,7 +57,7 @@ struct CarrierTests {
 
     @Test(
         "a fallback URL and machine detection are sent only if the call has them",
-        arguments: Platform.signed
+        arguments: Platform.hosted
     )
     func options(platform: Platform) throws {
         let stage = try Stage(platform)
@@ -79,7 +79,7 @@ struct CarrierTests {
 
     @Test(
         "the callbacks of a placed call are accepted, told apart, and name the dial",
-        arguments: Platform.signed
+        arguments: Platform.hosted
     )
     func callbacks(platform: Platform) throws {
         let stage = try Stage(platform)
@@ -141,7 +141,7 @@ struct CarrierTests {
 
     @Test(
         "a success names the call only if callbacks will have that ID",
-        arguments: Platform.signed
+        arguments: Platform.hosted
     )
     func success(platform: Platform) throws {
         let body =
@@ -163,7 +163,7 @@ struct CarrierTests {
         }
     }
 
-    @Test("a failure is classified by its status, and never quoted", arguments: Platform.signed)
+    @Test("a failure is classified by its status, and never quoted", arguments: Platform.hosted)
     func failure(platform: Platform) throws {
         let kinds: [(CarrierResult.Kind, [Int])] = [
             (.unknown, [301, 307, 408, 409, 500, 502, 503, 504]),

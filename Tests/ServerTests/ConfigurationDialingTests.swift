@@ -113,12 +113,33 @@ struct ConfigurationDialingTests {
             ("signalwire", "", "api"), ("jambonz", "", "api"),
             ("telnyx", "application: ''", "application"),
             ("jambonz", "api: 'https://api.example', speech: {vendor: 'aws'}", "speech.voice"),
+            ("asterisk", "endpoint: 'PJSIP/{number}@trunk'", "api"),
+            ("asterisk", "api: 'https://pbx.example'", "endpoint"),
+            ("asterisk", "api: 'https://pbx.example', endpoint: 'PJSIP/trunk'", "endpoint"),
+            ("asterisk", "api: 'https://pbx.example', endpoint: '{number}@trunk'", "endpoint"),
+            ("asterisk", "api: 'https://pbx.example', endpoint: 'PJSIP/{number}@{a}'", "endpoint"),
+            ("twilio", "endpoint: 'PJSIP/{number}'", "endpoint"),
         ]
     )
     func badCarrier(provider: String, text: String, field: String) {
         let found = findings([Self.main.replacing("twilio", with: provider) + ", " + text])
         #expect(found.hasPrefix("node-1.json5:2: dialing.carriers[0].\(field): "))
         #expect(!found.contains("\n") && !found.contains("hidden"))
+    }
+
+    @Test("a flow that hangs up on machines gets a warning for a carrier that detects none")
+    func undetectedMachines() throws {
+        var lines = ConfigurationFixture.lines
+        lines[21] = "app: { kind: 'confirm', on_machine: 'hangup' },"
+        let pbx =
+            "name: 'pbx', provider: 'asterisk', from: '+15005550001', api: 'https://pbx.example', endpoint: 'PJSIP/{number}'"
+        lines.insert(
+            "dialing: {carriers: [{\(Self.main)}, {\(pbx)}], allowed_prefixes: ['+1']},",
+            at: 1
+        )
+        let warnings = try ConfigurationFixture.read(lines).warnings(with: SecretsFixture.read())
+            .filter { $0.contains("on_machine") }
+        #expect(warnings.count == 1 && warnings[0].contains("the carrier pbx detects no machines"))
     }
 
     @Test("there are 1 to 16 carriers, with different names and international numbers")

@@ -35,6 +35,7 @@ struct ConfigurationPlatformTests {
             vonage: { accounts: [{ api_key: 'a1b2c3d', secrets: ['vonage-secret-0001'] }] },
             plivo: { secrets: ['plivo-secret-0001', 'plivo-secret-0002'] },
             jambonz: { secrets: ['jambonz-secret-0001'] },
+            asterisk: { secrets: ['asterisk-secret-0001'] },
             bandwidth: { accounts: [{ username: 'user', passwords: ['bandwidth-pass-0001'] }] },
             vxml: {},
             """

@@ -4,11 +4,18 @@ package struct CallDocument: Sendable {
         package var text: String
         /// A BCP 47 tag.
         package var language: String?
+        package var voice: String?
         /// `text` is the URL of a recording.
         package var isRecording = false
 
+        package init(text: String, language: String? = nil, voice: String? = nil) {
+            (self.text, self.language, self.voice) = (text, language, voice)
+        }
+
         static func recording(_ url: String?) -> Speech {
-            Speech(text: url ?? "", isRecording: true)
+            var speech = Speech(text: url ?? "")
+            speech.isRecording = true
+            return speech
         }
     }
 
@@ -19,12 +26,16 @@ package struct CallDocument: Sendable {
         /// A shorter entry counts as silence, unless it is one of `singleKeys`.
         var minDigits = 1
         /// Whether `#` ends the entry and is left out of it.
-        var endsAtHash: Bool
+        package var endsAtHash: Bool
         package var action: CallLink
         /// Where the platform has a grammar: the keys that are an entry alone.
         var singleKeys: [String] = []
         /// The platform requests `action` after silence too; otherwise the next step runs.
         package var postsSilence = false
+        /// How long to wait for each key; `nil` for the platform's default.
+        package var timeoutSeconds: Int?
+        /// How many of the first `prompts` the player has played before the gather.
+        package var heardPrompts = 0
 
         /// What the platform collects of the keys that the caller presses.
         package func entry(of keys: String) -> String {

@@ -48,6 +48,8 @@ extension ClusterFile {
             client = providers?.jambonz.map { JambonzClient(secret: $0.secret) }
         case BandwidthProvider.name: client = providers?.bandwidth.map { BandwidthClient($0) }
         case VoiceXMLProvider.name: client = VoiceXMLClient()
+        case AsteriskProvider.name:
+            client = providers?.asterisk.map { TwiMLClient(asterisk: $0.secret) }
         default:
             let all = providerNames.joined(separator: ", ")
             throw CommandFailure(.usage, "the provider \"\(name)\" is not one of \(all)")

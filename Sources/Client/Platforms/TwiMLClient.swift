@@ -2,7 +2,7 @@ import Digest
 import HTTP
 import Providers
 
-/// Twilio, and SignalWire and Telnyx, which use its forms and its XML.
+/// Twilio, and SignalWire, Telnyx and `verdict agi`, which use its forms and its XML.
 package struct TwiMLClient: PlatformClient {
     private enum Signer: Sendable {
         case hmac(HMACKey, header: String)
@@ -15,15 +15,18 @@ package struct TwiMLClient: PlatformClient {
     private var direction = "outbound-api"
 
     package var needsURLToken: Bool { name == TelnyxProvider.name }
-    package var hasFallbackURL: Bool { name != TelnyxProvider.name }
-
-    package init(twilio secret: String) {
-        name = TwilioProvider.name
-        signer = .hmac(
-            HMACKey(algorithm: .sha1, key: Array(secret.utf8)),
-            header: "X-Twilio-Signature"
-        )
+    package var hasFallbackURL: Bool {
+        ![TelnyxProvider.name, AsteriskProvider.name].contains(name)
     }
+
+    private init(name: String, secret: String, header: String = "X-Twilio-Signature") {
+        self.name = name
+        signer = .hmac(HMACKey(algorithm: .sha1, key: Array(secret.utf8)), header: header)
+    }
+
+    package init(twilio secret: String) { self.init(name: TwilioProvider.name, secret: secret) }
+
+    package init(asterisk secret: String) { self.init(name: AsteriskProvider.name, secret: secret) }
 
     package init(
         twilio secret: String,
@@ -37,11 +40,7 @@ package struct TwiMLClient: PlatformClient {
     }
 
     init(signalWire secret: String) {
-        name = SignalWireProvider.name
-        signer = .hmac(
-            HMACKey(algorithm: .sha1, key: Array(secret.utf8)),
-            header: "X-SignalWire-Signature"
-        )
+        self.init(name: SignalWireProvider.name, secret: secret, header: "X-SignalWire-Signature")
     }
 
     init(telnyx key: Ed25519.PrivateKey) {
@@ -71,6 +70,8 @@ package struct TwiMLClient: PlatformClient {
             ("CallStatus", event.twilioStatus), ("Direction", direction),
             ("From", parties.from), ("To", parties.to),
         ]
+        // The others only make a simulated call look real.
+        if name == AsteriskProvider.name { form.removeAll { !$0.0.hasPrefix("Call") } }
         if let digits = event.digits { form.append(("Digits", digits)) }
         if let failed = event.failedURL {
             form += [("ErrorCode", "11200"), ("ErrorUrl", failed.text)]
@@ -92,7 +93,8 @@ package struct TwiMLClient: PlatformClient {
     {
         func speech(_ say: XMLElement) -> CallDocument.Speech {
             say.name == "Play"
-                ? .recording(say.text) : .init(text: say.text, language: say["language"])
+                ? .recording(say.text)
+                : .init(text: say.text, language: say["language"], voice: say["voice"])
         }
         var steps: [CallDocument.Step] = []
         for verb in try XMLElement.parse(body, root: "Response").children {
@@ -108,7 +110,8 @@ package struct TwiMLClient: PlatformClient {
                     prompts: verb.all("Say", "Play").map(speech),
                     maxDigits: verb.number("numDigits") ?? limit ?? .max,
                     endsAtHash: (verb["finishOnKey"] ?? "#") == "#",
-                    action: CallLink(try url.resolve(verb["action"] ?? ""))
+                    action: CallLink(try url.resolve(verb["action"] ?? "")),
+                    timeoutSeconds: verb.number("timeout")
                 )
                 steps.append(.gather(gather))
             default: throw verb.unsupported

@@ -1,15 +1,22 @@
 internal import HTTP
 internal import Verification
 
-/// Twilio's language, which SignalWire and Telnyx speak too.
+/// Twilio's language, which SignalWire, Telnyx and `verdict agi` speak too.
 enum TwiML {
     /// `isTemplate` is for a platform that expands Mustache tags in a document before it runs it.
     ///
     /// `hasMaxDigits` is for one that has this attribute for entries of variable length.
-    static func response(_ script: CallScript, isTemplate: Bool = false, hasMaxDigits: Bool = false)
-        -> Response
-    {
-        var response = document(script, hasMaxDigits: hasMaxDigits) {
+    static func response(
+        _ script: CallScript,
+        isTemplate: Bool = false,
+        hasMaxDigits: Bool = false,
+        playsRecordings: Bool = true
+    ) -> Response {
+        var response = document(
+            script,
+            hasMaxDigits: hasMaxDigits,
+            playsRecordings: playsRecordings
+        ) {
             isTemplate ? withoutTags(url: $0) : $0
         }
         if isTemplate { response.body = withoutTags(response.body) }
@@ -31,11 +38,16 @@ enum TwiML {
         url.contains("{{") ? url.replacing("{", with: "%7B").replacing("}", with: "%7D") : url
     }
 
-    private static func document(_ script: CallScript, hasMaxDigits: Bool, link: (String) -> String)
-        -> Response
-    {
+    private static func document(
+        _ script: CallScript,
+        hasMaxDigits: Bool,
+        playsRecordings: Bool,
+        link: (String) -> String
+    ) -> Response {
         func say(_ speech: Speech, _ xml: inout XMLText) {
-            if let url = speech.recording { return xml.element("Play", text: link(url)) }
+            if playsRecordings, let url = speech.recording {
+                return xml.element("Play", text: link(url))
+            }
             Self.say(speech, &xml)
         }
         return XMLText.response(script, type: "text/xml") { verb, xml in

@@ -7,9 +7,11 @@ import Verification
 
 /// The sending side of a voice platform: its fields and its credentials.
 enum Platform: String, CaseIterable, Sendable {
-    case twilio, signalwire, telnyx, vonage, plivo, jambonz, bandwidth, vxml
+    case twilio, signalwire, telnyx, vonage, plivo, jambonz, bandwidth, vxml, asterisk
 
     static let signed = allCases.filter { $0 != .vxml }
+    /// Those whose carrier is a vendor's API that takes callback URLs.
+    static let hosted = signed.filter { $0 != .asterisk }
     static let withURLToken: [Platform] = [.telnyx, .vonage, .jambonz, .bandwidth, .vxml]
     static let secret = "the-platform-secret-0001"
     static let seconds: UInt64 = 1_767_225_600
@@ -43,6 +45,7 @@ enum Platform: String, CaseIterable, Sendable {
         case .jambonz: return JambonzProvider(secrets: keys)
         case .bandwidth: return BandwidthProvider(passwords: ["user": keys])
         case .vxml: return VoiceXMLProvider()
+        case .asterisk: return AsteriskProvider(secrets: keys)
         }
     }
 
@@ -54,7 +57,7 @@ enum Platform: String, CaseIterable, Sendable {
             "no-answer": .ended(.noAnswer), "canceled": .ended(.canceled),
         ]
         switch self {
-        case .twilio, .signalwire, .telnyx: return twilio
+        case .twilio, .signalwire, .telnyx, .asterisk: return twilio
         case .vonage:
             return [
                 "started": .initiated, "ringing": .ringing, "answered": .answered,
@@ -87,7 +90,7 @@ enum Platform: String, CaseIterable, Sendable {
     func fields(_ message: Message, call: String) -> [String: Any] {
         var fields: [String: Any]
         switch self {
-        case .twilio, .signalwire, .telnyx:
+        case .twilio, .signalwire, .telnyx, .asterisk:
             fields = twilioFields(message)
             fields["AccountSid"] = Example.account
             fields["CallSid"] = call
@@ -205,12 +208,13 @@ enum Platform: String, CaseIterable, Sendable {
         ]
         let key = HMACKey(algorithm: .sha256, key: Array(secret.utf8))
         switch self {
-        case .twilio, .signalwire:
-            headers["X-\(rawValue)-Signature"] = TwilioSignature.sign(
-                url: url,
-                form: form,
-                authToken: secret
-            )
+        case .twilio, .signalwire, .asterisk:
+            headers[self == .signalwire ? "X-signalwire-Signature" : "X-twilio-Signature"] =
+                TwilioSignature.sign(
+                    url: url,
+                    form: form,
+                    authToken: secret
+                )
         case .telnyx:
             headers["Telnyx-Timestamp"] = "\(Self.seconds)"
             headers["Telnyx-Signature-Ed25519"] = Base64.string(

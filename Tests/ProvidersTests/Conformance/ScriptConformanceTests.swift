@@ -29,12 +29,16 @@ import Verification
         )
     }
 
-    @Test("a recording is played instead of its text", arguments: Platform.allCases)
+    @Test("a recording is played instead of its text, except on Asterisk", arguments: Platform.allCases)
     func recording(platform: Platform) throws {
         var speech = Speech("Hello.")
         speech.audio = "https://bank.example/a.wav?x=1&y=2"
         let alone = try render([.say(speech), .hangup], on: platform)
         let asking = try render([gather(speech)], on: platform)
+        guard platform != .asterisk else {
+            #expect([alone, asking].allSatisfy { $0.played.isEmpty && $0.text.contains("Hello.") })
+            return
+        }
         #expect(alone.played == [speech.audio] && !alone.isInterruptible)
         #expect(asking.played == [speech.audio] && asking.isInterruptible)
         #expect(asking.text.contains("Hello.") == (platform == .vxml))

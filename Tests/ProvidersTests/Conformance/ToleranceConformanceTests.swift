@@ -13,7 +13,7 @@ struct ToleranceConformanceTests {
     func steps(platform: Platform) throws {
         let changes: [[String: Any?]] =
             switch platform {
-            case .twilio, .signalwire, .telnyx:
+            case .twilio, .signalwire, .telnyx, .asterisk:
                 [
                     ["CallStatus": nil, "AnsweredBy": "human"], ["RecordingStatus": "completed"],
                     ["StreamEvent": "stream-started"], ["CallbackSource": "call-progress-events"],
