@@ -113,15 +113,26 @@ package struct ClusterFile: Codable, Sendable {
         for node in file.nodes where WebOrigin(node.http) == nil {
             throw CommandFailure(.usage, "\(path): node \(node.node): http is not an origin")
         }
-        if file.nodes.contains(where: { $0.origin?.isSecure == true }) {
-            do {
-                let authorities = try file.ca.map { try PEMFiles.certificates(source.resolve($0)) }
-                file.trust = try .client(trusting: authorities)
-            } catch {
-                throw CommandFailure(.usage, "\(path): ca: \(error)")
-            }
-        }
+        try file.loadTrust(from: file.ca.map(source.resolve), setting: "\(path): ca")
         return file
+    }
+
+    /// The cluster as a PBX knows it: the nodes' origins, numbered in their order, and no token.
+    package init(_ settings: AGISettings) throws(CommandFailure) {
+        let nodes = settings.nodes.enumerated().map {
+            Node(node: $0 + 1, region: "", http: $1, public: $1, peer: "", pid: nil, data: "")
+        }
+        self.init(nodes: nodes, tokens: Tokens([:]), ca: settings.authority)
+        try loadTrust(from: settings.authority, setting: "ca")
+    }
+
+    private mutating func loadTrust(from path: String?, setting: String) throws(CommandFailure) {
+        guard nodes.contains(where: { $0.origin?.isSecure == true }) else { return }
+        do {
+            trust = try .client(trusting: try path.map { try PEMFiles.certificates($0) })
+        } catch {
+            throw CommandFailure(.usage, "\(setting): \(error)")
+        }
     }
 
     /// What a decoder found wrong, with its place, such as `nodes[0].http is missing`.
@@ -184,7 +195,7 @@ package struct ClusterFile: Codable, Sendable {
             // Scripts from the first release find Twilio's secret as the only line with `"secret" : `.
             let others = [
                 providers?.signalwire?.secret, providers?.plivo?.secret, providers?.jambonz?.secret,
-                providers?.vonage?.secret,
+                providers?.vonage?.secret, providers?.asterisk?.secret,
             ]
             for case let secret? in others {
                 text = text.replacing(

@@ -2,7 +2,7 @@ package import Verification
 
 /// The default prompts of one language.
 package struct BuiltInPrompts: Sendable {
-    static let english = BuiltInPrompts(column: 0)
+    package static let english = BuiltInPrompts(column: 0)
 
     private let column: Int
 

@@ -1,9 +1,8 @@
 package import Client
-import Glibc
 import HTTP
 import Providers
 import Reactor
-import Verification
+package import Verification
 
 /// Plays one call as a voice platform would: it sends the status callbacks and runs the documents that it gets.
 package struct CallPlayer {
@@ -14,6 +13,8 @@ package struct CallPlayer {
         let reorders: Bool
         /// The caller hangs up after waiting this long without being asked for keys.
         var maxWait: Duration
+        /// Added to the error if a node refuses the signature.
+        var signatureAdvice = ""
 
         package init(isLate: Bool, reorders: Bool, maxWait: Duration = .seconds(120)) {
             (self.isLate, self.reorders, self.maxWait) = (isLate, reorders, maxWait)
@@ -30,8 +31,13 @@ package struct CallPlayer {
 
         fileprivate func url(for event: CallEvent) -> CallURL? {
             guard let reported = event.status else { return voice }
-            return events.contains(reported == .answered ? "answered" : event.twilioStatus)
-                ? status : nil
+            let name =
+                switch reported {
+                case .answered: "answered"
+                case .ended: "completed"
+                case .initiated, .ringing: event.twilioStatus
+                }
+            return events.contains(name) ? status : nil
         }
     }
 
@@ -85,7 +91,12 @@ package struct CallPlayer {
     package func playBusy() throws(CommandFailure) {
         _ = try send(event(.status(.initiated)), to: nil)
         delay(.ringing)
-        _ = try send(event(.status(.ended(.busy))), to: nil)
+        try report(.busy)
+    }
+
+    /// Sends the call's last status callback.
+    package func report(_ end: EndStatus) throws(CommandFailure) {
+        _ = try send(event(.status(.ended(end))), to: nil)
     }
 
     /// Returns when the call has ended; a target is requested only if `backend` serves it.
@@ -143,6 +154,7 @@ package struct CallPlayer {
                 } else if page.delivery?.isHold != true {
                     try caller.wait()
                 }
+                if caller.hasHungUp { next = .callerHangsUp(document.hangupLink) }
             }
             switch next {
             case .request(let nextKind, let nextLink): (kind, link) = (nextKind, nextLink)
@@ -177,18 +189,19 @@ package struct CallPlayer {
             )
         }
         var said: [CallDocument.Speech] = []
-        steps: for step in document.joinedSteps {
+        steps: for step in caller.hearsPauses ? document.steps : document.joinedSteps {
             switch step {
             case .say(let speech):
                 hear(speech)
+                try caller.hear(speech)
                 said.append(speech)
             case .pause(let seconds):
                 note(.pause, "\(seconds)")
-                sleep(UInt32(clamping: min(seconds, 60)))
+                caller.pause(seconds: seconds)
             case .gather(var gather):
                 gather.prompts.forEach(hear)
                 // A prompt that no key may interrupt comes before the gather.
-                gather.prompts = said + gather.prompts
+                (gather.prompts, gather.heardPrompts) = (said + gather.prompts, said.count)
                 guard case .press(let keys) = try caller.answer(gather) else {
                     return .callerHangsUp(document.hangupLink)
                 }
@@ -206,6 +219,7 @@ package struct CallPlayer {
                     return .request(.redirect, link)
                 }
                 note(.sent, link.url.text)
+                try caller.leave(for: link.url.text)
                 return .end
             case .return(let state, let url):
                 note(.returned, state)
@@ -286,6 +300,7 @@ package struct CallPlayer {
                 .no,
                 "node \(delivery.node.node) refused \(platform.name)'s request (\(event.summary)): "
                     + delivery.response.problemText
+                    + (delivery.response.status == 403 ? options.signatureAdvice : "")
             )
         }
         return delivery

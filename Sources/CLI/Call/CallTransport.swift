@@ -2,7 +2,7 @@ package import Client
 import Glibc
 import HTTP
 
-/// Carries the requests of a simulated call to the nodes of a cluster file, and never to another host.
+/// Carries the requests of a call to the nodes of a cluster file, and never to another host.
 package final class CallTransport {
     package struct Options: Sendable {
         /// Sends each request again at another node, and compares the responses.

@@ -1,5 +1,6 @@
 package import Client
 import Glibc
+import Reactor
 
 /// A program, as a rule this one once more, with what it prints read line by line.
 ///
@@ -22,12 +23,47 @@ package final class ChildProcess {
     }
 
     package init(_ arguments: [String], program: String) throws(CommandFailure) {
-        (output, errors, pid) = try ChildProcess.spawn(program, arguments)
+        // A trap's own words are enough; walking the stack takes seconds.
+        (output, errors, pid) = try ChildProcess.spawn(
+            program,
+            ["verdict"] + arguments,
+            environment: ["SWIFT_BACKTRACE=enable=no"]
+        )
+    }
+
+    /// Starts another program, named by its path or found in PATH, with this process's environment.
+    ///
+    /// `input` must fit into a pipe, which holds 64 KiB.
+    init(_ arguments: [String], program: String, input: [UInt8]) throws(CommandFailure) {
+        var ends: [Int32] = [-1, -1]
+        guard unsafe pipe(&ends) == 0 else {
+            throw CommandFailure(.no, "cannot create a pipe for a child process: errno \(errno)")
+        }
+        defer { close(ends[0]) }
+        _ = fcntl(ends[1], F_SETFL, O_NONBLOCK)
+        let written = unsafe Glibc.write(ends[1], input, input.count)
+        close(ends[1])
+        guard written == input.count else {
+            throw CommandFailure(.no, "the input of \(program) is too long: \(input.count) bytes")
+        }
+        var (environment, place) = unsafe ([String](), environ)
+        while let variable = unsafe place.pointee {
+            environment.append(unsafe String(cString: variable))
+            unsafe place += 1
+        }
+        (output, errors, pid) = try ChildProcess.spawn(
+            program,
+            [program] + arguments,
+            environment: environment,
+            input: ends[0]
+        )
     }
 
     private static func spawn(
         _ program: String,
-        _ arguments: [String]
+        _ arguments: [String],
+        environment: [String],
+        input: Int32 = STDIN_FILENO
     ) throws(CommandFailure) -> (Int32, Int32, pid_t) {
         var ends = [Int32](repeating: -1, count: 4)
         let made = unsafe ends.withUnsafeMutableBufferPointer { ends in
@@ -44,21 +80,23 @@ package final class ChildProcess {
         defer { unsafe posix_spawn_file_actions_destroy(&actions) }
         unsafe posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO)
         unsafe posix_spawn_file_actions_adddup2(&actions, ends[3], STDERR_FILENO)
-        let words = unsafe copies(["verdict"] + arguments)
-        // A trap's own words are enough; walking the stack takes seconds.
-        let variables = unsafe copies(["SWIFT_BACKTRACE=enable=no"])
+        if input != STDIN_FILENO {
+            unsafe posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO)
+        }
+        let words = unsafe copies(arguments)
+        let variables = unsafe copies(environment)
         defer {
             unsafe words.forEach { unsafe free($0) }
             unsafe variables.forEach { unsafe free($0) }
         }
         var pid: pid_t = 0
-        let status = unsafe posix_spawn(&pid, program, &actions, nil, words, variables)
+        let status = unsafe posix_spawnp(&pid, program, &actions, nil, words, variables)
         close(ends[1])
         close(ends[3])
         guard status == 0 else {
             close(ends[0])
             close(ends[2])
-            throw CommandFailure(.no, "cannot start a child process: error \(status)")
+            throw CommandFailure(.no, "\(SystemError("start \(program)", code: status))")
         }
         return (ends[0], ends[2], pid)
     }
@@ -97,11 +135,13 @@ package final class ChildProcess {
             unsafe read(descriptor, buffer.baseAddress, buffer.count)
         }
         if count < 0, errno == EINTR { return }
-        if count > 0 { bytes += chunk.prefix(count) } else { ended.insert(descriptor) }
+        if count > 0 { bytes += chunk[..<count] } else { ended.insert(descriptor) }
     }
 
     /// Nothing more will come.
     package var isSilent: Bool { ended.count == 2 }
+
+    var unreadOutput: [UInt8] { buffer }
 
     /// The next whole line of its output.
     package func nextLine() -> String? {

@@ -26,6 +26,12 @@ package func makeDirectory(_ path: String) throws(CommandFailure) {
 package func write(_ text: String, to path: String, mode: UInt32, syncs: Bool = false)
     throws(CommandFailure)
 {
+    try write(Array(text.utf8), to: path, mode: mode, syncs: syncs)
+}
+
+func write(_ content: [UInt8], to path: String, mode: UInt32, syncs: Bool = false)
+    throws(CommandFailure)
+{
     func failure(_ what: String) -> CommandFailure {
         CommandFailure(.no, SystemError("\(path): \(what)", code: errno).description)
     }
@@ -33,7 +39,7 @@ package func write(_ text: String, to path: String, mode: UInt32, syncs: Bool = 
     let temporary = "\(path).\(getpid()).new"
     let descriptor = unsafe open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
     guard descriptor >= 0 else { throw failure("cannot be created") }
-    var bytes = Array(text.utf8)[...]
+    var bytes = content[...]
     while !bytes.isEmpty {
         let count = unsafe bytes.withUnsafeBytes { buffer in
             unsafe Glibc.write(descriptor, buffer.baseAddress, buffer.count)

@@ -1,0 +1,117 @@
+import Client
+import Configuration
+import Providers
+import Verification
+
+/// What `verdict agi` does on a channel.
+struct AGICall {
+    /// The log needs the cause, not every node's share of it.
+    private static let maxMessageBytes = 900
+
+    private let channel: AGIChannel
+    private let settings: Result<AGISettings, CommandFailure>
+
+    /// Bad settings are reported like any other failure, so that the caller hears of it.
+    init(on channel: AGIChannel, settings: Result<AGISettings, CommandFailure>) {
+        (self.channel, self.settings) = (channel, settings)
+    }
+
+    /// Plays the attempt's documents, and hangs up unless the call goes to a target.
+    func play() -> ExitStatus {
+        // An earlier attempt on this channel may have left its own.
+        channel.set(AsteriskVariable.target, to: "")
+        channel.answer()
+        let speech = (try? settings.get())?.speech ?? AGISettings.defaultSpeech
+        let caller = ChannelCaller(channel, speech: speech)
+        defer { if !caller.hasLeft { channel.hangUp() } }
+        do {
+            if !channel.hasHungUp { try player(onFailure: caller.reassure).play(caller) }
+            return .done
+        } catch {
+            log(error, effect: "is ended")
+            caller.apologize()
+            return error.status
+        }
+    }
+
+    /// Tells Verdict how the call has ended; for the channel's hang-up handler.
+    func reportEnd() -> ExitStatus {
+        let end = Self.end(
+            state: channel.value(of: "CHANNEL(state)"),
+            cause: Int(channel.value(of: "HANGUPCAUSE")) ?? 0
+        )
+        do {
+            try player(reportsEnd: true).report(end)
+            return .done
+        } catch {
+            // A call that has failed has had its line in the log, most likely for the same cause.
+            if channel.value(of: AsteriskVariable.error).isEmpty {
+                log(error, effect: "has ended, but that could not be reported")
+            }
+            return error.status
+        }
+    }
+
+    /// Reads a channel's last state and its Q.850 cause.
+    private static func end(state: String, cause: Int) -> EndStatus {
+        guard state != "Up" else { return .completed }
+        return switch cause {
+        case 17: .busy
+        // Versions differ in the cause that they give when the ring time is over.
+        case 0, 16, 19: .noAnswer
+        // Also 21, which stands for a person who declines and for a trunk that refuses.
+        default: .failed
+        }
+    }
+
+    private func player(reportsEnd: Bool = false, onFailure: @escaping () -> Void = {})
+        throws(CommandFailure) -> CallPlayer
+    {
+        let settings = try settings.get()
+        guard let attempt = AttemptID(channel.value(of: AsteriskVariable.attempt)) else {
+            throw CommandFailure(.usage, "\(AsteriskVariable.attempt) must hold an attempt's ID")
+        }
+        let dial = channel.value(of: AsteriskVariable.dial)
+        guard dial.utf8.allSatisfy({ $0 == UInt8(ascii: "=") || Token.isValid([$0]) }) else {
+            throw CommandFailure(.usage, "\(AsteriskVariable.dial) is not as Verdict has set it")
+        }
+        let url = CallURL(
+            origin: settings.nodes[0],
+            target: APIPath.callback(AsteriskProvider.name, attempt.text)
+                + (dial.isEmpty ? "" : "?\(dial)")
+        )
+        var transport = CallTransport.Options()
+        transport.timeout = .seconds(AsteriskProvider.maxHoldSeconds + 2)
+        // The attempt's expiry ends a wait, and so does the caller.
+        var options = CallPlayer.Options(isLate: false, reorders: false, maxWait: .seconds(86_400))
+        options.signatureAdvice =
+            "; secret must be in the node's providers.asterisk.secrets, and nodes must list its public origin"
+        return CallPlayer(
+            platform: TwiMLClient(asterisk: settings.secret),
+            attempt: attempt.text,
+            urlToken: "",
+            call: channel.id,
+            transport: CallTransport(try ClusterFile(settings), options: transport) {
+                if $0.kind == .failure { onFailure() }
+            },
+            options: options,
+            urls: CallPlayer.URLs(
+                voice: url,
+                fallback: nil,
+                status: url,
+                events: reportsEnd ? ["completed"] : []
+            )
+        )
+    }
+
+    /// Writes one line to Asterisk's log.
+    private func log(_ failure: CommandFailure, effect: String) {
+        var cause = failure.message.split(separator: "\n").map { $0.drop { $0 == " " } }
+            .joined(separator: "; ")
+        if failure.status == .unreachable { cause = "no node can serve it: \(cause)" }
+        let line = "verdict agi: call \(channel.id) \(effect): \(cause)"
+        let text = String(decoding: line.utf8.prefix(Self.maxMessageBytes), as: UTF8.self)
+        channel.set(AsteriskVariable.error, to: text)
+        if !channel.execute("Log", "ERROR,\(text)") { Terminal.error(text) }
+    }
+}

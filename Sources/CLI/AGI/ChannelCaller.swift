@@ -1,0 +1,112 @@
+import Audio
+import Client
+import Configuration
+import Providers
+import Verification
+
+/// The person on an Asterisk channel: prompts are synthesized and played to them, and their keys are collected.
+final class ChannelCaller: Caller {
+    /// Twilio's default, which documents without a timeout assume.
+    private static let defaultKeySeconds = 5
+    /// The special information tone of ITU-T E.180, for a failure that cannot be put into words.
+    private static let failureTone = "950/330,1400/330,1800/330,0/1000"
+
+    private let channel: AGIChannel
+    private let speechCommand: SpeechCommand
+    /// Its language and voice serve for what this program says itself.
+    private var lastSpeech = CallDocument.Speech(text: "")
+    private var lastSoundAt = ContinuousClock.now
+    /// The call has gone to a target, so the dialplan goes on.
+    private(set) var hasLeft = false
+
+    let hearsPauses = true
+    var hasHungUp: Bool { channel.hasHungUp }
+
+    init(_ channel: AGIChannel, speech: [String]) {
+        (self.channel, speechCommand) = (channel, SpeechCommand(words: speech))
+    }
+
+    func hear(_ speech: CallDocument.Speech) throws(CommandFailure) {
+        _ = try play(speech, isInterruptible: false)
+    }
+
+    func pause(seconds: Int) { channel.wait(.seconds(seconds)) }
+
+    func wait() { channel.checkLine() }
+
+    func answer(_ gather: CallDocument.Gather) throws(CommandFailure) -> CallerAction {
+        var keys = ""
+        for prompt in gather.prompts.dropFirst(gather.heardPrompts) where keys.isEmpty {
+            if let key = try play(prompt, isInterruptible: true) { keys.append(key) }
+        }
+        let timeout = Duration.seconds(gather.timeoutSeconds ?? Self.defaultKeySeconds)
+        while keys.count < gather.maxDigits, !gather.endsAtHash || keys.last != "#",
+            let key = channel.key(within: timeout)
+        {
+            keys.append(key)
+        }
+        lastSoundAt = .now
+        return hasHungUp ? .hangUp : .press(keys)
+    }
+
+    func leave(for target: String) throws(CommandFailure) {
+        guard channel.set(AsteriskVariable.target, to: target) else {
+            throw CommandFailure(
+                .no,
+                "cannot pass the target to the dialplan: with its proof it has \(target.utf8.count) "
+                    + "bytes, and an AGI command may have \(AGIChannel.maxCommandBytes)"
+            )
+        }
+        hasLeft = true
+    }
+
+    /// Asks the caller to hold on, if they have been waiting in silence.
+    func reassure() {
+        guard lastSoundAt.duration(to: .now) > .seconds(3) else { return }
+        try? hear(builtIn(.hold))
+    }
+
+    /// Tells the caller that the call cannot go on.
+    func apologize() {
+        guard !hasHungUp, (try? hear(builtIn(.error))) == nil else { return }
+        channel.execute("PlayTones", Self.failureTone)
+        channel.wait(.seconds(3))
+    }
+
+    private func builtIn(_ prompt: Prompt) -> CallDocument.Speech {
+        var speech = lastSpeech
+        guard let prompts = speech.language.flatMap(BuiltInPrompts.init) else {
+            return CallDocument.Speech(text: BuiltInPrompts.english.text(prompt, in: .code))
+        }
+        speech.text = prompts.text(prompt, in: .code)
+        return speech
+    }
+
+    /// Returns the key that interrupted the prompt, and throws unless it was played or the caller has gone.
+    private func play(_ speech: CallDocument.Speech, isInterruptible: Bool) throws(CommandFailure)
+        -> Character?
+    {
+        guard !hasHungUp else { return nil }
+        let sound = try speechCommand.sound(of: speech)
+        guard !sound.samples.isEmpty else { return nil }
+        let file = try SpeechFile(sound)
+        defer {
+            file.delete()
+            (lastSpeech, lastSoundAt) = (speech, .now)
+        }
+        switch channel.play(
+            file.name,
+            samples: sound.samples.count,
+            isInterruptible: isInterruptible
+        )
+        {
+        case .interrupted(let key): return key
+        case .failed where !hasHungUp:
+            throw CommandFailure(
+                .no,
+                "Asterisk could not play a prompt; it needs the module format_sln and a codec for the call"
+            )
+        case .finished, .failed: return nil
+        }
+    }
+}

@@ -1,0 +1,44 @@
+import HTTP
+
+/// The file of `verdict agi`: all that a PBX knows of the cluster.
+package struct AGISettings: Sendable {
+    package static let defaultSpeech = [
+        "espeak-ng", "--stdin", "--stdout", "-b", "1", "-v", "{language}",
+    ]
+
+    /// The nodes' public origins, in the order in which they are asked.
+    package let nodes: [String]
+    /// The file of the authorities for `https` origins; `nil` for the system's.
+    package let authority: String?
+    package let secret: String
+    /// A program and its arguments.
+    package let speech: [String]
+
+    package static func load(_ path: String) throws(ConfigurationError) -> AGISettings {
+        try AGISettings(reading: ConfigurationFile(reading: path, isSecret: true))
+    }
+
+    package init(reading file: ConfigurationFile) throws(ConfigurationError) {
+        let document = try ConfigurationDocument(file, isSecret: true)
+        let fields = FieldReader(document, document.root, at: .root)
+        nodes = fields.strings("nodes", isRequired: true, problem: Self.originProblem).map(\.text)
+        if fields.count(of: "nodes") == 0 { fields.report("nodes", "must name a node") }
+        let path = fields.string("ca", default: "", problem: pathProblem)
+        authority = path.isEmpty ? nil : file.resolve(path)
+        secret = fields.string("secret", problem: SecretText.problem)
+        let words = fields.strings("speech").map(\.text)
+        if fields.count(of: "speech") == 0 { fields.report("speech", "must name a program") }
+        speech = words.isEmpty ? Self.defaultSpeech : words
+        fields.close()
+        try document.finish()
+    }
+
+    private static func originProblem(_ text: String) -> String? {
+        guard let origin = WebOrigin(text) else {
+            return "must be an origin such as https://us.verdict.example.com, without a path"
+        }
+        // Requests carry the callers' PINs.
+        return origin.isSecure || origin.isLoopback
+            ? nil : "must use https; http is allowed only for a loopback address"
+    }
+}

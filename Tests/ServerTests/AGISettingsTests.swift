@@ -1,0 +1,47 @@
+import Configuration
+import Testing
+
+@Suite("The settings of verdict agi")
+struct AGISettingsTests {
+    private static let (nodes, secret) = (
+        "nodes: ['https://us.example']", "secret: 'hidden-secret-0001'"
+    )
+
+    private func read(_ members: String) throws(ConfigurationError) -> AGISettings {
+        try AGISettings(
+            reading: ConfigurationFile(path: "etc/agi.json5", bytes: Array("{\(members)}".utf8))
+        )
+    }
+
+    @Test("espeak-ng speaks unless another command is given, and the CA is beside the file")
+    func settings() throws {
+        let usual = try read("\(Self.nodes), \(Self.secret)")
+        #expect(usual.speech.first == "espeak-ng" && usual.authority == nil)
+        let own = try read(
+            "\(Self.nodes), \(Self.secret), ca: 'ca.pem', speech: ['say', '{voice}']"
+        )
+        #expect(own.speech == ["say", "{voice}"] && own.authority == "etc/ca.pem")
+    }
+
+    @Test(
+        "a bad setting is named, and no secret is quoted",
+        arguments: [
+            (secret, "nodes"), ("nodes: [], \(secret)", "nodes"),
+            ("nodes: ['http://us.example'], \(secret)", "nodes[0]"),
+            ("nodes: ['https://a:hidden@us.example'], \(secret)", "nodes[0]"),
+            (nodes, "secret"), ("\(nodes), secret: 'hidden'", "secret"),
+            ("\(nodes), secret: '<SECRET>'", "secret"),
+            ("\(nodes), \(secret), speech: []", "speech"),
+            ("\(nodes), \(secret), speech: 'espeak-ng --stdin'", "speech"),
+            ("\(nodes), \(secret), tokens: {ingest: 'hidden'}", "tokens"),
+        ]
+    )
+    func badSetting(members: String, field: String) {
+        let found = ConfigurationFixture.findings { () throws(ConfigurationError) in
+            _ = try read(members)
+        }
+        #expect(
+            found.contains(": \(field): ") && !found.contains("\n") && !found.contains("hidden")
+        )
+    }
+}
