@@ -29,14 +29,16 @@ struct ScriptTests {
         let cluster = try Repository.files(under: "cluster").map(\.path).filter {
             !$0.contains(".") && $0.split(separator: "/").count == 2
         }
-        return cluster + ["Tests/run", "Tests/soak", "Tests/interop", ".ci/run"]
+        return cluster + [
+            "Tests/run", "Tests/soak", "Tests/interop", "Tests/call-latency", ".ci/run",
+        ]
     }
 
     @Test("the scripts that others rely on are there")
     func present() throws {
         for name in [
             "up", "down", "kill", "start", "pause", "resume", "chaos", "regions", "demo", "add",
-            "remove",
+            "remove", "pbx",
         ] {
             #expect(try ScriptTests.scripts().contains("cluster/\(name)"))
         }
