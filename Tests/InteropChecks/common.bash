@@ -60,6 +60,27 @@ need_example_packages() {
         flask 'PyJWT[crypto]' pyotp standardwebhooks
 }
 
+# isolated COMMAND…: runs a command in a network that has only loopback, since SIP programs bind to every interface.
+isolated() {
+    local isolate=(unshare --net)
+    need iproute2
+    "${isolate[@]}" true 2>/dev/null || isolate+=(--map-root-user)
+    if ! "${isolate[@]}" true; then
+        echo "This needs the right to create a network namespace."
+        return 1
+    fi
+    PATH=$PATH:/usr/sbin exec "${isolate[@]}" sh -c 'ip link set lo up && exec "$@"' sh "$@"
+}
+
+# with_pbx SCRIPT [ARGUMENT…]: runs a Python script that makes real calls, with the programs that it needs.
+with_pbx() {
+    need python3
+    need_pypi numpy numpy
+    cluster/pbx fetch
+    need_server baresip-core
+    PATH=$PATH:/usr/sbin:$PWD/.build-tools/pbx/bin PYTHONPATH=.build-tools/numpy isolated python3 "$@"
+}
+
 # with_vendor_sdks SCRIPT: runs a Python script with the voice platforms' SDKs.
 with_vendor_sdks() { with_pinned platforms "$1"; }
 

@@ -1,0 +1,359 @@
+"""Real calls through Asterisk to softphones, judged by their recordings and by the attempts' timelines."""
+
+import base64
+import contextlib
+import json
+import os
+import re
+import socket
+import subprocess
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
+from types import SimpleNamespace
+from urllib.parse import parse_qs
+
+import trial_checker
+from pbx import APPROVED, PROMPT, contact, local_pbx
+
+from cluster import NODES, substitute, wait_until
+
+ASK = "Please enter your code."
+VERIFIED = "Thank you. The verification is complete. Goodbye."
+HOLD = "Please wait a moment."
+APOLOGY = "Sorry, we cannot continue this call. Please try again later."
+OK, AGENT = "https://bank.example/ivr/ok", "https://bank.example/ivr/agent"
+FAILING_OVER, DECLINING = "+12025550151", "+12025550141"
+TEXT_FILES = (".conf", ".json5", ".log")
+FLOWS = f"""flows: {{
+    help: {{kind: "code", digits: 4, agent_key: "*", agent_url: "{AGENT}", timeout: 2,
+           prompt: {{audio: "https://bank.example/code.mp3", text: "Your code, please."}}}},"""
+
+
+def newcomer(pbx, welcome):
+    """Does only what cluster/pbx prints."""
+    phone = pbx.phone("", account=re.search(r"<sip:.*", welcome)[0])
+    wait_until("the phone is registered", lambda: "Added contact" in pbx.log())
+    command = welcome.partition("after the prompt:\n")[2]
+    opened = subprocess.run(["bash", "-c", command], check=True, stdout=subprocess.PIPE, text=True).stdout
+    attempt = re.search(r"pay-\d+", opened)[0]
+    phone.answer()
+    phone.hear(PROMPT.format(amount="250 euros", payee="Example Shop"))
+    assert pbx.state(attempt) == "open"
+    phone.press("1")
+    phone.hear(APPROVED)
+    phone.await_end()
+    assert (pbx.state(attempt), pbx.end_of(attempt)) == ("verified", "completed")
+    for amount, payee in (("350", "Shop"), ("260", "Shop"), ("251", "Shop"), ("250", "Ship")):
+        assert not phone.has_heard(PROMPT.format(amount=f"{amount} euros", payee=f"Example {payee}")), amount
+    phone.number = re.search(r"--dial (\S+)", command)[1]
+    return phone
+
+
+def code_with_a_key_during_the_prompt(pbx, phone):
+    pbx.open("code", "login", phone, challenge={"digits": "482913"}, targets={"verified": OK}, proof=True)
+    phone.answer()
+    phone.await_sound()
+    phone.press("482913")
+    phone.await_end()
+    assert pbx.state("code") == "verified" and not phone.has_heard(ASK)
+    # The dialplan has got the target with its proof, and has sent the call on.
+    call = pbx.events("code", "digits")[0]["call"]
+    claims = json.loads(base64.urlsafe_b64decode(target_of(pbx, call).split(".")[-2] + "=="))
+    assert (claims["attempt"], claims["state"], claims["call"]) == ("code", "verified", call), claims
+    assert "auth-thankyou" in pbx.log()
+
+
+def target_of(pbx, call):
+    return wait_until("the dialplan has a target", lambda: re.search(rf"target of {call} is (\S+?)\"", pbx.log()))[1]
+
+
+def spoken_code(pbx, phone):
+    code = pbx.open("speak", "otp", phone, challenge={"generate": True})["challenge"]["digits"]
+    phone.answer()
+    phone.hear("This is a verification call. Press 1 to hear your code.")
+    phone.press("5")
+    phone.hear(f"Your code is {code[0]},")
+    for digit in code[1:-1]:
+        phone.hear(f"{digit},")
+    phone.hear(f"{code[-1]}. Press 1 to hear it again.")
+    phone.hang_up()
+    typed = {"event": "digits", "call": "web-1", "sequence": 1, "digits": code, "channel": "web"}
+    pbx.request("POST", "speak/callbacks", typed)
+    assert pbx.state("speak") == "verified"
+
+
+def confirmation(pbx, phone):
+    pbx.open("confirm", "app", phone)
+    phone.answer()
+    phone.hear("Please confirm the request on your device.")
+    pbx.request("POST", "confirm/callbacks", {"event": "outcome", "outcome": "verified", "channel": "app"})
+    phone.hear(VERIFIED)
+    phone.await_end()
+    pbx.open("gives-up", "app", phone)
+    phone.answer()
+    phone.hear("Please confirm the request on your device.")
+    phone.hang_up()
+    assert pbx.end_of("gives-up") == "completed"
+
+
+def early_key_and_fraud_in_german(pbx, phone):
+    pbx.pay("german", phone, language="de-DE")
+    phone.answer()
+    phone.await_sound()
+    phone.press("1")
+    phone.hear("Drücken Sie 1, um 250 euros an Example Shop zu zahlen, oder 9, um Betrug zu melden.", "de-DE")
+    assert not pbx.events("german", "digits"), "a key before the end of the request approves nothing"
+    phone.press("9")
+    phone.hear("Danke. Die Zahlung ist gestoppt.", "de-DE")
+    phone.await_end()
+    assert pbx.state("german") == "rejected"
+
+
+def hostile_payee(pbx, phone):
+    marker = pbx.home / "ran"
+    payee = f'"; $(id) <b>\nHANGUP [[ `>{marker}`'
+    prompt = pbx.pay("hostile", phone, payee=payee)
+    phone.answer()
+    phone.hear(prompt.replace("\n", " ").replace("[", "("))
+    phone.press("1")
+    phone.await_end()
+    assert pbx.state("hostile") == "verified" and not marker.exists()
+
+
+def hang_up_in_mid_prompt(pbx, phone):
+    pbx.pay("hangs-up", phone)
+    phone.answer()
+    phone.await_sound()
+    (folder,) = pbx.speech_files.iterdir()
+    modes = [path.stat().st_mode & 0o777 for path in (folder, *folder.iterdir())]
+    assert modes == [0o700, 0o600], modes
+    phone.hang_up()
+    assert (pbx.end_of("hangs-up"), pbx.state("hangs-up")) == ("completed", "open")
+
+
+def silence_and_agent(pbx, phone):
+    pbx.open("agent", "help", phone, challenge={"digits": "4829"})
+    phone.answer()
+    phone.hear("Your code, please.")
+    phone.hear("Your code, please.")
+    phone.press("*#")
+    phone.await_end()
+    assert target_of(pbx, pbx.events("agent", "digits")[0]["call"]) == AGENT and pbx.state("agent") == "open"
+
+
+def inbound_pin(pbx, phone):
+    phone.dial(f"sip:+12025550100@127.0.0.1:{pbx.sip_port}")
+    phone.hear(ASK)
+    phone.press(trial_checker.WRONG)
+    phone.hear("That code is not right. Please enter it again.")
+    phone.press(trial_checker.RIGHT)
+    phone.hear(VERIFIED)
+    phone.await_end()
+    assert (pbx.state("inbound"), pbx.end_of("inbound")) == ("verified", "completed")
+
+
+def unanswered_calls(pbx, phone):
+    pbx.pay("busy", phone)
+    phone.await_ring()
+    phone.hang_up()
+    assert pbx.end_of("busy") == "busy"
+    pbx.pay("no-answer", phone)
+    phone.await_ring()
+    phone.await_end()
+    assert pbx.end_of("no-answer") == "no_answer"
+    with socket.socket(type=socket.SOCK_DGRAM) as line:
+        line.bind(("127.0.0.1", 30990))
+        line.settimeout(60)
+        pbx.pay("declined", SimpleNamespace(number=DECLINING))
+        invite, sender = line.recvfrom(65536)
+        headers = b"".join(re.findall(rb"^(?:Via|From|To|Call-ID|CSeq):.*\n", invite, re.MULTILINE))
+        line.sendto(b"SIP/2.0 603 Decline\r\n" + headers + b"Content-Length: 0\r\n\r\n", sender)
+        assert pbx.end_of("declined") == "failed"
+
+
+def repeated_open_and_failover(pbx, phone):
+    wait_until("the trunk is known to be down", lambda: re.search(r"dead-trunk.* is now Unreachable", pbx.log()))
+    with ThreadPoolExecutor() as pool:
+        (prompt,) = set(pool.map(lambda node: pbx.pay("once", phone, node=node), 2 * NODES))
+    phone.answer()
+    phone.hear(prompt)
+    phone.press("1")
+    phone.await_end()
+    for node in NODES:
+        pbx.pay("once", phone, node=node)
+    assert pbx.end_of("once") == "completed"
+    dials = [(dial["carrier"], dial["status"]) for dial in pbx.request("GET", "once", role="read")["dials"]]
+    assert dials == [("wrong", "refused"), ("dead", "refused"), ("pbx", "placed")], dials
+    assert phone.rings == 1
+
+
+def node_killed_in_mid_call(pbx, phone):
+    prompt = pbx.pay("killed", phone)
+    phone.answer()
+    phone.await_sound()
+    assert pbx.events("killed", "answered")[0]["node"] == 1
+    pbx.script("kill", "1")
+    phone.hear(prompt)
+    phone.press("1")
+    phone.hear(APPROVED)
+    phone.await_end()
+    assert pbx.state("killed") == "verified" and pbx.events("killed", "digits")[0]["node"] != 1
+    pbx.script("start", "1")
+
+
+def frozen_node(pbx, phone):
+    prompt = pbx.pay("frozen", phone)
+    phone.await_ring()
+    pbx.script("pause", "1")
+    phone.accept()
+    phone.hear(HOLD)
+    phone.hear(prompt)
+    pbx.script("resume", "1")
+    phone.press("1")
+    phone.hear(APPROVED)
+    phone.await_end()
+
+
+def hold_without_a_majority(pbx, phone):
+    prompt = pbx.pay("held", phone)
+    phone.answer()
+    phone.await_sound()
+    for node in "23":
+        pbx.script("kill", node)
+    phone.hear(prompt)
+    phone.press("1")
+    phone.hear(HOLD)
+    for node in "23":
+        pbx.script("start", node)
+    phone.hear(APPROVED)
+    phone.await_end()
+    assert pbx.state("held") == "verified"
+
+
+def broken_setups(pbx, phone):
+    """Each gives one line in the log and a sound, and no key approves the payment."""
+    file = pbx.home / "verdict.json5"
+    good = file.read_text()
+    faults = {
+        "start no-such-program: No such file": good.replace("\n}", '\n  speech: ["no-such-program"],\n}'),
+        "did not write a mono WAV file": good.replace("\n}", '\n  speech: ["cat"],\n}'),
+        "secret must be in": re.sub(r'secret: "\w+"', 'secret: "not-the-right-secret"', good),
+        "no node can serve it": re.sub(r"nodes: \[.*?\]", 'nodes: ["http://127.0.0.1:1"]', good),
+        "secert: is not a field": good.replace("secret:", "secert:"),
+    }
+    for number, (message, text) in enumerate(faults.items()):
+        file.write_text(text)
+        pbx.pay(f"broken-{number}", phone)
+        phone.answer()
+        phone.await_sound()
+        phone.press("1")
+        phone.await_end()
+        wait_until("the hang-up handler has run", lambda: "0 active channels" in pbx.command("core show channels"))
+        assert len(pbx.errors()) == number + 1 and message in pbx.errors()[-1], pbx.errors()
+        assert phone.has_heard(APOLOGY) or "speech" in text and abs(phone.recording()).max() > 1000
+        assert pbx.state(f"broken-{number}") == "open"
+    file.write_text(good)
+
+
+def unplayable_prompt(pbx, phone):
+    pbx.command("module unload format_sln")
+    pbx.pay("unplayable", phone)
+    phone.answer()
+    phone.await_sound()
+    phone.press("1")
+    phone.await_end()
+    assert "could not play a prompt" in pbx.errors()[-1]
+    assert (pbx.end_of("unplayable"), pbx.state("unplayable")) == ("completed", "open")
+
+
+@contextlib.contextmanager
+def backend(pbx):
+    """Opens the attempt of an inbound call, as the example dialplan expects; yields its URL."""
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_POST(self):
+            form = parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())
+            pbx.open("inbound", "standing", call=form["call"][0], subject=form["from"][0])
+            self.send_response(200)
+            self.end_headers()
+            self.wfile.write(b"inbound\n")
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}/"
+
+
+def extend(pbx, backend_url):
+    """Adds two carriers that fail over HTTPS, and has the example dialplan ask this backend and log its targets."""
+    secrets = pbx.cluster.directory / "secrets.json5"
+    login = re.search(r"pbx: (\{.*?\})", secrets.read_text())[1]
+    more = f'wrong: {{username: "verdict", password: "wrong"}}, dead: {login}, pbx:'
+    secrets.write_text(substitute(secrets.read_text(), {"pbx:": more}))
+    shared = f'provider: "asterisk", from: "+12025550100", prefixes: ["{FAILING_OVER}"]'
+    shared += f', api: "https://127.0.0.1:{pbx.cluster.port + 89}", ca: "ca.pem"'
+    https = {
+        "0.0.0.0:8089": f"127.0.0.1:{pbx.cluster.port + 89}\nbindport = {pbx.cluster.port + 88}",
+        "/etc/asterisk/keys/ari": str(pbx.cluster.directory / "node-1"),
+    }
+    (pbx.home / "http.conf").write_text(substitute(Path("cluster/examples/asterisk/http.conf").read_text(), https))
+    pbx.command("module reload http")
+    carriers = f"""{{name: "wrong", {shared}, endpoint: "PJSIP/{{number}}"}},
+        {{name: "dead", {shared}, endpoint: "PJSIP/{{number}}@dead-trunk"}}, {{ name: "pbx","""
+    pbx.cluster.configure(
+        {'["+1202555014"]': '["+120255501"]', '{ name: "pbx",': carriers, "max_calls:": "ring_seconds: 8, max_calls:"}
+    )
+    pbx.script("down")
+    pbx.script("up")
+    dialplan = pbx.home / "extensions.conf"
+    changes = {
+        "https://bank.example/ivr/open": backend_url,
+        "[verdict-target]\nexten => s,1,": "[verdict-target]\nexten => s,1,"
+        "NoOp(target of ${UNIQUEID} is ${VERDICT_TARGET})\n same => n,",
+    }
+    dialplan.write_text(substitute(dialplan.read_text(), changes))
+    pbx.command("dialplan reload")
+
+
+def run(case, *arguments):
+    begun = time.monotonic()
+    result = case(*arguments)
+    print(f"ok  {case.__name__.replace('_', ' ')}, {time.monotonic() - begun:.0f} s", flush=True)
+    return result
+
+
+def main():
+    together = [code_with_a_key_during_the_prompt, spoken_code, confirmation, early_key_and_fraud_in_german]
+    together += [hostile_payee, silence_and_agent, inbound_pin, unanswered_calls, repeated_open_and_failover]
+    with local_pbx() as pbx, trial_checker.checker(pbx.cluster), backend(pbx) as backend_url:
+        pbx.cluster.configure({"flows: {": FLOWS})
+        numbers = [f"+1202555016{n}" for n in range(len(together) - 1)] + [FAILING_OVER]
+        phones = [pbx.phone(number) for number in numbers]
+        inbound = numbers[together.index(inbound_pin)]
+        pbx.append("pjsip-local.conf", f"[{inbound}](+type=endpoint)\ncontext=from-trunk\n")
+        pbx.append("pjsip-local.conf", contact(DECLINING, 30990))
+        pbx.append("pjsip-local.conf", contact("dead-trunk", 30980, "qualify_frequency=5\nqualify_timeout=1"))
+        pbx.script("up")
+        phone = run(newcomer, pbx, pbx.script("pbx", "up"))
+        extend(pbx, backend_url)
+        with ThreadPoolExecutor(len(together)) as pool:
+            list(pool.map(lambda case, own: run(case, pbx, own), together, phones))
+        # From here on the log has every AGI command.
+        pbx.command("agi set debug on")
+        for case in (hang_up_in_mid_prompt, node_killed_in_mid_call, frozen_node, hold_without_a_majority):
+            run(case, pbx, phone)
+        assert not pbx.errors(), pbx.errors()
+        for case in (broken_setups, unplayable_prompt):
+            run(case, pbx, phone)
+
+        assert not os.listdir(pbx.speech_files), "every speech file is deleted"
+        files = {file.name: file.read_text() for file in pbx.home.iterdir() if file.suffix in TEXT_FILES}
+        assert "STREAM FILE" in files["messages.log"]
+        for secret in (trial_checker.RIGHT, trial_checker.WRONG, "Example Shop", *pbx.cluster.file["tokens"].values()):
+            assert not [name for name, text in files.items() if re.search(rf"\b{secret}\b", text)], secret
+
+
+if __name__ == "__main__":
+    main()
