@@ -1323,7 +1323,7 @@ components:
       in: path
       required: true
       description: The name of a configured voice platform.
-      schema: { type: string, enum: [twilio, signalwire, telnyx, vonage, plivo, jambonz, bandwidth, vxml] }
+      schema: { type: string, enum: [twilio, signalwire, telnyx, vonage, plivo, jambonz, bandwidth, vxml, asterisk] }
     urlToken:
       name: t
       in: query
