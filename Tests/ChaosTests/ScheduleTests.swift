@@ -57,7 +57,7 @@ struct ScheduleTests {
         let platforms = scripts.flatMap { script in
             script.posts.map { script.platform(of: $0.call) }
         }
-        #expect(Set(platforms).count == 8)
+        #expect(Set(platforms) == Set(ScriptedPlatform.allCases))
         #expect(posts.contains { $0.copies > 1 } && posts.contains { !$0.again.isEmpty })
         #expect(posts.contains { $0.at > 5000 } && posts.contains { $0.isOwnForm })
         #expect(

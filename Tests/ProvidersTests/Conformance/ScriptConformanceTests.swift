@@ -36,7 +36,7 @@ import Verification
         let alone = try render([.say(speech), .hangup], on: platform)
         let asking = try render([gather(speech)], on: platform)
         guard platform != .asterisk else {
-            #expect([alone, asking].allSatisfy { $0.played.isEmpty && $0.text.contains("Hello.") })
+            #expect(alone.played == ["Hello."] && asking.played == ["Hello."])
             return
         }
         #expect(alone.played == [speech.audio] && !alone.isInterruptible)
