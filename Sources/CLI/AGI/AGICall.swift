@@ -19,7 +19,9 @@ struct AGICall {
     /// Plays the attempt's documents, and hangs up unless the call goes to a target.
     func play() -> ExitStatus {
         // An earlier attempt on this channel may have left its own.
-        channel.set(AsteriskVariable.target, to: "")
+        for name in [AsteriskVariable.target, AsteriskVariable.plainTarget] {
+            channel.set(name, to: "")
+        }
         channel.answer()
         let speech = (try? settings.get())?.speech ?? AGISettings.defaultSpeech
         let caller = ChannelCaller(channel, speech: speech)
@@ -40,14 +42,14 @@ struct AGICall {
             state: channel.value(of: "CHANNEL(state)"),
             cause: Int(channel.value(of: "HANGUPCAUSE")) ?? 0
         )
+        // A call that has failed has had its line in the log, and its caller must not be kept on a silent line.
+        let hasFailed = !channel.value(of: AsteriskVariable.error).isEmpty
         do {
-            try player(reportsEnd: true).report(end)
+            // Until the end is reported, the person cannot be called again.
+            try player(reportsEnd: true, rounds: hasFailed ? 1 : 30).report(end)
             return .done
         } catch {
-            // A call that has failed has had its line in the log, most likely for the same cause.
-            if channel.value(of: AsteriskVariable.error).isEmpty {
-                log(error, effect: "has ended, but that could not be reported")
-            }
+            if !hasFailed { log(error, effect: "has ended, but that could not be reported") }
             return error.status
         }
     }
@@ -64,7 +66,11 @@ struct AGICall {
         }
     }
 
-    private func player(reportsEnd: Bool = false, onFailure: @escaping () -> Void = {})
+    private func player(
+        reportsEnd: Bool = false,
+        rounds: Int = 3,
+        onFailure: @escaping () -> Void = {}
+    )
         throws(CommandFailure) -> CallPlayer
     {
         let settings = try settings.get()
@@ -81,6 +87,7 @@ struct AGICall {
                 + (dial.isEmpty ? "" : "?\(dial)")
         )
         var transport = CallTransport.Options()
+        (transport.rounds, transport.isPersistent) = (rounds, true)
         transport.timeout = .seconds(AsteriskProvider.maxHoldSeconds + 2)
         // The attempt's expiry ends a wait, and so does the caller.
         var options = CallPlayer.Options(isLate: false, reorders: false, maxWait: .seconds(86_400))

@@ -11,7 +11,7 @@ final class AGIChannel {
     }
 
     /// Asterisk would read the rest of a longer line as another command.
-    static let maxCommandBytes = 2000
+    private static let maxCommandBytes = 2000
 
     /// Asterisk's unique ID of the channel.
     let id: String
@@ -50,7 +50,15 @@ final class AGIChannel {
     /// Returns whether it is set.
     @discardableResult
     func set(_ name: String, to value: String) -> Bool {
-        run("SET VARIABLE \(name) \(Self.quoted(value))")?.result == 1
+        if run("SET VARIABLE \(name) \(Self.quoted(value))")?.result == 1 { return true }
+        // A URL with a proof can be too long for one command, so the dialplan joins its halves.
+        let middle = value.count / 2
+        let halves = [value.prefix(middle), value.dropFirst(middle)].enumerated()
+        return halves.allSatisfy {
+            run("SET VARIABLE \(name)_\($0) \(Self.quoted(String($1)))") != nil
+        }
+            && run("GET FULL VARIABLE ${LEN(${SET(\(name)=${\(name)_0}${\(name)_1})})}")?.rest
+                == "(\(value.utf8.count))"
     }
 
     /// Runs a dialplan application, and returns whether Asterisk has it.
@@ -60,8 +68,7 @@ final class AGIChannel {
     }
 
     /// Plays a file of `samples` samples. Keys that cannot interrupt it are lost.
-    func play(_ file: String, samples: Int, isInterruptible: Bool) -> Playback {
-        let keys = isInterruptible ? "0123456789*#" : ""
+    func play(_ file: String, samples: Int, interruptedBy keys: String) -> Playback {
         let reply = run("STREAM FILE \(Self.quoted(file)) \(Self.quoted(keys))")
         if let key = reply?.key { return .interrupted(by: key) }
         // Some versions report a file that they cannot open as played to position 0.

@@ -23,11 +23,11 @@ final class ChannelCaller: Caller {
     var hasHungUp: Bool { channel.hasHungUp }
 
     init(_ channel: AGIChannel, speech: [String]) {
-        (self.channel, speechCommand) = (channel, SpeechCommand(words: speech))
+        (self.channel, speechCommand) = (channel, SpeechCommand(speech))
     }
 
     func hear(_ speech: CallDocument.Speech) throws(CommandFailure) {
-        _ = try play(speech, isInterruptible: false)
+        _ = try play(speech, interruptedBy: "")
     }
 
     func pause(seconds: Int) { channel.wait(.seconds(seconds)) }
@@ -36,8 +36,10 @@ final class ChannelCaller: Caller {
 
     func answer(_ gather: CallDocument.Gather) throws(CommandFailure) -> CallerAction {
         var keys = ""
+        // The `#` after an entry of full length comes too late for it, and must not cut the next prompt off.
+        let interrupting = "0123456789*" + (gather.endsAtHash ? "" : "#")
         for prompt in gather.prompts.dropFirst(gather.heardPrompts) where keys.isEmpty {
-            if let key = try play(prompt, isInterruptible: true) { keys.append(key) }
+            if let key = try play(prompt, interruptedBy: interrupting) { keys.append(key) }
         }
         let timeout = Duration.seconds(gather.timeoutSeconds ?? Self.defaultKeySeconds)
         while keys.count < gather.maxDigits, !gather.endsAtHash || keys.last != "#",
@@ -50,11 +52,13 @@ final class ChannelCaller: Caller {
     }
 
     func leave(for target: String) throws(CommandFailure) {
-        guard channel.set(AsteriskVariable.target, to: target) else {
+        let plain = target.replacing(/[?&]verdict_proof=[^&]*$/, with: "")
+        guard channel.set(AsteriskVariable.plainTarget, to: plain),
+            channel.set(AsteriskVariable.target, to: target)
+        else {
             throw CommandFailure(
                 .no,
-                "cannot pass the target to the dialplan: with its proof it has \(target.utf8.count) "
-                    + "bytes, and an AGI command may have \(AGIChannel.maxCommandBytes)"
+                "cannot pass the target's \(target.utf8.count) bytes to the dialplan"
             )
         }
         hasLeft = true
@@ -62,13 +66,15 @@ final class ChannelCaller: Caller {
 
     /// Asks the caller to hold on, if they have been waiting in silence.
     func reassure() {
-        guard lastSoundAt.duration(to: .now) > .seconds(3) else { return }
+        guard lastSoundAt.duration(to: .now) > .seconds(3), !speechCommand.hasTimedOut else {
+            return
+        }
         try? hear(builtIn(.hold))
     }
 
     /// Tells the caller that the call cannot go on.
     func apologize() {
-        guard !hasHungUp, (try? hear(builtIn(.error))) == nil else { return }
+        if hasHungUp || !speechCommand.hasTimedOut && (try? hear(builtIn(.error))) != nil { return }
         channel.execute("PlayTones", Self.failureTone)
         channel.wait(.seconds(3))
     }
@@ -83,12 +89,18 @@ final class ChannelCaller: Caller {
     }
 
     /// Returns the key that interrupted the prompt, and throws unless it was played or the caller has gone.
-    private func play(_ speech: CallDocument.Speech, isInterruptible: Bool) throws(CommandFailure)
+    private func play(_ speech: CallDocument.Speech, interruptedBy keys: String)
+        throws(CommandFailure)
         -> Character?
     {
         guard !hasHungUp else { return nil }
-        let sound = try speechCommand.sound(of: speech)
-        guard !sound.samples.isEmpty else { return nil }
+        // A slow voice must not cost a caller the first digits of their entry.
+        var early: Character?
+        let sound = try speechCommand.sound(of: speech) {
+            early = channel.key(within: .milliseconds(20)).flatMap { keys.contains($0) ? $0 : nil }
+            return early == nil && !hasHungUp
+        }
+        guard let sound, !sound.samples.isEmpty else { return early }
         let file = try SpeechFile(sound)
         defer {
             file.delete()
@@ -97,7 +109,7 @@ final class ChannelCaller: Caller {
         switch channel.play(
             file.name,
             samples: sound.samples.count,
-            isInterruptible: isInterruptible
+            interruptedBy: keys
         )
         {
         case .interrupted(let key): return key

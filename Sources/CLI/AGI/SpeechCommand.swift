@@ -4,18 +4,24 @@ import Configuration
 import Verification
 
 /// The user's program that turns text on its standard input into a WAV file on its standard output.
-struct SpeechCommand {
+final class SpeechCommand {
     private static let timeout = Duration.seconds(10)
     /// Five minutes at the highest rate.
     private static let maxBytes = 30_000_000
 
     /// The program and its arguments, which may have the placeholders `{language}` and `{voice}`.
-    let words: [String]
+    private let words: [String]
+    /// A caller must not wait for it a second time.
+    private(set) var hasTimedOut = false
 
-    /// The sound of a prompt, ready for a telephone line.
+    init(_ words: [String]) { self.words = words }
+
+    /// The sound of a prompt, ready for a telephone line; `nil` if `isWanted`, which is asked during a delay, says no.
     ///
     /// No failure quotes the text or the program's output, since they can hold a code.
-    func sound(of speech: CallDocument.Speech) throws(CommandFailure) -> Sound {
+    func sound(of speech: CallDocument.Speech, isWanted: () -> Bool) throws(CommandFailure)
+        -> Sound?
+    {
         let language = speech.language ?? "en-US"
         let voice = speech.voice ?? language
         func failure(_ problem: String) -> CommandFailure {
@@ -28,18 +34,25 @@ struct SpeechCommand {
         let arguments = words.dropFirst().map {
             $0.replacing("{language}", with: language).replacing("{voice}", with: voice)
         }
-        let input = Self.plainText(speech.text) + [UInt8(ascii: "\n")]
+        let input = Array("\(SpokenText.of(speech.text))\n".utf8)
         let child: ChildProcess
         do { child = try ChildProcess(arguments, program: words[0], input: input) } catch {
             throw CommandFailure(.no, "the speech command has failed: \(error.message)")
         }
-        let deadline = ContinuousClock.now + Self.timeout
-        while !child.isSilent {
-            guard ContinuousClock.now < deadline, child.unreadOutput.count <= Self.maxBytes else {
+        let start = ContinuousClock.now
+        while !child.isSilent || !child.hasExited {
+            let (time, count) = (start.duration(to: .now), child.unreadOutput.count)
+            guard time < Self.timeout, count <= Self.maxBytes else {
                 _ = child.stop()
+                hasTimedOut = true
                 throw failure("has not finished within 10 seconds and 30 MB")
             }
-            ChildProcess.wait(for: [child], milliseconds: 100)
+            let isDelayed = time > .milliseconds(100)
+            ChildProcess.wait(for: [child], milliseconds: isDelayed ? 0 : child.isSilent ? 1 : 100)
+            if isDelayed, child.unreadOutput.count == count, !isWanted() {
+                _ = child.stop()
+                return nil
+            }
         }
         switch child.end() {
         case .exited(0): break
@@ -52,16 +65,5 @@ struct SpeechCommand {
         guard !sound.samples.isEmpty || !speech.text.contains(where: { $0.isLetter || $0.isNumber })
         else { throw failure("has made only silence") }
         return sound
-    }
-
-    /// espeak-ng and Piper read what follows `[[` as phonemes, so a payee could silence the amount after it.
-    private static func plainText(_ text: String) -> [UInt8] {
-        text.utf8.map {
-            switch Unicode.Scalar($0) {
-            case "[": UInt8(ascii: "(")
-            case "]": UInt8(ascii: ")")
-            default: max($0, UInt8(ascii: " "))
-            }
-        }
     }
 }

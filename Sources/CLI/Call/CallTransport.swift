@@ -11,6 +11,10 @@ package final class CallTransport {
         let alternates: Bool
         /// Longer than a node holds a request.
         var timeout = Duration.seconds(15)
+        /// How often all nodes are asked while some respond with a server error.
+        var rounds = 3
+        /// For a real caller: goes on after a round without any response, and past a node that lacks the secret.
+        var isPersistent = false
 
         package init(retries: Bool = false, alternates: Bool = false) {
             (self.retries, self.alternates) = (retries, alternates)
@@ -54,9 +58,6 @@ package final class CallTransport {
     private var current: ClusterFile.Node
     /// Nodes whose last request failed; they are asked last.
     private var failing: Set<Int> = []
-
-    /// How often all nodes are asked while some respond with a server error.
-    private static let maxRounds = 3
 
     package init(
         _ file: ClusterFile,
@@ -130,7 +131,7 @@ package final class CallTransport {
     ) throws(CommandFailure) -> Delivery? {
         var failed: CallURL?
         var failures: [String] = []
-        for round in 0..<Self.maxRounds {
+        for round in 0..<options.rounds {
             if round > 0 { sleep(1) }
             let others = file.nodes.filter { $0.node != start.node }
             let nodes =
@@ -139,7 +140,8 @@ package final class CallTransport {
             let healthy = nodes.filter { !failing.contains($0.node) }
             var hasResponse = false
             failures = []
-            for node in healthy + nodes.filter({ failing.contains($0.node) }) {
+            let order = healthy + nodes.filter { failing.contains($0.node) }
+            for node in order {
                 guard let request = build(node, failed) else { return nil }
                 let reason: String
                 do throws(HTTPClient.Failure) {
@@ -148,7 +150,10 @@ package final class CallTransport {
                         with: node,
                         within: options.timeout
                     )
-                    if response.status < 500 {
+                    let asksAnother =
+                        options.isPersistent && [403, 404].contains(response.status)
+                        && node.node != order.last?.node
+                    if response.status < 500, !asksAnother {
                         failing.remove(node.node)
                         return Delivery(
                             node: node,
@@ -167,7 +172,7 @@ package final class CallTransport {
                 failures.append("node \(node.node) at \(node.http): \(reason)")
                 note(line(.failure, who, nil, node, reason))
             }
-            guard hasResponse else { break }
+            guard hasResponse || options.isPersistent else { break }
         }
         throw CommandFailure(.unreachable, failures.joined(separator: "\n         "))
     }

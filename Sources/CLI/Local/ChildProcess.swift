@@ -141,6 +141,13 @@ package final class ChildProcess {
     /// Nothing more will come.
     package var isSilent: Bool { ended.count == 2 }
 
+    /// `end` will not wait.
+    var hasExited: Bool {
+        var info = unsafe siginfo_t()
+        return unsafe waitid(P_PID, id_t(pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0
+            || info.si_signo != 0
+    }
+
     var unreadOutput: [UInt8] { buffer }
 
     /// The next whole line of its output.

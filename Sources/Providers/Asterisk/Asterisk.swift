@@ -46,5 +46,7 @@ package enum AsteriskVariable {
     /// The query that names the dial of a placed call.
     package static let dial = "VERDICT_DIAL"
     package static let target = "VERDICT_TARGET"
+    /// The target as it is configured, without a proof.
+    package static let plainTarget = "VERDICT_PLAIN_TARGET"
     package static let error = "VERDICT_ERROR"
 }

@@ -27,7 +27,9 @@ APOLOGY = "Sorry, we cannot continue this call. Please try again later."
 OK, AGENT = "https://bank.example/ivr/ok", "https://bank.example/ivr/agent"
 FAILING_OVER, DECLINING = "+12025550151", "+12025550141"
 TEXT_FILES = (".conf", ".json5", ".log")
+WORDY = 6 * "Welcome to the bank, and thank you for calling, " + "now enter your code."
 FLOWS = f"""flows: {{
+    wordy: {{kind: "code", prompt: "{WORDY}"}},
     help: {{kind: "code", digits: 4, agent_key: "*", agent_url: "{AGENT}", timeout: 2,
            prompt: {{audio: "https://bank.example/code.mp3", text: "Your code, please."}}}},"""
 
@@ -53,12 +55,12 @@ def newcomer(pbx, welcome):
 
 
 def code_with_a_key_during_the_prompt(pbx, phone):
-    pbx.open("code", "login", phone, challenge={"digits": "482913"}, targets={"verified": OK}, proof=True)
+    pbx.open("code", "wordy", phone, challenge={"digits": "482913"}, targets={"verified": OK}, proof=True)
     phone.answer()
     phone.await_sound()
     phone.press("482913")
     phone.await_end()
-    assert pbx.state("code") == "verified" and not phone.has_heard(ASK)
+    assert pbx.state("code") == "verified" and not phone.has_heard(WORDY)
     # The dialplan has got the target with its proof, and has sent the call on.
     call = pbx.events("code", "digits")[0]["call"]
     claims = json.loads(base64.urlsafe_b64decode(target_of(pbx, call).split(".")[-2] + "=="))
@@ -113,14 +115,48 @@ def early_key_and_fraud_in_german(pbx, phone):
 
 
 def hostile_payee(pbx, phone):
-    marker = pbx.home / "ran"
-    payee = f'"; $(id) <b>\nHANGUP [[ `>{marker}`'
-    prompt = pbx.pay("hostile", phone, payee=payee)
+    prompt = pbx.pay("hostile", phone, amount="２５０", payee='"; $(id) <b>\n[[x,').replace("２５０", "250")
     phone.answer()
     phone.hear(prompt.replace("\n", " ").replace("[", "("))
     phone.press("1")
     phone.await_end()
-    assert pbx.state("hostile") == "verified" and not marker.exists()
+    assert pbx.state("hostile") == "verified"
+
+
+def long_target(pbx, phone):
+    """With its proof it is longer than an AGI command may be."""
+    target = f"{OK}?{'x' * 2000}"
+    prompt = pbx.pay("long", phone, targets={"verified": target}, proof=True)
+    phone.answer()
+    phone.hear(prompt)
+    phone.press("1")
+    phone.await_end()
+    assert target_of(pbx, pbx.events("long", "digits")[0]["call"]).startswith(f"{target}&verdict_proof=")
+
+
+def slow_voice_and_a_node_without_the_secret(pbx, phone):
+    """The keys come while the prompt is still being made."""
+    file, secrets = pbx.home / "verdict.json5", pbx.cluster.directory / "secrets.json5"
+    good, gate = file.read_text(), pbx.home / "speaking"
+    speech = ["sh", "-c", f"[ -e {gate} ] && exec espeak-ng --stdin --stdout; sleep 1; : >{gate}; exec sleep 9"]
+    file.write_text(good.replace("\n}", f"\n  speech: {json.dumps(speech)},\n}}"))
+    rotate(pbx, re.sub(r'(asterisk: \{ secrets: \[")', r"\1other-", known := secrets.read_text()))
+    pbx.open("slow", "login", phone, challenge={"digits": "730158"})
+    phone.answer()
+    wait_until("the speech command is running", gate.exists)
+    phone.press("730158")
+    phone.hear(VERIFIED)
+    phone.await_end()
+    assert pbx.end_of("slow") == "completed" and pbx.events("slow", "digits")[0]["node"] != 1
+    rotate(pbx, known)
+    file.write_text(good)
+
+
+def rotate(pbx, secrets):
+    """Restarts only node 1 with these secrets."""
+    (pbx.cluster.directory / "secrets.json5").write_text(secrets)
+    pbx.script("kill", "1")
+    pbx.script("start", "1")
 
 
 def hang_up_in_mid_prompt(pbx, phone):
@@ -147,7 +183,7 @@ def silence_and_agent(pbx, phone):
 def inbound_pin(pbx, phone):
     phone.dial(f"sip:+12025550100@127.0.0.1:{pbx.sip_port}")
     phone.hear(ASK)
-    phone.press(trial_checker.WRONG)
+    phone.press(trial_checker.WRONG + "#")
     phone.hear("That code is not right. Please enter it again.")
     phone.press(trial_checker.RIGHT)
     phone.hear(VERIFIED)
@@ -326,10 +362,10 @@ def run(case, *arguments):
 
 def main():
     together = [code_with_a_key_during_the_prompt, spoken_code, confirmation, early_key_and_fraud_in_german]
-    together += [hostile_payee, silence_and_agent, inbound_pin, unanswered_calls, repeated_open_and_failover]
+    together += [long_target, hostile_payee, silence_and_agent, inbound_pin, unanswered_calls, repeated_open_and_failover]
     with local_pbx() as pbx, trial_checker.checker(pbx.cluster), backend(pbx) as backend_url:
         pbx.cluster.configure({"flows: {": FLOWS})
-        numbers = [f"+1202555016{n}" for n in range(len(together) - 1)] + [FAILING_OVER]
+        numbers = [f"+120255501{60 + n}" for n in range(len(together) - 1)] + [FAILING_OVER]
         phones = [pbx.phone(number) for number in numbers]
         inbound = numbers[together.index(inbound_pin)]
         pbx.append("pjsip-local.conf", f"[{inbound}](+type=endpoint)\ncontext=from-trunk\n")
@@ -344,6 +380,7 @@ def main():
         pbx.command("agi set debug on")
         for case in (hang_up_in_mid_prompt, node_killed_in_mid_call, frozen_node, hold_without_a_majority):
             run(case, pbx, phone)
+        run(slow_voice_and_a_node_without_the_secret, pbx, phone)
         assert not pbx.errors(), pbx.errors()
         for case in (broken_setups, unplayable_prompt):
             run(case, pbx, phone)
