@@ -21,12 +21,12 @@ wrap() {
     libraries=$cache/root/usr/lib/$(uname -m)-linux-gnu
     local loaders=("$libraries"/ld-linux-*.so.*)
     local path=$libraries:$libraries/pulseaudio:$cache/root/usr/lib
-    {
-        printf '#!/bin/bash\nexec'
-        printf ' %q' "${loaders[0]}" --library-path "$path" "$cache/root/$1" "${@:2}"
-        printf ' "$@"\n'
-    } >"$cache/bin/${1##*/}"
-    chmod +x "$cache/bin/${1##*/}"
+    local script=$cache/bin/${1##*/} line
+    printf -v line '%q ' "${loaders[0]}" --library-path "$path" "$cache/root/$1" "${@:2}"
+    line="exec $line\"\$@\""
+    if grep -qsxF -- "$line" "$script"; then return; fi
+    printf '#!/bin/bash\n%s\n' "$line" >"$script"
+    chmod +x "$script"
 }
 
 unpack() {
