@@ -17,6 +17,8 @@ package struct Exploration: Sendable {
     /// Distinct states that sequences were continued from.
     package private(set) var states = 1
     package private(set) var sequences = 0
+    /// Covers every response and state digest, and is the same in every process.
+    package private(set) var hash: UInt64 = 0
 
     package init(_ scenario: Scenario, depth: Int) {
         var seen: Set<Int> = []
@@ -34,6 +36,7 @@ package struct Exploration: Sendable {
                             Violation(rule: rule, events: after.events.map(\.description))
                         )
                     }
+                    hash.fold(after.hash)
                     guard !isLast, seen.insert(after.fingerprint).inserted else { continue }
                     states += 1
                     next.append(after)
@@ -42,4 +45,8 @@ package struct Exploration: Sendable {
             frontier = next
         }
     }
+}
+
+extension UInt64 {
+    mutating func fold(_ value: UInt64) { self = (self &* 0x100_0000_01B3) ^ value }
 }

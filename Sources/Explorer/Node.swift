@@ -27,6 +27,8 @@ struct Node: ~Copyable {
     private(set) var log: Log = []
     /// The commits of a checker's flow that no witness has seen yet.
     var entries: [CheckWitness.Commit] = []
+    /// Covers the responses so far.
+    private(set) var hash: UInt64 = 0
     private let scenario: Scenario
     private var milliseconds: UInt64 = 1_000_000
     private var requests: UInt64
@@ -155,7 +157,7 @@ struct Node: ~Copyable {
         else {
             fatalError("invariant broken: \(callback.attempt) is not open")
         }
-        return (dialogue.response(to: final), answer != nil)
+        return (noting(dialogue.response(to: final)), answer != nil)
     }
 
     /// What a node without a majority does.
@@ -164,7 +166,12 @@ struct Node: ~Copyable {
         guard let response = dialogue.hold(as: callback, at: callback.origin.receivedAt) else {
             fatalError("invariant broken: a call cannot be held")
         }
-        return (response, callback)
+        return (noting(response), callback)
+    }
+
+    private mutating func noting(_ response: Response) -> Response {
+        hash.fold(UInt64(response.status) << 32 | UInt64(CRC32C.checksum(of: response.body)))
+        return response
     }
 
     private mutating func receive(_ request: PlatformRequest) -> (Callback, Dialogue) {

@@ -32,6 +32,8 @@ struct World {
     private var checkWitness = CheckWitness()
     /// Equal for worlds that go on alike.
     private(set) var fingerprint = 0
+    /// Covers the last event's responses, and the state digest after it.
+    private(set) var hash: UInt64 = 0
 
     init(_ scenario: Scenario) {
         self.scenario = scenario
@@ -199,6 +201,7 @@ struct World {
         for attempt in scenario.ids.indices where !event.isLast {
             witness.observe(attempt, node.machine, scenario)
         }
+        hash = node.hash ^ node.machine.digest.fingerprint
         if !isLast { settle(node) }
         defer { witness.broken = [] }
         return witness.broken
