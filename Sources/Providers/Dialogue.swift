@@ -55,7 +55,7 @@ package struct Dialogue {
             verbs =
                 ((answer.prompt ?? closingPrompt(answer.state)).map { say($0) } ?? []) + [.hangup]
         case .redirect(let url): verbs = (answer.prompt.map { say($0) } ?? []) + [.leave(url)]
-        case .wait(let seconds) where flow.level == .one:
+        case .wait(let seconds) where !flow.rules.holdsPolls:
             // Said once, not before each pause.
             verbs = (poll == 0 ? say(.first) : []) + [.pause(seconds: seconds), again]
         case .wait(let seconds):
@@ -93,7 +93,7 @@ package struct Dialogue {
             if flow.needsPromptBeforeKey {
                 verbs = code.map { readOut($0, as: prompt) } ?? [.say(prompt)]
             }
-            let goesOn = poll < Self.maxSilentPolls || flow.level >= .three
+            let goesOn = poll < Self.maxSilentPolls || flow.rules.countsEverySilence
             verbs += [.gather(gather), goesOn ? again : .hangup]
         }
         let result =
@@ -112,7 +112,7 @@ package struct Dialogue {
     }
 
     /// Whether a gather's URL carries the count of silences, so that empty or unreadable entries cannot reset it.
-    private var countsSilence: Bool { traits.postsSilence || flow.level >= .three }
+    private var countsSilence: Bool { traits.postsSilence || flow.rules.countsEverySilence }
 
     /// Tells a call to wait and send the request again, with the same key and meaning.
     ///
@@ -249,7 +249,7 @@ package struct Dialogue {
         // Commas make a voice read single digits, with a pause after each.
         let spelled = code?.map(String.init).joined(separator: ", ")
         speech.text = flow.words(prompt, variables: variables, code: spelled)
-        guard flow.level >= .three else { return speech }
+        guard flow.rules.choosesListedVoices else { return speech }
         let choice = speech.voiceChoice(on: provider.name)
         (speech.language, speech.voice) = (choice.language, choice.voice)
         return speech
@@ -260,7 +260,9 @@ package struct Dialogue {
     /// An attempt ID needs no escaping in a path.
     private func url(_ links: Links, _ step: [(String, String)]) -> String {
         var query = step
-        if traits.authentication == .tokenOnly || traits.mayOmitCallID && flow.level >= .three {
+        if traits.authentication == .tokenOnly
+            || traits.mayOmitCallID && flow.rules.helpsPlatformsRecover
+        {
             query.append((StepQuery.call, received.call))
         }
         if traits.authentication != .signedURL {
@@ -341,8 +343,7 @@ extension Provider {
         callback.wantsDocument ? nil : acknowledgement(at: callback.level)
     }
 
-    /// Twilio logs an error for level 1's, which has no content type.
     fileprivate func acknowledgement(at level: FeatureLevel) -> Response {
-        level == .one ? Response(status: 200) : render(CallScript())
+        level.rules.acknowledgesWithDocument ? render(CallScript()) : Response(status: 200)
     }
 }

@@ -80,6 +80,8 @@ package struct CallbackContext: Sendable {
     /// The path names no attempt.
     package var isAtFixedURL: Bool
 
+    var rules: Rules { level.rules }
+
     package init(
         origins: [PublicOrigin],
         keys: AttemptKeys,

@@ -160,7 +160,9 @@ package struct RequestHandler {
                 return hasCheckedLevel
                     ? .reply(.notFound(.unknownAttempt)) : read(.level, &replica, now)
             }
-            guard flow.level >= .three else { return .reply(.refused(.dialConflict(.notDialled))) }
+            guard flow.rules.placesCalls else {
+                return .reply(.refused(.dialConflict(.notDialled)))
+            }
             guard replica.clusterRoom(at: now) == .enough else {
                 return .reply(.unavailable(.diskFull))
             }
@@ -334,9 +336,9 @@ package struct RequestHandler {
         let (level, state) = (replica.machine.level, replica.machine.state(of: attempt))
         callback?.level = level
         callback?.notDecidedBefore = nil
-        if level == .one { callback?.origin.client = nil }
-        callback?.isNotification = level >= .three && isNotification
-        callback?.dial = level >= .three ? dial : nil
+        if !level.rules.recordsCallDetails { callback?.origin.client = nil }
+        callback?.isNotification = level.rules.requiresPromptBeforeKey && isNotification
+        callback?.dial = level.rules.placesCalls ? dial : nil
         if flows != nil { callback?.requiredFlow = replica.machine.flow(of: attempt)?.name }
         let mayBePIN = hidePIN(&replica)
         guard let callback else { return .reply(.unavailable(.undecided)) }

@@ -141,6 +141,40 @@ struct RoomTests {
         return line[..<comment.lowerBound]
     }
 
+    /// Where the number of a level matters, and not the rule that it has brought.
+    private static let mayCompareLevels = [
+        "Verification/Rules/Rules.swift", "Verification/FeatureLevel.swift",
+        // Codecs and hashes.
+        "Verification/Encoding/", "Verification/Comparison/", "Verification/Counters.swift",
+        "Verification/Storage/IndexRecord.swift", "Verification/Outcomes/Commitment.swift",
+        "Store/StateStore.swift", "Configuration/FlowSettings",
+        // What peers announce during an upgrade.
+        "Replica/Upgrade/", "Replica/Peers/",
+        // Models and oracles must not share the mistakes of what they check.
+        "Simulator/", "Explorer/",
+    ]
+
+    private static func comparesLevel(_ line: Substring) -> Bool {
+        let level = #"(FeatureLevel)?\.(one|two|three|four|newest)\b"#
+        let pattern = #"([<>]=?|[=!]=|\bcase) \#(level)|\#(level) ([<>]=?|[=!]=)"#
+        return (try? line.contains(Regex(pattern).wordBoundaryKind(.simple))) ?? true
+    }
+
+    @Test("only codecs, hashes and upgrade gates compare a feature level")
+    func levels() throws {
+        #expect(["level >= .three", ".one == level", "case .two:"].allSatisfy(Self.comparesLevel))
+        for file in try Repository.files(under: "Sources", withExtension: "swift")
+        where !Self.mayCompareLevels.contains(where: { file.path.hasPrefix("Sources/" + $0) }) {
+            let places = file.places {
+                $0.contains(/\.(one|two|thr|fou|new)/) && Self.comparesLevel($0)
+            }
+            #expect(
+                places.isEmpty,
+                "\(places) compare a level: name the rule in Verification.Rules."
+            )
+        }
+    }
+
     @Test("the manifest names no package dependency")
     func noDependency() throws {
         let manifest = try Repository.files(under: "Package.swift")

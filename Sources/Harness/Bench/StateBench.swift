@@ -72,7 +72,8 @@ enum StateBench {
         let after = residentBytes()
         let count = max(1, machine.settledCount)
         // A directory that an earlier release filled has other IDs.
-        let searches = machine.level >= .three ? try search(&machine, store, &disk) : ""
+        let searches =
+            machine.clusterRules.indexesCalls ? try search(&machine, store, &disk) : ""
         return """
             \(count) attempts in \(store.runCount) data files of \(store.runBytes) bytes: loaded in \
             \(took / 1_000_000) ms, \(after - before) bytes of memory, \

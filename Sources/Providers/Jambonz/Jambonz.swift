@@ -94,7 +94,7 @@ package struct JambonzProvider: Provider {
             if let url = speech.recording { return json.member("url", url) }
             json.member(
                 "text",
-                script.level >= .three && Self.startsLikeURL(speech.text)
+                script.level.rules.protectsSpeech && Self.startsLikeURL(speech.text)
                     ? ". " + speech.text : speech.plainText
             )
             // Only a `say` without a synthesizer inherits the label of the application's credential.

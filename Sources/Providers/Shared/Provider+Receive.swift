@@ -22,7 +22,7 @@ extension Provider {
         callback.signer = report.signer
         callback.dial = reader.dial
         callback.level = context.level
-        if context.level > .one { callback.answeredBy = report.answeredBy }
+        if context.rules.recordsCallDetails { callback.answeredBy = report.answeredBy }
         if traits.needsAbsoluteURLs, callback.wantsDocument {
             callback.publicOrigin = reader.origin
         }
@@ -125,15 +125,15 @@ private struct CallbackReader {
         case .progress(let status): return progress(status)
         case .detection:
             callback.label = "detection"
-            callback.isIgnored = context.level == .one
-            callback.wantsDocument = traits.runsDetectionResponse && context.level >= .three
+            callback.isIgnored = !context.rules.recordsCallDetails
+            callback.wantsDocument = traits.runsDetectionResponse && context.rules.followsDetection
         case .other: callback.isIgnored = true
         case .request:
             do { callback = try documentRequest() } catch {
                 // A caller is on the line: the call is told its current step.
                 callback = NormalizedCallback(call: report.call, event: .poll, wantsDocument: true)
                 if case .malformed(let field, _) = error { callback.unreadableField = field }
-                if context.level >= .three { continueUnreadable(&callback) }
+                if context.rules.countsEverySilence { continueUnreadable(&callback) }
             }
             callback.isLastResort =
                 callback.wantsDocument && (report.failedURL != nil || isMarkedFallback)
@@ -178,7 +178,9 @@ private struct CallbackReader {
         if let field = report.unreadableField {
             throw .malformed(field: field, detail: "unreadable")
         }
-        guard context.level > .one else { return try step(try ownQuery() ?? Form(pairs: [])) }
+        guard context.rules.tellsRequestsApart else {
+            return try step(try ownQuery() ?? Form(pairs: []))
+        }
         if let end = report.end {
             // The call has ended during a verb; a gather's digits still count.
             guard let query = try? ownQuery(), var entry = try? step(query), entry.digits != nil
@@ -222,7 +224,7 @@ private struct CallbackReader {
     /// The paths at which the call may have reached this attempt.
     private var ownPaths: [String] {
         let own = String(request.path)
-        guard context.level > .one, let attempt = context.attempt else { return [own] }
+        guard context.rules.tellsRequestsApart, let attempt = context.attempt else { return [own] }
         return [own, "/v1/callbacks/\(name)"] + paths(of: attempt)
     }
 
@@ -241,7 +243,7 @@ private struct CallbackReader {
             wantsDocument: true
         )
         callback.hold = query.first("held").flatMap(HoldHistory.init)
-        if query.count(StepQuery.agent) > 0, context.level >= .three {
+        if query.count(StepQuery.agent) > 0, context.rules.hasAgents {
             // If it cannot be recorded or granted, the call ends as after its last silence.
             (callback.event, callback.pollNumber) = (.agent, Dialogue.maxSilentPolls + 1)
             return callback
@@ -268,7 +270,7 @@ private struct CallbackReader {
         callback.event = poll != nil || step != nil ? .poll : .answered
         callback.sequence = nil
         let silent = try query.number("silent")
-        let isFirstSilence = step != nil && context.level >= .three
+        let isFirstSilence = step != nil && context.rules.countsEverySilence
         callback.pollNumber = UInt32(poll ?? silent ?? (isFirstSilence ? 1 : 0))
         return callback
     }

@@ -39,7 +39,7 @@ package struct TelnyxProvider: Provider {
             signer: signer
         )
         // Synchronous machine detection reports its result in a status callback.
-        if context.level >= .three, report.kind == .progress(.answered),
+        if context.rules.followsDetection, report.kind == .progress(.answered),
             form.count("AnsweredBy") > 0
         {
             report.kind = .detection

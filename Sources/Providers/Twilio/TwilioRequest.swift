@@ -14,7 +14,7 @@ struct TwilioRequest {
 
     init(request: Request, form: Form, level: FeatureLevel) {
         (self.request, self.form, self.level) = (request, form, level)
-        isStep = level > .one && StepQuery.isHandedOut(request)
+        isStep = level.rules.tellsRequestsApart && StepQuery.isHandedOut(request)
     }
 
     /// Fields of callbacks about a recording, stream, transcription or conference; Twilio plays no response to them.
@@ -69,14 +69,16 @@ struct TwilioRequest {
     private func readUnnamed(into report: inout CallReport) throws(CallbackError) {
         let status = try form.text("CallStatus")
         if form.count("RecordingStatus") > 0, !isStep { return }
-        let isFromCall = isStep || level > .one && (isAtFallbackURL || form.count("Digits") > 0)
+        let isFromCall =
+            isStep
+            || level.rules.tellsRequestsApart && (isAtFallbackURL || form.count("Digits") > 0)
         if status == nil, form.count("AnsweredBy") > 0, !isFromCall {
             report.kind = .detection
             return
         }
         _ = try form.single("ErrorUrl")
         var digits = try form.single("Digits")
-        if level > .one {
+        if level.rules.tellsRequestsApart {
             if !isStep, Self.otherSubjects.contains(where: { form.count($0) > 0 }) { return }
             // After a `<Record>`, `Digits` is the key that stopped the recording.
             if form.count("RecordingUrl") > 0, try StepQuery.parse(request.query).count("step") == 0

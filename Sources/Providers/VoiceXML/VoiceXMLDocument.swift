@@ -33,7 +33,7 @@ struct VoiceXMLDocument {
             }
         }
         // Last words stay queued after the return, where a key for the calling page would cut them short.
-        if gather != nil || next == nil && script.level >= .three {
+        if gather != nil || next == nil && script.level.rules.protectsSpeech {
             for index in prompts.indices { prompts[index].allowsBargeIn = false }
         }
         if let speech = gather?.prompt { prompts.append(Prompt(speech: speech, pause: pause)) }
@@ -79,7 +79,9 @@ struct VoiceXMLDocument {
 
     /// A subdialog does not inherit the calling page's handlers, and the default one would end the call.
     private func catchErrors(_ xml: inout XMLText, with handler: (inout XMLText) -> Void) {
-        if script.level >= .three { xml.element("catch", ["event": "error"], content: handler) }
+        if script.level.rules.helpsPlatformsRecover {
+            xml.element("catch", ["event": "error"], content: handler)
+        }
     }
 
     /// A browser plays prompts and notices a hang-up only while it waits for input, so a pause is a field too.

@@ -36,7 +36,7 @@ extension ReplicaNode {
     ) -> MemberChangeStep {
         // A new leader may not have applied the activation or a readmission yet.
         guard raft.term(at: appliedIndex) == raft.currentTerm else { return .waiting }
-        guard machine.level > .one else { return .refused(.needsUpgrade) }
+        guard machine.clusterRules.changesMembers else { return .refused(.needsUpgrade) }
         if change.isMade(in: raft.membership) {
             return change.isMade(in: raft.committedMembership) ? .done : .waiting
         }
@@ -101,8 +101,11 @@ extension ReplicaNode {
     /// Whether a leaving node may exit; a leader of release 0.2 removes it only after that.
     package var mayExit: Bool {
         guard !isRemoved else { return true }
-        let level = raft.leader.flatMap { peers[$0]?.announcedLevel }
-        return departure.isIdle && hasDrainedIntake && level == .two
+        guard let rules = raft.leader.flatMap({ peers[$0]?.announcedLevel })?.rules else {
+            return false
+        }
+        return departure.isIdle && hasDrainedIntake && rules.changesMembers
+            && !rules.reportsDeparture
     }
 
     /// Tells whichever node leads how far this one is, so that a new leader completes the removal too.
@@ -110,7 +113,7 @@ extension ReplicaNode {
         guard departure.isRequested, let leader = raft.leader else { return }
         if leader == node {
             if departure.isIdle { _ = transferLeadership(to: nil, at: now) }
-        } else if max(machine.level, peers[leader]?.announcedLevel ?? .one) >= .three {
+        } else if max(machine.level, peers[leader]?.announcedLevel ?? .one).rules.reportsDeparture {
             output.send(.leaving(isReady: departure.isIdle && hasDrainedIntake), to: leader)
         }
     }

@@ -6,7 +6,7 @@ extension ReplicaNode {
     /// Gives the feed an origin, and registers new endpoints.
     mutating func proposeFeedSetupIfDue() {
         guard raft.role == .leader, let origin = configuration.state.feedOrigin,
-            machine.level > .one, isServing
+            machine.clusterRules.hasFeed, isServing
         else { return }
         var commands: [Command] = []
         if machine.feed.origin == nil {
@@ -30,7 +30,8 @@ extension ReplicaNode {
 
     /// The feed is about to get its origin.
     var awaitsFeedOrigin: Bool {
-        machine.level > .one && machine.feed.origin == nil && configuration.state.feedOrigin != nil
+        machine.clusterRules.hasFeed && machine.feed.origin == nil
+            && configuration.state.feedOrigin != nil
     }
 
     /// Whether this node leads, and its state has all that earlier leaders committed.

@@ -152,7 +152,7 @@ extension ReplicaNode {
         guard configuration.keepsLog else { return Timestamp(milliseconds: .max) }
         var mark = machine.retention.detailsMark
         // Until level 3 a node can be rolled back, and the older release expects its whole log.
-        if let seconds = configuration.logSeconds, machine.level >= .three {
+        if let seconds = configuration.logSeconds, machine.clusterRules.hasUpkeep {
             mark = max(mark, machine.time.back(bySeconds: seconds))
         }
         return Timestamp(milliseconds: mark.milliseconds)

@@ -94,7 +94,7 @@ extension Answer {
         -> String?
     {
         guard client?.mayReadOutCodes == true, call != nil, let flow, flow.kind == .speak,
-            flow.level >= .three, prompt != .retry,
+            flow.rules.speaksSuppliedCodes, prompt != .retry,
             case .gather(_, let triesLeft, let step) = next
         else { return nil }
         next = .gather(digits: 1, triesLeft: triesLeft, step: step)

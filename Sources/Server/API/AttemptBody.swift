@@ -118,7 +118,9 @@ package enum AttemptBody {
             json.endObject()
         }
         DialBody.write(view, keys: keys, to: &json)
-        if view.level > .one { json.member("url_token", keys.urlToken(of: view.attempt)) }
+        if view.level.rules.hasURLTokens {
+            json.member("url_token", keys.urlToken(of: view.attempt))
+        }
         json.endObject()
         return json.bytes
     }

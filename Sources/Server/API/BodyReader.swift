@@ -72,7 +72,7 @@ package struct BodyReader {
         let hasProof = body.proof ?? configured.hasProof
         let isNewKind = definition.kind == .speak || definition.kind == .approve
         let generates = body.challenge?.generates == true
-        if definition.level == .one {
+        if !definition.rules.hasCallSettings {
             let needs: KeyValuePairs = [
                 "proof": hasProof, "call": body.call != nil, "flow": isNewKind,
                 "challenge.generate": generates,
@@ -82,12 +82,15 @@ package struct BodyReader {
                 throw .upgradeNotFinished(.two, field: field)
             }
         }
-        if definition.level < .three, configured.needsLevelThree {
+        if !definition.rules.limitsPerFlow, configured.needsLevelThree {
             throw .upgradeNotFinished(.three, field: "flow")
         }
         let givesSpokenCode = definition.kind == .speak && body.challenge?.digits != nil
-        if definition.level < .three, body.dial != nil || givesSpokenCode {
-            throw .upgradeNotFinished(.three, field: givesSpokenCode ? "challenge.digits" : "dial")
+        if givesSpokenCode, !definition.rules.speaksSuppliedCodes {
+            throw .upgradeNotFinished(.three, field: "challenge.digits")
+        }
+        if body.dial != nil, !definition.rules.placesCalls {
+            throw .upgradeNotFinished(.three, field: "dial")
         }
         if configured.protections.requiresSubject || definition.checker != nil, subject.isBlank {
             throw .invalid(field: "subject", "is required by the flow")
@@ -98,7 +101,7 @@ package struct BodyReader {
                 !body.variables.contains {
                     // An older attempt's open may be repeated, and must pass again.
                     $0.name == name
-                        && !(definition.level >= .three
+                        && !(definition.rules.refusesBlankVariables
                             ? $0.value.isBlank : $0.value.utf8.allSatisfy { $0 <= 0x20 })
                 }
             })
@@ -130,7 +133,7 @@ package struct BodyReader {
             throw .invalid(field: "targets.verified", problem)
         }
         open.level = definition.level
-        if open.level > .one {
+        if open.rules.hasCallSettings {
             open.call = body.call
             open.codeShape = code.flatMap { DigitsShape(of: $0.utf8) }
             open.proofKey = hasProof ? signingKey : nil

@@ -32,7 +32,7 @@ package struct ConfiguredFlow: Sendable {
     ///
     /// A language without a translation gets the flow's own, so that a customer's locale cannot stop a verification.
     func definition(in language: String?, at level: FeatureLevel) -> FlowDefinition {
-        let nearest = level > .one ? definition(in: language) : definition
+        let nearest = level.rules.hasCallSettings ? definition(in: language) : definition
         return nearest.level <= level ? nearest : nearest.reduced(to: level).withDigest
     }
 

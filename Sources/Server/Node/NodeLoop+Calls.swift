@@ -18,7 +18,7 @@ extension NodeLoop {
     func answerPoll(_ step: Answer, _ exchange: Exchange) {
         guard case .wait = step.next, let platform = exchange.platform,
             platform.received.event == .poll,
-            replica.machine.flow(step.flow)?.level != .one
+            replica.machine.flow(step.flow)?.rules.holdsPolls != false
         else {
             metrics.polls += 1
             return answer(exchange, response(step, exchange))

@@ -142,7 +142,9 @@ extension NodeLoop {
                 isAtFixedURL: exchange.route?.kind == .inboundCallback
             )
             var received = try provider.receive(request, in: context)
-            if provider.traits.takesFallbackURLs, level >= .three, received.wantsDocument {
+            if provider.traits.takesFallbackURLs, level.rules.helpsPlatformsRecover,
+                received.wantsDocument
+            {
                 received.fallbackOrigin = failover.standby(
                     after: configuration.node,
                     besides: received.publicOrigin ?? configuration.publicOrigins.first

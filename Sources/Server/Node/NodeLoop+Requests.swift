@@ -127,8 +127,10 @@ extension NodeLoop {
                 signingKey: signer.currentKey,
                 salt: salts.next()
             )
-            if opening.open.level > .one { opening.open.guessLimit = configuration.guessLimit }
-            if opening.open.level >= .three {
+            if opening.open.rules.tracksSubjects {
+                opening.open.guessLimit = configuration.guessLimit
+            }
+            if opening.open.rules.letsOpensTakeCalls {
                 opening.open.isClientLimited = exchange.client?.flows != nil
             }
             if let number = opening.dial {
@@ -195,8 +197,8 @@ extension NodeLoop {
         }
         if let origin = replica.machine.feed.origin { return settings.terms(feedOrigin: origin) }
         guard exchange.handler?.hasCheckedLevel == true else { return nil }
-        throw replica.machine.level < .three
-            ? .upgradeNotFinished(.three, field: nil) : problem(.undecided)
+        throw replica.machine.clusterRules.placesCalls
+            ? problem(.undecided) : .upgradeNotFinished(.three, field: nil)
     }
 
     /// The open, if it repeats a known one: its flow, targets or signing key may have left the configuration since.

@@ -62,7 +62,7 @@ extension NodeLoop {
                         origin: origin
                     )
                     let opener = try authorize(callback.event, exchange)
-                    if callback.event == .agent, replica.machine.level < .three {
+                    if callback.event == .agent, !replica.machine.clusterRules.hasAgents {
                         guard exchange.handler?.hasCheckedLevel == true else {
                             return .checkLevel()
                         }

@@ -29,7 +29,7 @@ extension StateMachine {
         for position: Int,
         at moment: Moment
     ) {
-        guard level >= .three else { return }
+        guard clusterRules.hasAlerts else { return }
         var entry: [UInt8] = []
         FeedEntry.encode(
             attempts[position],

@@ -189,12 +189,12 @@ extension StateMachine {
 
     /// Appends the outcome of an attempt that has just been decided.
     mutating func appendToFeed(_ position: Int) {
-        guard level > .one, let moment = attempts[position].verdict?.moment else { return }
+        guard clusterRules.hasFeed, let moment = attempts[position].verdict?.moment else { return }
         var entry: [UInt8] = []
         entry.reserveCapacity(128)
-        let isFraud = attempts[position].isFraud && level >= .three
+        let isFraud = attempts[position].isFraud && clusterRules.acknowledgesFraud
         attempts.read(position) { FeedEntry.encode($0, isFraud: isFraud, at: moment, into: &entry) }
-        if attempts[position].level > .one { attempts[position].feedSequence = feed.count }
+        if attempts[position].attemptRules.hasFeed { attempts[position].feedSequence = feed.count }
         append(entry, to: .outcomes, at: moment.time)
     }
 

@@ -72,7 +72,8 @@ extension StateMachine {
         guard open.isClientLimited, let call = open.call, let id = attemptIDs(ofCall: call).first,
             let position = position(of: id)
         else { return false }
-        return attempts[position].state == .open && attempts[position].level >= .three
+        return attempts[position].state == .open
+            && attempts[position].attemptRules.letsOpensTakeCalls
             && attempts[position].namedCall == call
             && attempts[position].origin.client != open.origin.client
             && attempts[position].flow.definition.name != flow.definition.name
@@ -82,7 +83,7 @@ extension StateMachine {
     ///
     /// With `takesOver`, the fixed URL serves this attempt from now on.
     mutating func indexCall(_ call: String, of position: Int, takesOver: Bool = false) {
-        guard attempts[position].level > .one else { return }
+        guard attempts[position].attemptRules.indexesCalls else { return }
         var record = CallAttempts()
         record.attempts = attemptIDs(ofCall: call).filter { $0 != attempts[position].id }
         if record.attempts.count == CallAttempts.limit { record.attempts.remove(at: 1) }

@@ -136,7 +136,7 @@ extension StateMachine {
     package func webhook(_ name: String) -> WebhookState? { webhooks.first { $0.name == name } }
 
     private func stream(of name: String) -> FeedStream {
-        level >= .three ? FeedStream(ofWebhookState: name) : .outcomes
+        clusterRules.hasAlerts ? FeedStream(ofWebhookState: name) : .outcomes
     }
 
     mutating func apply(_ command: WebhookCommand) {

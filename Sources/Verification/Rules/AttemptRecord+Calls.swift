@@ -76,7 +76,7 @@ extension AttemptRecord {
         var ended: [String] = []
         for line in callbacks[..<position] where line.disposition == .accepted {
             guard line.event.isOfCall, let call = line.call else { continue }
-            if line.event == .ended || line.status != nil && level > .one {
+            if line.event == .ended || line.status != nil && attemptRules.endsCallWithDigits {
                 ended.append(call)
             } else if !live.contains(call) {
                 live.append(call)
@@ -92,7 +92,9 @@ extension AttemptRecord {
     ///
     /// A level-1 record does not store it, so its timeline has to tell. After the retention time there is none.
     private var callThatPassed: String? {
-        guard level == .one, let deciding = verdict?.callback else { return verifiedCall }
+        guard !attemptRules.verifiesOneCall, let deciding = verdict?.callback else {
+            return verifiedCall
+        }
         return callToVerify(named: callbacks[deciding].call, at: deciding)
     }
 
@@ -106,10 +108,11 @@ extension AttemptRecord {
         at requestLevel: FeatureLevel
     ) -> Reply {
         guard isEntitled(call) else { return .turnedAway }
-        if level >= .three, hasReportedFraud(call), state == .verified || !isFallback {
+        if attemptRules.acknowledgesFraud, hasReportedFraud(call), state == .verified || !isFallback
+        {
             return .fraudReceived
         }
-        if state == .verified, max(level, requestLevel) > .one,
+        if state == .verified, attemptRules.verifiesOneCall || requestLevel.rules.verifiesOneCall,
             call == nil ? isEntry : call != callThatPassed
         {
             return .turnedAway

@@ -24,7 +24,8 @@ extension AttemptRecord {
         return EventTable.claim(
             of: callback.event,
             outcome: callback.outcome,
-            digitsAreRight: level == .one ? isRight(callback.digits) : check == .right
+            digitsAreRight: attemptRules.classifiesEntries
+                ? check == .right : isRight(callback.digits)
         )
     }
 
@@ -65,7 +66,7 @@ extension AttemptRecord {
             return false
         }
         // A typed code of one digit may be the same digit.
-        return level < .three
+        return !attemptRules.requiresPromptBeforeKey
             || answersPrompt(callback) && (isKey(callback) || !isRight(callback.digits))
     }
 
@@ -82,7 +83,8 @@ extension AttemptRecord {
         // A service that passes typed digits on must not be led to the code by them.
         let asksAgain =
             check == .ignored && (callback.isFromPlatform || flow.definition.kind != .speak)
-        return level >= .three && callback.call != nil && !callback.isNotification
+        return attemptRules.requiresPromptBeforeKey && callback.call != nil
+            && !callback.isNotification
             && (callback.event == .answered || asksAgain)
             && reply == (flow.definition.kind == .confirm ? .wait : .gather)
     }
@@ -112,7 +114,7 @@ extension AttemptRecord {
 
     /// When the first fraud report was committed, even a late one.
     var fraudReportedAt: LogTime? {
-        guard level == .two, fraudKey != nil else { return firstFraudReport }
+        guard !attemptRules.acknowledgesFraud, fraudKey != nil else { return firstFraudReport }
         return callbacks.first { $0.check == .fraud }?.at
     }
 

@@ -50,7 +50,7 @@ extension AttemptRecord {
         let call = callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil
         // No bound blocks a decision. Tries and incomplete entries have bounds of their own.
         let isBounded =
-            (level == .one || state != .open || claim == nil && isFree
+            (!attemptRules.decidesWhenFull || state != .open || claim == nil && isFree
                 || check == .unchecked && hasUsedUpChecks)
             && !isBoundedPerCall(callback, check)
         let outsiderReply = state == .open ? reply(toOutsider: callback, check) : nil
@@ -58,7 +58,8 @@ extension AttemptRecord {
         let endsCall =
             callback.event == .ended || callback.event == .digits && callback.status != nil
         let changesLiveCalls =
-            level > .one && state == .open && callback.event.isOfCall && outsiderReply == nil
+            attemptRules.decidesWhenFull && state == .open && callback.event.isOfCall
+            && outsiderReply == nil
             && call.map { endsCall && calls[$0].progress.isLive } ?? true
         if isBounded, !changesLiveCalls, let refusal = refusal(ofLine: callback, limits: limits) {
             return .refused(refusal)
@@ -79,13 +80,13 @@ extension AttemptRecord {
                 call: call,
                 at: moment
             )
-            if level > .one, state == .verified {
+            if attemptRules.verifiesOneCall, state == .verified {
                 verifiedCall = callToVerify(by: callback, knowsAllCalls: hasRoomForCall)
                 if mayBeAboutAnother(callback, than: verifiedCall) { verifiedCall = nil }
                 if callback.call != nil, callback.call != verifiedCall { reply = .turnedAway }
             }
             if state != .open, !isEntitled(callback.call) { reply = .turnedAway }
-            if level >= .three, check == .fraud { reply = .fraudReceived }
+            if attemptRules.acknowledgesFraud, check == .fraud { reply = .fraudReceived }
         } else {
             disposition = EventTable.disposition(ofClaim: claim, decided: state)
             reply = lateReply(to: callback, check)
@@ -97,9 +98,11 @@ extension AttemptRecord {
 
     /// A call's first fraud report and its readings of the code are recorded even if the attempt is full.
     private func isBoundedPerCall(_ callback: Callback, _ check: DigitsCheck?) -> Bool {
-        guard level >= .three else { return false }
-        return check == .fraud && !hasReportedFraud(callback.call)
-            || check == .keyPress && state == .open && callback.status == nil
+        if check == .fraud {
+            return attemptRules.acknowledgesFraud && !hasReportedFraud(callback.call)
+        }
+        return check == .keyPress && attemptRules.requiresPromptBeforeKey && state == .open
+            && callback.status == nil
     }
 
     /// The reply to a callback that must not move an open attempt or its calls; `nil` for any other.
@@ -119,7 +122,7 @@ extension AttemptRecord {
     }
 
     private func lateReply(to callback: Callback, _ check: DigitsCheck?) -> Reply {
-        if level >= .three, check == .fraud { return .fraudReceived }
+        if attemptRules.acknowledgesFraud, check == .fraud { return .fraudReceived }
         return finalReply(
             to: callback.call,
             isEntry: callback.event == .digits,
@@ -203,11 +206,15 @@ extension AttemptRecord {
             triesUsed: triesUsed
         )
         line.check = check
-        // A level-1 record can store none of these.
-        if level > .one { line.answeredBy = callback.answeredBy } else { line.origin.client = nil }
-        if level > .one { line.publicOrigin = callback.publicOrigin }
+        if attemptRules.recordsCallDetails {
+            (line.answeredBy, line.publicOrigin) = (callback.answeredBy, callback.publicOrigin)
+        } else {
+            line.origin.client = nil
+        }
         line.gavePrompt = disposition != .mismatched && givesPrompt(callback, check, reply)
-        if level >= .three, check == .fraud { firstFraudReport = firstFraudReport ?? moment.time }
+        if attemptRules.acknowledgesFraud, check == .fraud {
+            firstFraudReport = firstFraudReport ?? moment.time
+        }
         callbacks.append(line)
         bytes += callback.variableBytes
         counts.callbacks += 1
@@ -254,7 +261,9 @@ extension AttemptRecord {
             let call = call ?? addCall(callback.call)
             let reply = judge(callback, call: call, claim, check, at: moment)
             // The caller hung up right after the last key.
-            if level > .one, callback.status != nil, state == .open, calls[call].progress.isLive {
+            if attemptRules.endsCallWithDigits, callback.status != nil, state == .open,
+                calls[call].progress.isLive
+            {
                 end(call, callback, at: moment)
             }
             return (.accepted, reply)

@@ -69,17 +69,17 @@ extension AttemptRecord {
         triesUsed: UInt8,
         lines: Int
     ) -> Answer {
-        var rules: FlowDefinition { flow.definition }
+        var settings: FlowDefinition { flow.definition }
         var answer = Answer(
             attempt: id,
             state: .open,
             index: index,
             next: .none,
-            flow: rules.digest
+            flow: settings.digest
         )
         answer.variables = variables
         answer.isUnchecked =
-            reply == .gather && prompt == .unchecked || reply == .failed && rules.checker != nil
+            reply == .gather && prompt == .unchecked || reply == .failed && settings.checker != nil
         switch reply {
         case .nothing, .final, .fraudReceived: break
         case .turnedAway:
@@ -88,22 +88,24 @@ extension AttemptRecord {
         case .hangup: answer.next = .hangup
         case .goodbye: (answer.next, answer.prompt) = (.hangup, .goodbye)
         case .agent:
-            answer.next = .redirect(url: rules.agentURL ?? "")
+            answer.next = .redirect(url: settings.agentURL ?? "")
             (answer.prompt, answer.isCallVerified) = (.agent, false)
         case .gather, .speak:
             answer.next = .gather(
-                digits: codeShape?.length ?? rules.digits,
+                digits: codeShape?.length ?? settings.digits,
                 triesLeft: maxTries > triesUsed ? maxTries - triesUsed : 0,
                 step: UInt32(triesUsed) + UInt32(freeEntries(before: lines)) + 1
             )
-            answer.minDigits = rules.minDigits
+            answer.minDigits = settings.minDigits
             answer.gathersSymbols = codeShape?.hasSymbols ?? false
-            if level > .one { answer.prompt = prompt }
+            if attemptRules.hasCallSettings { answer.prompt = prompt }
             if reply == .speak { (answer.prompt, answer.spokenCode) = (.code, generatedCode) }
         case .wait:
-            answer.next = .wait(seconds: rules.waitSeconds)
+            answer.next = .wait(seconds: settings.waitSeconds)
             // In a `code` flow the caller has done all that was asked.
-            if level > .one { answer.prompt = rules.kind == .code ? .hold : prompt }
+            if attemptRules.hasCallSettings {
+                answer.prompt = settings.kind == .code ? .hold : prompt
+            }
         }
         return answer
     }
@@ -119,9 +121,9 @@ extension AttemptRecord {
             flow: flow.definition.digest
         )
         answer.variables = variables
-        answer.isFraud = isFraud && level >= .three
+        answer.isFraud = isFraud && attemptRules.acknowledgesFraud
         answer.acknowledgesFraud = reply == .fraudReceived
-        if call != nil && level > .one || reply == .turnedAway {
+        if call != nil && attemptRules.verifiesOneCall || reply == .turnedAway {
             answer.isCallVerified = state == .verified && (reply == .final || reply == .failed)
         }
         switch reply {
@@ -150,7 +152,7 @@ extension AttemptRecord {
             issuedAt: decidedAt,
             expiresAt: decidedAt.advanced(bySeconds: seconds)
         )
-        guard level >= .three else { return proof }
+        guard attemptRules.bindsProofs else { return proof }
         proof.flow = flow.definition.name
         if !isCompact { proof.binding = Proof.binding(id, subject: subject, variables: variables) }
         return proof

@@ -221,7 +221,7 @@ struct AttemptRecord: Sendable {
     /// changed since, or be another one on another node, without the caller's doing.
     func differences(from other: OpenAttempt, flow otherFlow: FlowReference) -> [String] {
         // A comparison would let another client test guesses of the code.
-        if level >= .three, origin.client != other.origin.client { return ["client"] }
+        if attemptRules.comparesOpeners, origin.client != other.origin.client { return ["client"] }
         var names: [String] = []
         if namedCall != other.call { names.append("call") }
         if hasOtherChallenge(than: other, of: otherFlow.definition.kind) {

@@ -85,7 +85,9 @@ extension AttemptRecord {
 
     /// Compares the digits of a new callback; `nil` at level 1, or if there is nothing to compare.
     func check(_ callback: Callback) -> DigitsCheck? {
-        guard level > .one, callback.event == .digits, flow.definition.kind != .confirm else {
+        guard attemptRules.classifiesEntries, callback.event == .digits,
+            flow.definition.kind != .confirm
+        else {
             return nil
         }
         if flow.definition.checker != nil { return check(entryOf: callback) }
@@ -109,7 +111,7 @@ extension AttemptRecord {
 
     /// Late digits use no try, yet the timeline shows how they compared; so only a few are compared.
     private func mayCompareLate(_ callback: Callback) -> Bool {
-        guard level >= .three, !isKey(callback) else { return true }
+        guard attemptRules.limitsFreeGuesses, !isKey(callback) else { return true }
         // A subject's PIN may be in many attempts, and no limit counts late entries across them.
         let wasInTime =
             state == .expired && callback.origin.receivedAt.milliseconds < expiresAt.milliseconds
@@ -146,11 +148,12 @@ extension AttemptRecord {
     ///
     /// - Returns: `nil` if the callback is recorded as it is, as nearly all are.
     func identified(_ callback: Callback, limits: VerificationLimits) -> Callback? {
-        guard callback.event == .digits, max(level, callback.level) > .one,
+        guard callback.event == .digits,
+            attemptRules.classifiesEntries || callback.rules.classifiesEntries,
             let first = position(of: callback.key), callbacks[first].digits != callback.digits
         else { return nil }
         let numbered = callback.key.text + "."
-        let isReport = level >= .three && isFraudKey(callback)
+        let isReport = attemptRules.acknowledgesFraud && isFraudKey(callback)
         let isNewEntry = callback.isFromPlatform || isReport
         let entries = callbacks[first...].filter {
             $0.key == callback.key || isNewEntry && $0.key.text.hasPrefix(numbered)
@@ -179,7 +182,9 @@ extension AttemptRecord {
 
     /// Whether an accepted entry is the code, or was not compared with it.
     private func mayBeCode(_ line: CallbackRecord) -> Bool {
-        if level >= .three, line.check == nil || line.check == .locked { return line.digits != nil }
+        if attemptRules.limitsFreeGuesses, line.check == nil || line.check == .locked {
+            return line.digits != nil
+        }
         return line.check != .locked && line.check != .keyPress && isRight(line.digits)
     }
 }

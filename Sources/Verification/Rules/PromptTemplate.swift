@@ -59,7 +59,7 @@ extension FlowDefinition {
     /// A prompt as a call hears it; `code` is the text for `{code}`.
     package func words(_ prompt: Prompt, variables: [Variable], code: String? = nil) -> String {
         let text = speech(prompt).text
-        return level > .one ? fill(text, variables: variables, code: code) : text
+        return rules.hasCallSettings ? fill(text, variables: variables, code: code) : text
     }
 
     /// The words before, between and after the places where the code is read out.

@@ -146,9 +146,9 @@ package struct StateMachine: ~Copyable {
     /// Applies an activation entry; the level never decreases.
     package mutating func activate(_ wanted: FeatureLevel, at index: EntryIndex, time: LogTime) {
         _ = begin(index, time)
-        if level == .one { feed.pageSize = limits.feedPage }
-        if level < .three, wanted >= .three { alerts.pageSize = limits.feedPage }
-        if wanted >= .three { upkeep.start(at: time, every: limits.upkeepSeconds) }
+        if !clusterRules.hasFeed { feed.pageSize = limits.feedPage }
+        if !clusterRules.hasAlerts, wanted.rules.hasAlerts { alerts.pageSize = limits.feedPage }
+        if wanted.rules.hasUpkeep { upkeep.start(at: time, every: limits.upkeepSeconds) }
         level = max(level, wanted)
         let number = level.number
         digest.fold { $0.append(number) }
@@ -210,7 +210,7 @@ package struct StateMachine: ~Copyable {
         appliedIndex = index
         self.time = time
         retention.advance(to: time)
-        if level >= .three { upkeep.start(at: time, every: limits.upkeepSeconds) }
+        if clusterRules.hasUpkeep { upkeep.start(at: time, every: limits.upkeepSeconds) }
         upkeep.advance(to: time, every: limits.upkeepSeconds)
         _ = passDeadlines(before: index, time: time, atMost: .max)
         if isBetweenEntries { digest.endEntry(index) }
@@ -323,7 +323,9 @@ package struct StateMachine: ~Copyable {
         if let dial = open.dial { countCall(to: dial.destination, dial.terms) }
         let position = insert(consume record)
         trackDial(of: position)
-        if let call = open.call { indexCall(call, of: position, takesOver: open.level >= .three) }
+        if let call = open.call {
+            indexCall(call, of: position, takesOver: open.rules.letsOpensTakeCalls)
+        }
         openedCount += 1
         willChange(position)
         deadlines.set(attempts.read(position) { $0.deadline }, of: position)

@@ -144,7 +144,7 @@ struct SubjectRecord: Equatable {
     /// Takes over the limits that an open carries.
     mutating func adoptLimits(of open: OpenAttempt, flow: String, at time: LogTime) {
         sharedLimit = open.guessLimit
-        if open.level >= .three { update(flow) { $0.ownLimit = open.flowLimits.guessLimit } }
+        if open.rules.limitsPerFlow { update(flow) { $0.ownLimit = open.flowLimits.guessLimit } }
         advance(to: time)
     }
 

@@ -25,14 +25,14 @@ extension StateMachine {
 
     /// Makes a new attempt its subject's newest, unless a limit refuses it.
     mutating func link(_ attempt: inout AttemptRecord, as open: OpenAttempt) -> Refusal? {
-        guard attempt.level > .one, !attempt.subject.isEmpty else { return nil }
+        guard attempt.attemptRules.tracksSubjects, !attempt.subject.isEmpty else { return nil }
         // A lock that has ended stays ended, whatever the new limit says.
         let known = subjectRecord(attempt.subject, at: time)
         var record = known ?? SubjectRecord(newestAttempt: attempt.id, limit: open.guessLimit)
         let (flow, window) = (attempt.flow.definition.name, open.flowLimits.maxAttempts)
         record.adoptLimits(of: open, flow: flow, at: time)
         var refusal = record.lock(of: flow).map(Refusal.subjectLocked)
-        if refusal == nil, open.level >= .three,
+        if refusal == nil, open.rules.limitsPerFlow,
             let end = record.countOpen(of: flow, within: window, at: time), let window
         {
             refusal = .attemptLimit(window, until: end)
@@ -42,7 +42,7 @@ extension StateMachine {
             record.newestAttempt = attempt.id
         }
         // A refused open writes a changed limit, so that it applies to reads and open attempts as well.
-        if refusal == nil || open.level < .three || record != known {
+        if refusal == nil || !open.rules.limitsPerFlow || record != known {
             let keptFor = max(attempt.expiresAt, time.advanced(bySeconds: window?.seconds ?? 0))
             putIndex(.subject(attempt.subject), time: keptFor, record.encode)
         }
@@ -52,7 +52,7 @@ extension StateMachine {
     /// Whether a callback's digits must not be judged.
     func isLockedOut(_ callback: Callback, at position: Int) -> Bool {
         callback.event == .digits && attempts[position].state == .open
-            && attempts[position].level > .one && lock(ofAttemptAt: position) != nil
+            && attempts[position].attemptRules.tracksSubjects && lock(ofAttemptAt: position) != nil
     }
 
     func lock(ofAttemptAt position: Int) -> SubjectLock? {
@@ -66,12 +66,13 @@ extension StateMachine {
         // A key of an `approve` flow neither guesses a secret nor proves one.
         guard attempts[position].flow.definition.kind != .approve else { return }
         let (subject, flow) = (attempts[position].subject, attempts[position].flow.definition.name)
-        guard attempts[position].level > .one, let stored = subjectRecord(subject) else { return }
+        guard attempts[position].attemptRules.tracksSubjects, let stored = subjectRecord(subject)
+        else { return }
         var record = stored
         record.advance(to: time)
         guard record.lock(of: flow) == nil else { return }
         if isWrong {
-            record.countFailure(in: level >= .three ? flow : nil, at: time)
+            record.countFailure(in: clusterRules.limitsPerFlow ? flow : nil, at: time)
         } else {
             record.countSuccess(in: flow)
         }

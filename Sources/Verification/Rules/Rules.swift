@@ -1,0 +1,81 @@
+/// What a feature level means: the one place that says which level has brought which rule.
+///
+/// It is derived and never stored. An attempt keeps the rules of its open, so its recomputed responses never change.
+/// The cluster has the rules of the active level, and a callback those of the node that received it.
+package struct Rules: Sendable {
+    fileprivate let level: FeatureLevel
+
+    // MARK: Level 2
+
+    /// Flows have call settings, languages and variables, and each answer names its prompt.
+    package var hasCallSettings: Bool { level >= .two }
+    /// Only one call of a verified attempt goes to the verified target.
+    package var verifiesOneCall: Bool { level >= .two }
+    /// Digits get a `DigitsCheck`, and other digits under a known key are a new entry.
+    package var classifiesEntries: Bool { level >= .two }
+    /// A full attempt still records what decides it, and what starts or ends a call.
+    package var decidesWhenFull: Bool { level >= .two }
+    /// Digits that come with a call's last status also end the call.
+    package var endsCallWithDigits: Bool { level >= .two }
+    /// Timelines have each callback's client and public origin, and who has answered.
+    package var recordsCallDetails: Bool { level >= .two }
+    /// A subject's attempts are linked, and their wrong codes count towards a lock.
+    package var tracksSubjects: Bool { level >= .two }
+    /// An attempt can be found by its calls.
+    package var indexesCalls: Bool { level >= .two }
+    package var hasURLTokens: Bool { level >= .two }
+    /// A waiting call's poll is held at the node, instead of pausing at the platform.
+    package var holdsPolls: Bool { level >= .two }
+    /// A platform's request is told by its URL and subject, not taken for a step or an answer.
+    package var tellsRequestsApart: Bool { level >= .two }
+    /// A status callback gets an empty document; Twilio logs an error for a response without a content type.
+    package var acknowledgesWithDocument: Bool { level >= .two }
+    /// Outcomes are appended to the feed, and nodes sign its checkpoints.
+    package var hasFeed: Bool { level >= .two }
+    package var changesMembers: Bool { level >= .two }
+
+    // MARK: Level 3
+
+    /// Prompts are recorded, and a key that is no secret counts only from a call that was given one.
+    package var requiresPromptBeforeKey: Bool { level >= .three }
+    /// A fraud report is never lost, even a late one: the caller is thanked, and outcomes give the reason.
+    package var acknowledgesFraud: Bool { level >= .three }
+    /// Entries that use no try, such as late ones, cannot be used to test many guesses.
+    package var limitsFreeGuesses: Bool { level >= .three }
+    /// A proof has the flow, and a digest of the subject and the variables.
+    package var bindsProofs: Bool { level >= .three }
+    /// Only the client that opened an attempt may repeat the open.
+    package var comparesOpeners: Bool { level >= .three }
+    /// The newest open that names a call serves it, unless its client may not take the call over.
+    package var letsOpensTakeCalls: Bool { level >= .three }
+    /// Flows have limits of their own on guesses and attempts, and locks after fraud.
+    package var limitsPerFlow: Bool { level >= .three }
+    /// A variable that has only Unicode blanks counts as missing.
+    package var refusesBlankVariables: Bool { level >= .three }
+    /// A `speak` flow can read out the client's code, and an IVR on the JSON API can play it.
+    package var speaksSuppliedCodes: Bool { level >= .three }
+    package var placesCalls: Bool { level >= .three }
+    package var hasAgents: Bool { level >= .three }
+    package var hasAlerts: Bool { level >= .three }
+    /// An empty or unreadable entry counts as a silence, and the last silence gets a closing prompt.
+    package var countsEverySilence: Bool { level >= .three }
+    /// A platform gets the nearest language and voice that it lists.
+    package var choosesListedVoices: Bool { level >= .three }
+    /// Documents give a platform what it needs to go on: the call's ID in URLs, fallback URLs and error handlers.
+    package var helpsPlatformsRecover: Bool { level >= .three }
+    /// Machine detection is read from every kind of request that has it, and may get a document.
+    package var followsDetection: Bool { level >= .three }
+    /// Words are heard as written: no key cuts the last ones short, and none are taken for a URL.
+    package var protectsSpeech: Bool { level >= .three }
+    /// Log time drives periodic upkeep, and the log may be shorter than the retention time.
+    package var hasUpkeep: Bool { level >= .three }
+    /// A member that leaves tells the leader when it is idle, and the leader waits for that.
+    package var reportsDeparture: Bool { level >= .three }
+}
+
+extension FeatureLevel { package var rules: Rules { Rules(level: self) } }
+extension FlowDefinition { package var rules: Rules { level.rules } }
+extension OpenAttempt { package var rules: Rules { level.rules } }
+extension Callback { package var rules: Rules { level.rules } }
+extension AttemptRecord { var attemptRules: Rules { level.rules } }
+extension StateMachine { package var clusterRules: Rules { level.rules } }
