@@ -6,7 +6,7 @@ extension AttemptRecord {
     /// Failed checks and repeated requests that an attempt may have besides its tries.
     static let spareChecks = 3
 
-    private var failedChecks: Int {
+    var failedChecks: Int {
         callbacks.count { $0.check == .unchecked && $0.disposition == .accepted }
     }
 
@@ -40,37 +40,6 @@ extension AttemptRecord {
     func mayGetVerdict(_ call: String?) -> Bool {
         call != nil && !wasDismissed(call)
             && checks.contains { $0.call == call && position(of: $0.key) == nil }
-    }
-
-    /// How a new entry counts.
-    func check(entryOf callback: Callback) -> DigitsCheck {
-        switch callback.entry {
-        case .right: return .right
-        case .wrong: return .wrong
-        default: break
-        }
-        if isIgnored(callback) { return .ignored }
-        if callback.entry == .agentKey, callback.call != nil, isEntitled(callback.call) {
-            return .agentKey
-        }
-        guard state == .open, callback.entry == .incomplete || callback.entry == .agentKey else {
-            return .unchecked
-        }
-        let isFree =
-            callback.isFromPlatform
-            && incompleteEntries(before: callbacks.count) < Self.maxIncompleteEntries
-        return isFree ? .incomplete : .wrong
-    }
-
-    /// The reply to a failed check, which is not recorded yet.
-    func reply(toUnchecked callback: Callback) -> Reply {
-        hasUsedUpChecks || failedChecks >= Self.spareChecks
-            ? replyWithoutChecks(to: callback) : .gather
-    }
-
-    func replyWithoutChecks(to callback: Callback) -> Reply {
-        guard callback.call != nil, callback.status == nil else { return .failed }
-        return transfer(callback) ?? .failed
     }
 
     func addChecks(to lines: inout [TimelineEntry]) {

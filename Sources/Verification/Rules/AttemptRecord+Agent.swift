@@ -1,19 +1,5 @@
 /// The rules for sending a call to an agent, which decides nothing.
 extension AttemptRecord {
-    /// Whether digits ask for the agent.
-    ///
-    /// A key that could be the whole code is a guess: otherwise the agent's reply would test it for free.
-    func isAgentKey(_ callback: Callback) -> Bool {
-        guard agentKey != nil, callback.digits == agentKey, callback.call != nil,
-            isEntitled(callback.call)
-        else {
-            return false
-        }
-        guard flow.definition.kind == .code else { return isKey(callback) && !isIgnored(callback) }
-        guard let codeShape, let key = flow.definition.agentKey else { return true }
-        return DigitsShape(of: key.utf8)?.fits(codeShape) == false
-    }
-
     /// The reply to a live call that asks for the agent; `nil` if it must get its current step.
     func transfer(_ callback: Callback) -> Reply? {
         flow.definition.agentURL != nil && !hangsUp(after: callback) ? .agent : nil

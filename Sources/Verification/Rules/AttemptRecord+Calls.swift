@@ -18,14 +18,6 @@ package enum AnsweredBy: UInt8, Hashable, Sendable, CaseIterable {
 
 /// The rules on which call gets through.
 extension AttemptRecord {
-    /// Whether the attempt serves a call: where keys are no secrets, the open's call is the only one.
-    ///
-    /// A dialled attempt serves only the call of its newest dial.
-    func isEntitled(_ call: String?) -> Bool {
-        if let dialing { return call == nil || call == dialing.servedCall }
-        return call == nil || namedCall == nil || call == namedCall || !needsPromptBeforeKey
-    }
-
     /// The call that a verifying callback lets through; the callback is not recorded yet.
     ///
     /// Without `knowsAllCalls` there may be live calls that were not recorded.
@@ -91,34 +83,11 @@ extension AttemptRecord {
     /// The one call that may go to the verified target.
     ///
     /// A level-1 record does not store it, so its timeline has to tell. After the retention time there is none.
-    private var callThatPassed: String? {
+    var callThatPassed: String? {
         guard !attemptRules.verifiesOneCall, let deciding = verdict?.callback else {
             return verifiedCall
         }
         return callToVerify(named: callbacks[deciding].call, at: deciding)
-    }
-
-    /// What a request of a decided attempt is told; `requestLevel` is that of the node that received it.
-    ///
-    /// A request that names no call only asks for the outcome, unless it is an entry of digits: those are some caller's.
-    func finalReply(
-        to call: String?,
-        isEntry: Bool,
-        isFallback: Bool,
-        at requestLevel: FeatureLevel
-    ) -> Reply {
-        guard isEntitled(call) else { return .turnedAway }
-        if attemptRules.acknowledgesFraud, hasReportedFraud(call), state == .verified || !isFallback
-        {
-            return .fraudReceived
-        }
-        if state == .verified, attemptRules.verifiesOneCall || requestLevel.rules.verifiesOneCall,
-            call == nil ? isEntry : call != callThatPassed
-        {
-            return .turnedAway
-        }
-        // The target has failed. Retries of this request look alike, so redirects could not be counted.
-        return isFallback ? .failed : .final
     }
 
     /// Whether the platform took a call for a machine, and no key was pressed in it.

@@ -18,66 +18,6 @@ extension AttemptRecord {
 
     var needsPromptBeforeKey: Bool { flow.definition.needsPromptBeforeKey }
 
-    /// The state that a new callback claims for the attempt; `check` is how its digits compared.
-    func claim(of callback: Callback, _ check: DigitsCheck?) -> AttemptState? {
-        if check == .fraud { return .rejected }
-        return EventTable.claim(
-            of: callback.event,
-            outcome: callback.outcome,
-            digitsAreRight: attemptRules.classifiesEntries
-                ? check == .right : isRight(callback.digits)
-        )
-    }
-
-    /// Keys in a call that reads the code out only ask for it: the code has to come back by another channel.
-    func isKeyPress(_ callback: Callback) -> Bool {
-        flow.definition.kind == .speak && callback.event == .digits && isFromKeypad(callback)
-    }
-
-    /// On the JSON API, only a single key in a call; longer digits, and those of another channel, are the typed code.
-    private func isFromKeypad(_ callback: Callback) -> Bool {
-        if callback.isFromPlatform { return true }
-        guard callback.shape?.length == 1, callback.call != nil else { return false }
-        return callback.channel == "voice" && codeShape?.length != 1
-            || callbacks.contains {
-                $0.gavePrompt && $0.call == callback.call && $0.channel == callback.channel
-                    && $0.provider == callback.provider
-            }
-    }
-
-    /// Whether digits are a key that needs a prompt, as opposed to a code.
-    func isKey(_ callback: Callback) -> Bool {
-        needsPromptBeforeKey && callback.event == .digits
-            && (flow.definition.kind == .approve || isFromKeypad(callback))
-    }
-
-    /// Whether a key means nothing: its call was not asked, or is being ended.
-    func isIgnored(_ callback: Callback) -> Bool {
-        // Its digits use no try, so they must not be compared.
-        if dialing != nil, callback.isFromPlatform, !isEntitled(callback.call) { return true }
-        return isKey(callback)
-            && (!answersPrompt(callback) || hangsUp(after: callback)
-                || hasUsedUpReadings(callback.call))
-    }
-
-    /// A call that was taken for a machine can still report fraud, since detection can be wrong.
-    func isFraudKey(_ callback: Callback) -> Bool {
-        guard fraudKey != nil, callback.event == .digits, callback.digits == fraudKey else {
-            return false
-        }
-        // A typed code of one digit may be the same digit.
-        return !attemptRules.requiresPromptBeforeKey
-            || answersPrompt(callback) && (isKey(callback) || !isRight(callback.digits))
-    }
-
-    /// A platform's key has a step only if one of Verdict's gathers collected it, and not a menu before it.
-    private func answersPrompt(_ callback: Callback) -> Bool {
-        guard !callback.isFromPlatform || callback.sequence != nil else { return false }
-        return callbacks.contains {
-            $0.gavePrompt && $0.call == callback.call && $0.provider == callback.provider
-        }
-    }
-
     /// Whether the response to a new callback has the flow's first prompt.
     func givesPrompt(_ callback: Callback, _ check: DigitsCheck?, _ reply: Reply) -> Bool {
         // A service that passes typed digits on must not be led to the code by them.

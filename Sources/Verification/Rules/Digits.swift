@@ -65,7 +65,7 @@ package enum DigitsCheck: UInt8, Hashable, Sendable, CaseIterable {
     }
 }
 
-/// The rules on which digits are a guess.
+/// The bounds on entries that use no try, and the key under which an entry is recorded.
 extension AttemptRecord {
     /// Entries per attempt that cost no try because they cannot be the code.
     static let maxIncompleteEntries = 3
@@ -74,56 +74,6 @@ extension AttemptRecord {
     /// Different entries per attempt that are compared after the decision, and how long after the expiry they may be received.
     static let maxLateComparisons = 3
     static let lateComparisonSeconds: UInt32 = 3600
-
-    /// Whether digits match the challenge; a `confirm` flow has none.
-    ///
-    /// Both sides are keyed digests, so the time a comparison takes tells nothing of the digits.
-    func isRight(_ digits: [UInt8]?) -> Bool {
-        guard flow.definition.kind != .confirm, let digits, let challenge else { return false }
-        return digits == challenge
-    }
-
-    /// Compares the digits of a new callback; `nil` at level 1, or if there is nothing to compare.
-    func check(_ callback: Callback) -> DigitsCheck? {
-        guard attemptRules.classifiesEntries, callback.event == .digits,
-            flow.definition.kind != .confirm
-        else {
-            return nil
-        }
-        if flow.definition.checker != nil { return check(entryOf: callback) }
-        if isAgentKey(callback) { return .agentKey }
-        guard challenge != nil else { return nil }
-        if isFraudKey(callback) { return .fraud }
-        if isIgnored(callback) { return .ignored }
-        if isKeyPress(callback) { return .keyPress }
-        guard state == .open || mayCompareLate(callback) else { return nil }
-        if isRight(callback.digits) { return .right }
-        guard state == .open, position(of: callback.key) == nil else { return .wrong }
-        if callbacks.contains(where: { $0.isSameEntry(as: callback) }) { return .duplicate }
-        if callback.isFromPlatform, let shape = callback.shape, let codeShape,
-            !shape.fits(codeShape),
-            incompleteEntries(before: callbacks.count) < Self.maxIncompleteEntries
-        {
-            return .incomplete
-        }
-        return .wrong
-    }
-
-    /// Late digits use no try, yet the timeline shows how they compared; so only a few are compared.
-    private func mayCompareLate(_ callback: Callback) -> Bool {
-        guard attemptRules.limitsFreeGuesses, !isKey(callback) else { return true }
-        // A subject's PIN may be in many attempts, and no limit counts late entries across them.
-        let wasInTime =
-            state == .expired && callback.origin.receivedAt.milliseconds < expiresAt.milliseconds
-        guard subject.isEmpty || generatedCode != nil || wasInTime else { return false }
-        let end = expiresAt.advanced(bySeconds: Self.lateComparisonSeconds)
-        let compared = callbacks.filter {
-            $0.disposition != .accepted && ($0.check == .right || $0.check == .wrong)
-        }
-        return Set(compared.map(\.digits) + [callback.digits]).count <= Self.maxLateComparisons
-            && callback.origin.receivedAt.milliseconds < end.milliseconds
-            && !callbacks.contains { $0.check == .locked }
-    }
 
     func incompleteEntries(before position: Int) -> Int {
         callbacks[..<position].count { $0.check == .incomplete }
@@ -186,20 +136,5 @@ extension AttemptRecord {
             return line.digits != nil
         }
         return line.check != .locked && line.check != .keyPress && isRight(line.digits)
-    }
-}
-
-extension CallbackRecord {
-    /// Whether a callback with another key reports the entry that this line has judged.
-    ///
-    /// A key press cost no try, so its duplicate would be a free guess.
-    fileprivate func isSameEntry(as other: Callback) -> Bool {
-        guard disposition == .accepted, check != .keyPress, check != .ignored, call != nil,
-            call == other.call,
-            digits != nil,
-            digits == other.digits
-        else { return false }
-        guard sequence == nil || other.sequence == nil else { return sequence == other.sequence }
-        return provider != Callback.ownProvider || other.isFromPlatform
     }
 }

@@ -1,0 +1,169 @@
+/// Whether an entry counts, and as what: `check` asks the questions in their order of precedence.
+extension AttemptRecord {
+    /// Compares the digits of a new callback; `nil` at level 1, or if there is nothing to compare.
+    func check(_ callback: Callback) -> DigitsCheck? {
+        guard attemptRules.classifiesEntries, callback.event == .digits,
+            flow.definition.kind != .confirm
+        else {
+            return nil
+        }
+        if flow.definition.checker != nil { return check(entryOf: callback) }
+        if isAgentKey(callback) { return .agentKey }
+        guard challenge != nil else { return nil }
+        if isFraudKey(callback) { return .fraud }
+        if isIgnored(callback) { return .ignored }
+        if isKeyPress(callback) { return .keyPress }
+        guard state == .open || mayCompareLate(callback) else { return nil }
+        if isRight(callback.digits) { return .right }
+        guard state == .open, position(of: callback.key) == nil else { return .wrong }
+        if callbacks.contains(where: { $0.isSameEntry(as: callback) }) { return .duplicate }
+        if callback.isFromPlatform, let shape = callback.shape, let codeShape,
+            !shape.fits(codeShape),
+            incompleteEntries(before: callbacks.count) < Self.maxIncompleteEntries
+        {
+            return .incomplete
+        }
+        return .wrong
+    }
+
+    /// How a new entry counts.
+    func check(entryOf callback: Callback) -> DigitsCheck {
+        switch callback.entry {
+        case .right: return .right
+        case .wrong: return .wrong
+        default: break
+        }
+        if isIgnored(callback) { return .ignored }
+        if callback.entry == .agentKey, callback.call != nil, isEntitled(callback.call) {
+            return .agentKey
+        }
+        guard state == .open, callback.entry == .incomplete || callback.entry == .agentKey else {
+            return .unchecked
+        }
+        let isFree =
+            callback.isFromPlatform
+            && incompleteEntries(before: callbacks.count) < Self.maxIncompleteEntries
+        return isFree ? .incomplete : .wrong
+    }
+
+    /// The state that a new callback claims for the attempt; `check` is how its digits compared.
+    func claim(of callback: Callback, _ check: DigitsCheck?) -> AttemptState? {
+        if check == .fraud { return .rejected }
+        return EventTable.claim(
+            of: callback.event,
+            outcome: callback.outcome,
+            digitsAreRight: attemptRules.classifiesEntries
+                ? check == .right : isRight(callback.digits)
+        )
+    }
+
+    /// Whether the attempt serves a call: where keys are no secrets, the open's call is the only one.
+    ///
+    /// A dialled attempt serves only the call of its newest dial.
+    func isEntitled(_ call: String?) -> Bool {
+        if let dialing { return call == nil || call == dialing.servedCall }
+        return call == nil || namedCall == nil || call == namedCall || !needsPromptBeforeKey
+    }
+
+    /// Whether digits ask for the agent.
+    ///
+    /// A key that could be the whole code is a guess: otherwise the agent's reply would test it for free.
+    func isAgentKey(_ callback: Callback) -> Bool {
+        guard agentKey != nil, callback.digits == agentKey, callback.call != nil,
+            isEntitled(callback.call)
+        else {
+            return false
+        }
+        guard flow.definition.kind == .code else { return isKey(callback) && !isIgnored(callback) }
+        guard let codeShape, let key = flow.definition.agentKey else { return true }
+        return DigitsShape(of: key.utf8)?.fits(codeShape) == false
+    }
+
+    /// A call that was taken for a machine can still report fraud, since detection can be wrong.
+    func isFraudKey(_ callback: Callback) -> Bool {
+        guard fraudKey != nil, callback.event == .digits, callback.digits == fraudKey else {
+            return false
+        }
+        // A typed code of one digit may be the same digit.
+        return !attemptRules.requiresPromptBeforeKey
+            || answersPrompt(callback) && (isKey(callback) || !isRight(callback.digits))
+    }
+
+    /// Whether a key means nothing: its call was not asked, or is being ended.
+    func isIgnored(_ callback: Callback) -> Bool {
+        // Its digits use no try, so they must not be compared.
+        if dialing != nil, callback.isFromPlatform, !isEntitled(callback.call) { return true }
+        return isKey(callback)
+            && (!answersPrompt(callback) || hangsUp(after: callback)
+                || hasUsedUpReadings(callback.call))
+    }
+
+    /// Keys in a call that reads the code out only ask for it: the code has to come back by another channel.
+    func isKeyPress(_ callback: Callback) -> Bool {
+        flow.definition.kind == .speak && callback.event == .digits && isFromKeypad(callback)
+    }
+
+    /// Whether digits are a key that needs a prompt, as opposed to a code.
+    func isKey(_ callback: Callback) -> Bool {
+        needsPromptBeforeKey && callback.event == .digits
+            && (flow.definition.kind == .approve || isFromKeypad(callback))
+    }
+
+    /// On the JSON API, only a single key in a call; longer digits, and those of another channel, are the typed code.
+    private func isFromKeypad(_ callback: Callback) -> Bool {
+        if callback.isFromPlatform { return true }
+        guard callback.shape?.length == 1, callback.call != nil else { return false }
+        return callback.channel == "voice" && codeShape?.length != 1
+            || callbacks.contains {
+                $0.gavePrompt && $0.call == callback.call && $0.channel == callback.channel
+                    && $0.provider == callback.provider
+            }
+    }
+
+    /// A platform's key has a step only if one of Verdict's gathers collected it, and not a menu before it.
+    private func answersPrompt(_ callback: Callback) -> Bool {
+        guard !callback.isFromPlatform || callback.sequence != nil else { return false }
+        return callbacks.contains {
+            $0.gavePrompt && $0.call == callback.call && $0.provider == callback.provider
+        }
+    }
+
+    /// Whether digits match the challenge; a `confirm` flow has none.
+    ///
+    /// Both sides are keyed digests, so the time a comparison takes tells nothing of the digits.
+    func isRight(_ digits: [UInt8]?) -> Bool {
+        guard flow.definition.kind != .confirm, let digits, let challenge else { return false }
+        return digits == challenge
+    }
+
+    /// Late digits use no try, yet the timeline shows how they compared; so only a few are compared.
+    private func mayCompareLate(_ callback: Callback) -> Bool {
+        guard attemptRules.limitsFreeGuesses, !isKey(callback) else { return true }
+        // A subject's PIN may be in many attempts, and no limit counts late entries across them.
+        let wasInTime =
+            state == .expired && callback.origin.receivedAt.milliseconds < expiresAt.milliseconds
+        guard subject.isEmpty || generatedCode != nil || wasInTime else { return false }
+        let end = expiresAt.advanced(bySeconds: Self.lateComparisonSeconds)
+        let compared = callbacks.filter {
+            $0.disposition != .accepted && ($0.check == .right || $0.check == .wrong)
+        }
+        return Set(compared.map(\.digits) + [callback.digits]).count <= Self.maxLateComparisons
+            && callback.origin.receivedAt.milliseconds < end.milliseconds
+            && !callbacks.contains { $0.check == .locked }
+    }
+}
+
+extension CallbackRecord {
+    /// Whether a callback with another key reports the entry that this line has judged.
+    ///
+    /// A key press cost no try, so its duplicate would be a free guess.
+    fileprivate func isSameEntry(as other: Callback) -> Bool {
+        guard disposition == .accepted, check != .keyPress, check != .ignored, call != nil,
+            call == other.call,
+            digits != nil,
+            digits == other.digits
+        else { return false }
+        guard sequence == nil || other.sequence == nil else { return sequence == other.sequence }
+        return provider != Callback.ownProvider || other.isFromPlatform
+    }
+}

@@ -1,0 +1,57 @@
+/// What a callback is told.
+extension AttemptRecord {
+    /// The step of a call that has been answered; the callback is not recorded yet.
+    func step(after callback: Callback) -> Reply {
+        // The agent's URL has failed, and asking again would only lead back there.
+        if callback.isFallback, wasTransferred(callback.call) { return .failed }
+        if hangsUp(after: callback) { return .hangup }
+        let step = currentStep(of: callback.call)
+        return step == .failed && !callback.isNotification ? replyWithoutChecks(to: callback) : step
+    }
+
+    /// What a live call of the open attempt does next.
+    func currentStep(of call: String?) -> Reply {
+        guard isEntitled(call) else { return .turnedAway }
+        if hangsUp(on: call) { return .hangup }
+        if hasUsedUpReadings(call) { return .goodbye }
+        if hasUsedUpChecks { return .failed }
+        return switch flow.definition.kind {
+        case .code, .speak, .approve: holdsUnjudgedDigits ? .wait : .gather
+        case .confirm: .wait
+        }
+    }
+
+    /// What a request of a decided attempt is told; `requestLevel` is that of the node that received it.
+    ///
+    /// A request that names no call only asks for the outcome, unless it is an entry of digits: those are some caller's.
+    func finalReply(
+        to call: String?,
+        isEntry: Bool,
+        isFallback: Bool,
+        at requestLevel: FeatureLevel
+    ) -> Reply {
+        guard isEntitled(call) else { return .turnedAway }
+        if attemptRules.acknowledgesFraud, hasReportedFraud(call), state == .verified || !isFallback
+        {
+            return .fraudReceived
+        }
+        if state == .verified, attemptRules.verifiesOneCall || requestLevel.rules.verifiesOneCall,
+            call == nil ? isEntry : call != callThatPassed
+        {
+            return .turnedAway
+        }
+        // The target has failed. Retries of this request look alike, so redirects could not be counted.
+        return isFallback ? .failed : .final
+    }
+
+    /// The reply to a failed check, which is not recorded yet.
+    func reply(toUnchecked callback: Callback) -> Reply {
+        hasUsedUpChecks || failedChecks >= Self.spareChecks
+            ? replyWithoutChecks(to: callback) : .gather
+    }
+
+    func replyWithoutChecks(to callback: Callback) -> Reply {
+        guard callback.call != nil, callback.status == nil else { return .failed }
+        return transfer(callback) ?? .failed
+    }
+}
