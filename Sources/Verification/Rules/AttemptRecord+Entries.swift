@@ -1,5 +1,47 @@
+/// What a new callback means to its attempt, before it has changed anything.
+struct Classification {
+    let check: DigitsCheck?
+    /// The state that it claims for the attempt.
+    let claim: AttemptState?
+    /// It is no guess, so it is heard even if the subject is locked.
+    let isFree: Bool
+    /// It must move neither the open attempt nor its calls.
+    let isOutsider: Bool
+    /// Its call's position, if the open attempt knows the call.
+    let call: Int?
+}
+
 /// Whether an entry counts, and as what: `check` asks the questions in their order of precedence.
 extension AttemptRecord {
+    func classify(_ callback: Callback, isSubjectLocked: Bool) -> Classification {
+        let compared = check(callback)
+        let isFree =
+            switch compared {
+            case nil, .duplicate, .keyPress, .ignored, .agentKey: true
+            case .right, .wrong, .incomplete, .locked, .fraud, .unchecked: false
+            }
+        let isLocked = isSubjectLocked && !isFree && compared != .fraud
+        let check = isLocked ? .locked : compared
+        return Classification(
+            check: check,
+            claim: isLocked ? .rejected : claim(of: callback, check),
+            isFree: isFree,
+            isOutsider: state == .open && isOutsider(callback, check),
+            call: callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil
+        )
+    }
+
+    private func isOutsider(_ callback: Callback, _ check: DigitsCheck?) -> Bool {
+        guard needsPromptBeforeKey || dialing != nil, callback.event.isOfCall else { return false }
+        // An earlier dial's call may have been prompted, and its report counts.
+        if check == .fraud, dialing != nil { return false }
+        if check == .ignored, callback.call == nil { return true }
+        // A code that was typed elsewhere is judged, whichever call its report names.
+        return !isEntitled(callback.call)
+            && (callback.event != .digits || isKey(callback)
+                || dialing != nil && callback.isFromPlatform)
+    }
+
     /// Compares the digits of a new callback; `nil` at level 1, or if there is nothing to compare.
     func check(_ callback: Callback) -> DigitsCheck? {
         guard attemptRules.classifiesEntries, callback.event == .digits,
@@ -27,7 +69,7 @@ extension AttemptRecord {
     }
 
     /// How a new entry counts.
-    func check(entryOf callback: Callback) -> DigitsCheck {
+    private func check(entryOf callback: Callback) -> DigitsCheck {
         switch callback.entry {
         case .right: return .right
         case .wrong: return .wrong
@@ -68,7 +110,7 @@ extension AttemptRecord {
     /// Whether digits ask for the agent.
     ///
     /// A key that could be the whole code is a guess: otherwise the agent's reply would test it for free.
-    func isAgentKey(_ callback: Callback) -> Bool {
+    private func isAgentKey(_ callback: Callback) -> Bool {
         guard agentKey != nil, callback.digits == agentKey, callback.call != nil,
             isEntitled(callback.call)
         else {
@@ -99,7 +141,7 @@ extension AttemptRecord {
     }
 
     /// Keys in a call that reads the code out only ask for it: the code has to come back by another channel.
-    func isKeyPress(_ callback: Callback) -> Bool {
+    private func isKeyPress(_ callback: Callback) -> Bool {
         flow.definition.kind == .speak && callback.event == .digits && isFromKeypad(callback)
     }
 

@@ -1,17 +1,43 @@
+/// What a new callback has done, as far as its reply depends on that.
+enum Effect {
+    /// The attempt was decided before.
+    case late
+    case keptOut
+    /// Its call needs no next step.
+    case noted
+    case askedForStep
+    case askedForAgent
+    case judged(isCallLive: Bool)
+}
+
 /// How a new callback changes an open attempt and its calls.
 extension AttemptRecord {
-    /// Carries out the table's move for a new callback; `call` is its call's position, if known.
     mutating func move(
         on callback: Callback,
-        claim: AttemptState?,
-        check: DigitsCheck?,
-        call: Int?,
+        _ kind: Classification,
+        at moment: Moment,
+        _ limits: VerificationLimits
+    ) -> (Disposition, Effect) {
+        guard state == .open else {
+            return (EventTable.disposition(ofClaim: kind.claim, decided: state), .late)
+        }
+        guard !kind.isOutsider else { return (.accepted, .keptOut) }
+        let knowsAllCalls = calls.count < limits.callsPerAttempt
+        let result = followTable(callback, kind, at: moment)
+        if state == .verified, attemptRules.verifiesOneCall {
+            let call = callToVerify(by: callback, knowsAllCalls: knowsAllCalls)
+            verifiedCall = mayBeAboutAnother(callback, than: call) ? nil : call
+        }
+        return result
+    }
+
+    private mutating func followTable(
+        _ callback: Callback,
+        _ kind: Classification,
         at moment: Moment
-    ) -> (Disposition, Reply) {
-        var move = EventTable.move(
-            callback.event,
-            call: call.map { calls[$0].progress } ?? .unseen
-        )
+    ) -> (Disposition, Effect) {
+        let call = kind.call
+        var move = EventTable.move(callback.event, call: call.map { calls[$0].progress } ?? .unseen)
         if let call, isOvertaken(callback, in: calls[call]) { move = .stale }
 
         switch move {
@@ -19,38 +45,35 @@ extension AttemptRecord {
             let call = call ?? addCall(callback.call)
             advance(call, to: progress)
             note(callback.sequence, of: call)
-            return (.accepted, progress == .answered ? step(after: callback) : .nothing)
+            return (.accepted, progress == .answered ? .askedForStep : .noted)
         case .again:
             if let call { note(callback.sequence, of: call) }
-            return (.accepted, step(after: callback))
+            return (.accepted, .askedForStep)
         case .stale:
             // A live call that asks what to do is told so, however old its question.
             let asks = callback.event == .answered && call.map { calls[$0].progress.isLive } == true
-            return (.stale, asks ? step(after: callback) : .nothing)
+            return (.stale, asks ? .askedForStep : .noted)
         case .judge:
             let call = call ?? addCall(callback.call)
-            let reply = judge(callback, call: call, claim, check, at: moment)
+            judge(callback, call: call, kind, at: moment)
+            let isLive = state == .open && calls[call].progress.isLive
             // The caller hung up right after the last key.
-            if attemptRules.endsCallWithDigits, callback.status != nil, state == .open,
-                calls[call].progress.isLive
-            {
+            if isLive, callback.status != nil, attemptRules.endsCallWithDigits {
                 end(call, callback, at: moment)
             }
-            return (.accepted, reply)
+            return (.accepted, .judged(isCallLive: isLive))
         case .end:
             end(call ?? addCall(callback.call), callback, at: moment)
-            return (.accepted, .nothing)
+            return (.accepted, .noted)
         case .transfer:
             advance(call ?? addCall(callback.call), to: .answered)
-            return (.accepted, transfer(callback) ?? step(after: callback))
+            return (.accepted, .askedForAgent)
         case .decide:
             // An outcome that names none claims nothing; it is recorded like any other callback.
-            guard let claim else { return (.accepted, .nothing) }
-            decide(claim, at: moment, by: callbacks.count)
-            return (.accepted, .final)
-        case .unlogged:
-            // The state machine turns polls away before they reach an attempt.
-            return (.stale, .nothing)
+            if let claim = kind.claim { decide(claim, at: moment, by: callbacks.count) }
+            return (.accepted, .noted)
+        // The state machine turns polls away before they reach an attempt.
+        case .unlogged: return (.stale, .noted)
         }
     }
 
@@ -87,39 +110,25 @@ extension AttemptRecord {
     private mutating func judge(
         _ callback: Callback,
         call: Int,
-        _ claim: AttemptState?,
-        _ check: DigitsCheck?,
+        _ kind: Classification,
         at moment: Moment
-    ) -> Reply {
+    ) {
         calls[call].wasAnswered = true
         if calls[call].progress < .answered { advance(call, to: .answered) }
-        if let claim {
+        if let claim = kind.claim {
             decide(claim, at: moment, by: callbacks.count)
-            isFraud = check == .fraud
-            return .final
+            isFraud = kind.check == .fraud
+            return
         }
-        let hasHungUp = callback.status != nil
-        if check == .ignored { return hasHungUp ? .nothing : step(after: callback) }
-        if check == .agentKey {
-            guard !hasHungUp, calls[call].progress.isLive else { return .nothing }
-            return transfer(callback) ?? step(after: callback)
+        switch kind.check {
+        case .ignored, .agentKey, .unchecked, .incomplete, .duplicate: break
+        case .keyPress: if callback.status == nil { graceEnds = nil }
+        case _ where flow.definition.kind == .confirm: break
+        case _ where !canJudgeDigits: holdsUnjudgedDigits = true
+        default:
+            triesUsed += 1
+            if triesUsed >= maxTries { decide(.rejected, at: moment, by: callbacks.count) }
         }
-        if check == .keyPress {
-            guard !hasHungUp else { return .nothing }
-            graceEnds = nil
-            return .speak
-        }
-        guard flow.definition.kind != .confirm else { return .wait }
-        if check == .unchecked { return reply(toUnchecked: callback) }
-        guard challenge != nil || flow.definition.checker != nil else {
-            holdsUnjudgedDigits = true
-            return .wait
-        }
-        if check == .incomplete || check == .duplicate { return .gather }
-        triesUsed += 1
-        guard triesUsed >= maxTries else { return .gather }
-        decide(.rejected, at: moment, by: callbacks.count)
-        return .final
     }
 
     private mutating func end(_ call: Int, _ callback: Callback, at moment: Moment) {

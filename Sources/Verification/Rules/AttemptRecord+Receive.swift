@@ -6,7 +6,7 @@ enum Receipt {
 }
 
 extension AttemptRecord {
-    /// Takes a callback from the log: records it, and moves if it is new and the table says so.
+    /// Takes a callback from the log. A new one is classified, admitted, moves the attempt and gets its reply.
     mutating func receive(
         _ callback: Callback,
         at moment: Moment,
@@ -27,73 +27,60 @@ extension AttemptRecord {
         _ isSubjectLocked: Bool
     ) -> Receipt {
         if let first = position(of: callback.key) {
-            let differs = callbacks[first].differences(from: callback)
-            guard differs.isEmpty else {
-                return mismatch(callback, with: first, in: differs, at: moment, limits: limits)
-            }
-            let isCounted = callbacks[first].repeats.add(
-                callback.origin,
-                after: callbacks[first].origin.request
-            )
-            if isCounted { counts.repeated += 1 }
-            let decision = Decision(disposition: .repeated, answer: answer(toCallback: first))
-            return .decided(decision, isCounted: isCounted)
+            return receive(again: callback, after: first, at: moment, limits)
         }
-        var check = check(callback)
-        var claim = claim(of: callback, check)
-        let isFree =
-            check == nil || check == .duplicate || check == .keyPress || check == .ignored
-            || check == .agentKey
-        if isSubjectLocked, !isFree, check != .fraud {
-            (check, claim) = (.locked, .rejected)
+        let kind = classify(callback, isSubjectLocked: isSubjectLocked)
+        if let refusal = refusal(toAdmit: callback, kind, limits) { return .refused(refusal) }
+        let (disposition, effect) = move(on: callback, kind, at: moment, limits)
+        let reply = reply(to: callback, kind.check, after: effect)
+        record(callback, disposition: disposition, check: kind.check, reply: reply, at: moment)
+        let answer = answer(toCallback: callbacks.count - 1)
+        return .decided(Decision(disposition: disposition, answer: answer), isCounted: true)
+    }
+
+    private mutating func receive(
+        again callback: Callback,
+        after first: Int,
+        at moment: Moment,
+        _ limits: VerificationLimits
+    ) -> Receipt {
+        let differs = callbacks[first].differences(from: callback)
+        guard differs.isEmpty else {
+            return mismatch(callback, with: first, in: differs, at: moment, limits: limits)
         }
-        let call = callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil
+        let isCounted = callbacks[first].repeats.add(
+            callback.origin,
+            after: callbacks[first].origin.request
+        )
+        if isCounted { counts.repeated += 1 }
+        let decision = Decision(disposition: .repeated, answer: answer(toCallback: first))
+        return .decided(decision, isCounted: isCounted)
+    }
+
+    /// The bound that keeps a new callback out, if any.
+    private func refusal(
+        toAdmit callback: Callback,
+        _ kind: Classification,
+        _ limits: VerificationLimits
+    ) -> Refusal? {
         // No bound blocks a decision. Tries and incomplete entries have bounds of their own.
-        let isBounded =
-            (!attemptRules.decidesWhenFull || state != .open || claim == nil && isFree
-                || check == .unchecked && hasUsedUpChecks)
-            && !isBoundedPerCall(callback, check)
-        let outsiderReply = state == .open ? reply(toOutsider: callback, check) : nil
+        let mayDecide =
+            attemptRules.decidesWhenFull && state == .open && (kind.claim != nil || !kind.isFree)
+            && !(kind.check == .unchecked && hasUsedUpChecks)
+        guard !mayDecide, !isBoundedPerCall(callback, kind.check) else { return nil }
+        let movesCall = state == .open && callback.event.isOfCall && !kind.isOutsider
         // Which calls are live decides who gets through. The bound on calls limits these lines.
         let endsCall =
             callback.event == .ended || callback.event == .digits && callback.status != nil
         let changesLiveCalls =
-            attemptRules.decidesWhenFull && state == .open && callback.event.isOfCall
-            && outsiderReply == nil
-            && call.map { endsCall && calls[$0].progress.isLive } ?? true
-        if isBounded, !changesLiveCalls, let refusal = refusal(ofLine: callback, limits: limits) {
-            return .refused(refusal)
+            movesCall && kind.call.map { endsCall && calls[$0].progress.isLive } ?? true
+        if !(changesLiveCalls && attemptRules.decidesWhenFull),
+            let refusal = refusal(ofLine: callback, limits: limits)
+        {
+            return refusal
         }
-        let disposition: Disposition
-        var reply: Reply
-        if let outsiderReply {
-            (disposition, reply) = (.accepted, outsiderReply)
-        } else if state == .open {
-            let hasRoomForCall = calls.count < limits.callsPerAttempt
-            if isBounded, callback.event.isOfCall, call == nil, !hasRoomForCall {
-                return .refused(.tooManyCalls(limit: limits.callsPerAttempt))
-            }
-            (disposition, reply) = move(
-                on: callback,
-                claim: claim,
-                check: check,
-                call: call,
-                at: moment
-            )
-            if attemptRules.verifiesOneCall, state == .verified {
-                verifiedCall = callToVerify(by: callback, knowsAllCalls: hasRoomForCall)
-                if mayBeAboutAnother(callback, than: verifiedCall) { verifiedCall = nil }
-                if callback.call != nil, callback.call != verifiedCall { reply = .turnedAway }
-            }
-            if state != .open, !isEntitled(callback.call) { reply = .turnedAway }
-            if attemptRules.acknowledgesFraud, check == .fraud { reply = .fraudReceived }
-        } else {
-            disposition = EventTable.disposition(ofClaim: claim, decided: state)
-            reply = lateReply(to: callback, check)
-        }
-        record(callback, disposition: disposition, check: check, reply: reply, at: moment)
-        let answer = answer(toCallback: callbacks.count - 1)
-        return .decided(Decision(disposition: disposition, answer: answer), isCounted: true)
+        return movesCall && kind.call == nil && calls.count >= limits.callsPerAttempt
+            ? .tooManyCalls(limit: limits.callsPerAttempt) : nil
     }
 
     /// A call's first fraud report and its readings of the code are recorded even if the attempt is full.
@@ -103,32 +90,6 @@ extension AttemptRecord {
         }
         return check == .keyPress && attemptRules.requiresPromptBeforeKey && state == .open
             && callback.status == nil
-    }
-
-    /// The reply to a callback that must not move an open attempt or its calls; `nil` for any other.
-    private func reply(toOutsider callback: Callback, _ check: DigitsCheck?) -> Reply? {
-        guard needsPromptBeforeKey || dialing != nil, callback.event.isOfCall else { return nil }
-        // An earlier dial's call may have been prompted, and its report counts.
-        if check == .fraud, dialing != nil { return nil }
-        if check == .ignored, callback.call == nil { return .gather }
-        // A code that was typed elsewhere is judged, whichever call its report names.
-        guard !isEntitled(callback.call),
-            callback.event != .digits || isKey(callback)
-                || dialing != nil && callback.isFromPlatform
-        else {
-            return nil
-        }
-        return [.answered, .digits, .agent].contains(callback.event) ? .turnedAway : .nothing
-    }
-
-    private func lateReply(to callback: Callback, _ check: DigitsCheck?) -> Reply {
-        if attemptRules.acknowledgesFraud, check == .fraud { return .fraudReceived }
-        return finalReply(
-            to: callback.call,
-            isEntry: callback.event == .digits,
-            isFallback: callback.isFallback,
-            at: callback.level
-        )
     }
 
     /// The first line of a key; its mismatches come after it.
@@ -249,7 +210,7 @@ extension AttemptRecord {
         guard position(of: callback.key) == nil, refusal(ofLine: callback, limits: limits) == nil
         else { return nil }
         let check = check(callback)
-        let reply = lateReply(to: callback, check)
+        let reply = reply(to: callback, check, after: .late)
         if reply != .fraudReceived, mayReportFraud(callback.call) {
             return nil
         }

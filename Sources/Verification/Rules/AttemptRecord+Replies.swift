@@ -1,7 +1,40 @@
 /// What a callback is told.
 extension AttemptRecord {
+    /// The replies in their order of precedence. The callback has moved the attempt, but is not recorded yet.
+    func reply(to callback: Callback, _ check: DigitsCheck?, after effect: Effect) -> Reply {
+        let (call, hasHungUp) = (callback.call, callback.status != nil)
+        return switch effect {
+        case .keptOut where check == .ignored && call == nil: .gather
+        case .keptOut:
+            [.answered, .digits, .agent].contains(callback.event) ? .turnedAway : .nothing
+        case _ where check == .fraud && attemptRules.acknowledgesFraud: .fraudReceived
+        case .late:
+            finalReply(
+                to: call,
+                isEntry: callback.event == .digits,
+                isFallback: callback.isFallback,
+                at: callback.level
+            )
+        // From here on, an attempt that is not open was decided by this callback.
+        case _
+        where state == .verified && attemptRules.verifiesOneCall && call != nil
+            && call != verifiedCall:
+            .turnedAway
+        case _ where state != .open: isEntitled(call) ? .final : .turnedAway
+        case .noted: .nothing
+        case .askedForStep: step(after: callback)
+        case .askedForAgent: transfer(callback) ?? step(after: callback)
+        case .judged where check == .ignored: hasHungUp ? .nothing : step(after: callback)
+        case .judged(let isCallLive) where check == .agentKey:
+            hasHungUp || !isCallLive ? .nothing : transfer(callback) ?? step(after: callback)
+        case .judged where check == .keyPress: hasHungUp ? .nothing : .speak
+        case .judged where check == .unchecked: reply(toUnchecked: callback)
+        case .judged: flow.definition.kind == .confirm || !canJudgeDigits ? .wait : .gather
+        }
+    }
+
     /// The step of a call that has been answered; the callback is not recorded yet.
-    func step(after callback: Callback) -> Reply {
+    private func step(after callback: Callback) -> Reply {
         // The agent's URL has failed, and asking again would only lead back there.
         if callback.isFallback, wasTransferred(callback.call) { return .failed }
         if hangsUp(after: callback) { return .hangup }
@@ -45,12 +78,12 @@ extension AttemptRecord {
     }
 
     /// The reply to a failed check, which is not recorded yet.
-    func reply(toUnchecked callback: Callback) -> Reply {
+    private func reply(toUnchecked callback: Callback) -> Reply {
         hasUsedUpChecks || failedChecks >= Self.spareChecks
             ? replyWithoutChecks(to: callback) : .gather
     }
 
-    func replyWithoutChecks(to callback: Callback) -> Reply {
+    private func replyWithoutChecks(to callback: Callback) -> Reply {
         guard callback.call != nil, callback.status == nil else { return .failed }
         return transfer(callback) ?? .failed
     }

@@ -130,6 +130,7 @@ struct AttemptRecord: Sendable {
         dialing = open.dial.map { Dialing($0, by: open.origin, at: moment) }
     }
 
+    var canJudgeDigits: Bool { challenge != nil || flow.definition.checker != nil }
     var triesLeft: UInt8 { maxTries > triesUsed ? maxTries - triesUsed : 0 }
 
     /// The earlier of expiry and the end of grace, or of the wait for a dialled call; `nil` once decided.
