@@ -13,20 +13,21 @@ extension AttemptRecord {
     /// Whether no further entry will be checked.
     var hasUsedUpChecks: Bool {
         flow.definition.checker != nil
-            && (failedChecks > Self.spareChecks || checks.count >= Int(maxTries) + Self.spareChecks)
+            && (failedChecks > Self.spareChecks
+                || checks.requests.count >= Int(maxTries) + Self.spareChecks)
     }
 
     /// The newest request about an entry, if it is still open.
     func openCheck(of key: CallbackKey, at time: LogTime) -> CheckRequest? {
-        checks.last { $0.key == key }.flatMap {
+        checks.newest(of: key).flatMap {
             time < $0.endsAt && position(of: key) == nil ? $0 : nil
         }
     }
 
     /// Whether the checker may be asked about an entry; each one that is being checked holds a try.
     func hasRoomForCheck(of key: CallbackKey, at time: LogTime) -> Bool {
-        let keys = Set(checks.map(\.key))
-        let repeats = checks.count - keys.count
+        let keys = Set(checks.requests.map(\.key))
+        let repeats = checks.requests.count - keys.count
         if keys.contains(key), repeats + failedChecks >= Self.spareChecks { return false }
         let held = keys.count { $0 != key && openCheck(of: $0, at: time) != nil }
         return !hasUsedUpChecks && held < triesLeft
@@ -39,11 +40,11 @@ extension AttemptRecord {
 
     func mayGetVerdict(_ call: String?) -> Bool {
         call != nil && !wasDismissed(call)
-            && checks.contains { $0.call == call && position(of: $0.key) == nil }
+            && checks.requests.contains { $0.call == call && position(of: $0.key) == nil }
     }
 
     func addChecks(to lines: inout [TimelineEntry]) {
-        for check in checks {
+        for check in checks.requests {
             var line = TimelineEntry(
                 index: check.moment.index,
                 at: check.moment.time,

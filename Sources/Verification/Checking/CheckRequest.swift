@@ -19,6 +19,16 @@ struct CheckRequest: Sendable {
     }
 }
 
+/// An attempt's requests to its checker.
+struct Checks: Sendable {
+    /// In log order.
+    private(set) var requests: [CheckRequest] = []
+
+    mutating func add(_ request: CheckRequest) { requests.append(request) }
+
+    func newest(of key: CallbackKey) -> CheckRequest? { requests.last { $0.key == key } }
+}
+
 extension CheckRequest {
     init(from reader: inout ByteReader) throws(CommandDecodeError) {
         key = CallbackKey(logged: try reader.text("key"))

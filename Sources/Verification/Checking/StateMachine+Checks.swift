@@ -36,7 +36,7 @@ extension StateMachine {
         in position: Int,
         at moment: Moment
     ) -> Applied? {
-        let isCopy = attempts[position].checks.contains {
+        let isCopy = attempts[position].checks.requests.contains {
             $0.origin.request == callback.origin.request
         }
         if isCopy || open != nil && callback.entry == .complete { return .beingChecked }
@@ -52,7 +52,7 @@ extension StateMachine {
             origin: origin,
             moment: moment
         )
-        attempts[position].checks.append(request)
+        attempts[position].checks.add(request)
         updateChecks(of: position, ending: open?.endsAt, starting: request.endsAt)
         foldAttempt(at: position)
         return .reserved(

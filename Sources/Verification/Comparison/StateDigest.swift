@@ -165,8 +165,8 @@ extension AttemptRecord {
         guard level > .one else { return }
         bytes.append(optionalText: verifiedCall)
         bytes.append(isFraud ? 1 : 0)
-        if level >= .three { bytes.append(varint: firstFraudReport?.milliseconds ?? 0) }
-        if !checks.isEmpty { bytes.append(varint: UInt64(checks.count)) }
+        if level >= .three { bytes.append(varint: keys.firstFraudReport?.milliseconds ?? 0) }
+        if !checks.requests.isEmpty { bytes.append(varint: UInt64(checks.requests.count)) }
         guard let dialing else { return }
         bytes += [dialing.newest.number, dialing.newest.status.rawValue]
         bytes.append(optionalText: dialing.servedCall)

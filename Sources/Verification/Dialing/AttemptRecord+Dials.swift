@@ -94,7 +94,7 @@ extension AttemptRecord {
     /// Ends an attempt whose newest dial has led to no callback.
     mutating func giveUpDialing(at moment: Moment) {
         decide(.unreachable, at: moment, by: nil)
-        isNotPlaced = dialing?.newest.status == .refused
+        verdict?.isNotPlaced = dialing?.newest.status == .refused
     }
 
     /// Leaves no dial pending in a decided attempt; a result that is on its way may still correct `unknown`.

@@ -36,7 +36,7 @@ extension AttemptRecord {
             salt.encode(into: &bytes)
             bytes.append(previousOfSubject == nil ? 0 : 1)
             if let previousOfSubject { bytes.append(text: previousOfSubject.text) }
-            bytes.append(counted: fraudKey ?? [])
+            bytes.append(counted: keys.fraudKey ?? [])
             bytes.append(optionalText: language)
             bytes.append(variables)
         }
@@ -54,16 +54,16 @@ extension AttemptRecord {
             coder.write(client ?? "", to: &bytes)
         }
         guard level >= .three else { return }
-        bytes.append(optional: firstFraudReport) { $0.append(fixed: $1.milliseconds) }
-        bytes.append(varint: UInt64(fraudLockSeconds))
-        bytes.append(counted: agentKey ?? [])
+        bytes.append(optional: keys.firstFraudReport) { $0.append(fixed: $1.milliseconds) }
+        bytes.append(varint: UInt64(keys.fraudLockSeconds))
+        bytes.append(counted: keys.agentKey ?? [])
         bytes.append(counted: sealedCode ?? [])
         bytes.append(isNotPlaced ? 1 : 0)
         bytes.append(optional: dialing) { $1.encode(into: &$0) }
         for at in callbacks.indices { bytes.append(callbacks[at].gavePrompt ? 1 : 0) }
         guard flow.definition.checker != nil else { return }
-        bytes.append(varint: UInt64(checks.count))
-        for check in checks { check.encode(into: &bytes) }
+        bytes.append(varint: UInt64(checks.requests.count))
+        for check in checks.requests { check.encode(into: &bytes) }
     }
 
     private func encodeDetails(into bytes: inout [UInt8], _ coder: inout RecordCoder) {
@@ -156,12 +156,13 @@ extension AttemptRecord {
             proofKey = try reader.optionalText("proof key")
             namedCall = try coder.optionalText("call", &reader)
             codeShape = try reader.rawOrZero("code shape")
-            isFraud = try reader.flag("fraud")
+            let isFraud = try reader.flag("fraud")
+            verdict?.isFraud = isFraud
             feedSequence = try reader.flag("feed sequence") ? try reader.varint() : nil
             if !isCompact {
                 salt = try Salt(from: &reader)
                 previousOfSubject = try reader.flag("previous attempt") ? try reader.attempt() : nil
-                fraudKey = try reader.bytesOrEmpty()
+                keys.fraudKey = try reader.bytesOrEmpty()
                 language = try reader.optionalText("language")
                 variables = try reader.variables()
             }
@@ -177,17 +178,18 @@ extension AttemptRecord {
         }
         if level >= .three {
             if try reader.flag("fraud report") {
-                firstFraudReport = LogTime(milliseconds: try reader.fixed())
+                keys.firstFraudReport = LogTime(milliseconds: try reader.fixed())
             }
-            fraudLockSeconds = try reader.number("fraud lock")
-            agentKey = try reader.bytesOrEmpty()
+            keys.fraudLockSeconds = try reader.number("fraud lock")
+            keys.agentKey = try reader.bytesOrEmpty()
             sealedCode = try reader.bytesOrEmpty()
-            isNotPlaced = try reader.flag("not placed")
+            let isNotPlaced = try reader.flag("not placed")
+            verdict?.isNotPlaced = isNotPlaced
             if try reader.flag("dials") { dialing = try Dialing(from: &reader) }
             for at in callbacks.indices { callbacks[at].gavePrompt = try reader.flag("prompt") }
             if self.flow.definition.checker != nil {
                 for _ in 0..<(try reader.count(ofAtLeast: 20)) {
-                    checks.append(try CheckRequest(from: &reader))
+                    checks.add(try CheckRequest(from: &reader))
                 }
             }
         }

@@ -92,7 +92,7 @@ extension AttemptRecord {
 
     fileprivate mutating func erase(keepingLinkTo previous: AttemptID?) {
         dropDetails()
-        (verifiedCall, proofKey, firstFraudReport, targets) = (nil, nil, nil, [])
+        (verifiedCall, proofKey, keys.firstFraudReport, targets) = (nil, nil, nil, [])
         (isErased, previousOfSubject) = (true, previous)
     }
 }

@@ -75,7 +75,9 @@ extension AttemptRecord {
             }
         }
         // A call's first request has no line yet while its digits are checked.
-        for call in checks.compactMap(\.call) where !live.contains(call) { live.append(call) }
+        for call in checks.requests.compactMap(\.call) where !live.contains(call) {
+            live.append(call)
+        }
         live.removeAll { ended.contains($0) || hangsUp(on: $0) }
         return live
     }

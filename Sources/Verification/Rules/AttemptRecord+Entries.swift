@@ -111,7 +111,7 @@ extension AttemptRecord {
     ///
     /// A key that could be the whole code is a guess: otherwise the agent's reply would test it for free.
     private func isAgentKey(_ callback: Callback) -> Bool {
-        guard agentKey != nil, callback.digits == agentKey, callback.call != nil,
+        guard keys.agentKey != nil, callback.digits == keys.agentKey, callback.call != nil,
             isEntitled(callback.call)
         else {
             return false
@@ -123,7 +123,8 @@ extension AttemptRecord {
 
     /// A call that was taken for a machine can still report fraud, since detection can be wrong.
     func isFraudKey(_ callback: Callback) -> Bool {
-        guard fraudKey != nil, callback.event == .digits, callback.digits == fraudKey else {
+        guard keys.fraudKey != nil, callback.event == .digits, callback.digits == keys.fraudKey
+        else {
             return false
         }
         // A typed code of one digit may be the same digit.

@@ -11,6 +11,16 @@ package struct GeneratedCode: Hashable, Sendable {
     }
 }
 
+/// An attempt's keys for fraud and for an agent, as keyed digests, and what has come of them.
+struct KeyState: Sendable {
+    var fraudKey: [UInt8]?
+    var agentKey: [UInt8]?
+    /// How long a report locks the subject.
+    var fraudLockSeconds: UInt32 = 0
+    /// Only at level 3, where it outlasts the retention time; read `fraudReportedAt`.
+    var firstFraudReport: LogTime?
+}
+
 /// The rules for keys that are no guess at a code, in `speak` and `approve` flows.
 extension AttemptRecord {
     /// How often one call can have the code read out.
@@ -46,15 +56,17 @@ extension AttemptRecord {
         callbacks.count { $0.reply == .speak && $0.call == call && $0.disposition == .accepted }
     }
 
-    func mayReportFraud(_ call: String?) -> Bool { fraudKey != nil && hasPrompted(call) }
+    func mayReportFraud(_ call: String?) -> Bool { keys.fraudKey != nil && hasPrompted(call) }
 
     func hasReportedFraud(_ call: String?) -> Bool {
-        firstFraudReport != nil && callbacks.contains { $0.check == .fraud && $0.call == call }
+        keys.firstFraudReport != nil && callbacks.contains { $0.check == .fraud && $0.call == call }
     }
 
     /// When the first fraud report was committed, even a late one.
     var fraudReportedAt: LogTime? {
-        guard !attemptRules.acknowledgesFraud, fraudKey != nil else { return firstFraudReport }
+        guard !attemptRules.acknowledgesFraud, keys.fraudKey != nil else {
+            return keys.firstFraudReport
+        }
         return callbacks.first { $0.check == .fraud }?.at
     }
 

@@ -117,7 +117,7 @@ extension AttemptRecord {
         if calls[call].progress < .answered { advance(call, to: .answered) }
         if let claim = kind.claim {
             decide(claim, at: moment, by: callbacks.count)
-            isFraud = kind.check == .fraud
+            verdict?.isFraud = kind.check == .fraud
             return
         }
         switch kind.check {

@@ -174,7 +174,7 @@ extension AttemptRecord {
         }
         line.gavePrompt = disposition != .mismatched && givesPrompt(callback, check, reply)
         if attemptRules.acknowledgesFraud, check == .fraud {
-            firstFraudReport = firstFraudReport ?? moment.time
+            keys.firstFraudReport = keys.firstFraudReport ?? moment.time
         }
         callbacks.append(line)
         bytes += callback.variableBytes

@@ -293,7 +293,7 @@ extension AttemptRecord {
         line.status = record.status
         line.claimed = record.outcome
         line.check = record.check
-        if checks.contains(where: { $0.key == record.key }) {
+        if checks.newest(of: record.key) != nil {
             line.checker = flow.definition.checker
         }
         line.answeredBy = record.answeredBy

@@ -22,11 +22,15 @@ struct CallRecord: Sendable {
     var sequence: UInt64?
 }
 
-/// How an attempt came to its terminal state.
+/// How an attempt came to its terminal state; all but the callback outlasts the retention time.
 struct Verdict: Hashable, Sendable {
     let moment: Moment
     /// Position of the deciding callback; `nil` when a deadline decided.
-    let callback: Int?
+    var callback: Int?
+    /// The key that reports fraud has rejected it.
+    var isFraud = false
+    /// It is unreachable because no carrier took its call.
+    var isNotPlaced = false
 }
 
 /// An attempt in memory.
@@ -80,24 +84,15 @@ struct AttemptRecord: Sendable {
     var salt = Salt.zero
     /// Links a subject's attempts, newest first; an erased one keeps it while older ones are not erased.
     var previousOfSubject: AttemptID?
-    var fraudKey: [UInt8]?
-    var agentKey: [UInt8]?
-    /// The key that reports fraud has rejected it; outlasts the retention time.
-    var isFraud = false
+    var keys = KeyState()
     var language: String?
     var variables: [Variable] = []
     /// Its outcome's place in the feed; outlasts the retention time.
     var feedSequence: UInt64?
-    /// Only at level 3, where it outlasts the retention time; read `fraudReportedAt`.
-    var firstFraudReport: LogTime?
-    var fraudLockSeconds: UInt32 = 0
     var sealedCode: [UInt8]?
     /// `nil` unless Verdict places its calls.
     var dialing: Dialing?
-    /// The requests to the flow's checker, in log order.
-    var checks: [CheckRequest] = []
-    /// It is unreachable because no carrier took its call; outlasts the retention time.
-    var isNotPlaced = false
+    var checks = Checks()
     /// Has the record passed by address; otherwise each call of a nonmutating method copies it (Swift 6.3).
     private var place: (any Sendable)?
 
@@ -121,15 +116,19 @@ struct AttemptRecord: Sendable {
         codeShape = open.codeShape
         proofKey = open.proofKey
         salt = open.salt
-        fraudKey = open.fraudKey
-        agentKey = open.agentKey
+        keys = KeyState(
+            fraudKey: open.fraudKey,
+            agentKey: open.agentKey,
+            fraudLockSeconds: open.flowLimits.fraudLockSeconds
+        )
         language = open.language
         variables = open.variables
-        fraudLockSeconds = open.flowLimits.fraudLockSeconds
         sealedCode = open.sealedCode
         dialing = open.dial.map { Dialing($0, by: open.origin, at: moment) }
     }
 
+    var isFraud: Bool { verdict?.isFraud == true }
+    var isNotPlaced: Bool { verdict?.isNotPlaced == true }
     var canJudgeDigits: Bool { challenge != nil || flow.definition.checker != nil }
     var triesLeft: UInt8 { maxTries > triesUsed ? maxTries - triesUsed : 0 }
 
@@ -183,12 +182,10 @@ struct AttemptRecord: Sendable {
         codeShape = nil
         salt = .zero
         previousOfSubject = nil
-        fraudKey = nil
-        agentKey = nil
+        keys = KeyState(firstFraudReport: keys.firstFraudReport)
         sealedCode = nil
         dialing = nil
-        checks = []
-        fraudLockSeconds = 0
+        checks = Checks()
         language = nil
         variables = []
         targets = targets.filter { $0.state == state }
@@ -197,7 +194,7 @@ struct AttemptRecord: Sendable {
         triesUsed = 0
         holdsUnjudgedDigits = false
         movedIndex = verdict.moment.index
-        self.verdict = Verdict(moment: verdict.moment, callback: nil)
+        self.verdict?.callback = nil
         lastEnded = 0
         callbacks = []
         counts = AttemptView.Counts()
@@ -207,7 +204,8 @@ struct AttemptRecord: Sendable {
 
     /// Roughly what it takes in memory, in bytes.
     var memoryCost: Int {
-        640 + 2 * bytes + 320 * (callbacks.count + checks.count + (dialing?.dials.count ?? 0))
+        640 + 2 * bytes + 320
+            * (callbacks.count + checks.requests.count + (dialing?.dials.count ?? 0))
     }
 
     /// Counts an open of the same meaning.

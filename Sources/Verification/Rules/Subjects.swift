@@ -83,7 +83,9 @@ extension StateMachine {
 
     /// Locks the subject in every flow, if the reported attempt's flow says so.
     mutating func lockAfterFraud(of position: Int, at moment: Moment) {
-        let (subject, seconds) = (attempts[position].subject, attempts[position].fraudLockSeconds)
+        let (subject, seconds) = (
+            attempts[position].subject, attempts[position].keys.fraudLockSeconds
+        )
         guard seconds > 0, !subject.isEmpty else { return }
         var record =
             subjectRecord(subject, at: time)

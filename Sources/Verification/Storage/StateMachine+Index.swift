@@ -79,7 +79,7 @@ extension StateMachine {
         guard let text = names.judgedAttempt,
             let id = AttemptID(String(decoding: text, as: UTF8.self)),
             let position = position(of: id),
-            attempts[position].state == .open || attempts[position].fraudLockSeconds > 0
+            attempts[position].state == .open || attempts[position].keys.fraudLockSeconds > 0
                 || attempts[position].flow.definition.checker != nil,
             !attempts[position].subject.isEmpty
         else { return }
