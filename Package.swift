@@ -72,14 +72,14 @@ let package = Package(
         room("Audio", flags: []),
         room("Providers", ["Verification", "HTTP", "Digest"]),
         room("Chaos", flags: []),
-        room("Explorer", ["Providers", "Verification", "HTTP", "Digest"], flags: []),
 
         // Wiring: still sans-I/O.
         room("Journal", ["Raft", "Digest"]),
         room("Store", ["Raft", "Verification", "Journal", "Digest"]),
         room("Replica", ["Raft", "Verification", "Journal", "Store", "Digest"]),
-        room("Requests", ["Raft", "Verification", "Replica", "Digest"]),
+        room("Requests", ["Raft", "Verification", "Replica", "Providers", "HTTP", "Digest"]),
         room("Backup", ["Raft", "Verification", "Journal", "Store", "Digest"]),
+        room("Explorer", ["Requests", "Providers", "Verification", "HTTP", "Digest"], flags: []),
 
         .target(
             name: "Simulator",

@@ -1,6 +1,7 @@
 internal import Digest
 internal import HTTP
 internal import Providers
+internal import Requests
 internal import Verification
 
 /// A signed request of Twilio's.
@@ -12,7 +13,9 @@ struct PlatformRequest: Hashable {
     var form: [[String]] = []
 }
 
-/// The production state machine, provider and dialogue, wired together as a node does it.
+/// The production state machine, and the server's way from a request to a command and a response.
+///
+/// Unlike the server, it commits repeats and late callbacks too, to compare the log's answer with the local one.
 struct Node: ~Copyable {
     /// The committed commands with their times, from which a node can be built again.
     typealias Log = [(command: Command, milliseconds: UInt64)]
@@ -90,41 +93,28 @@ struct Node: ~Copyable {
     }
 
     /// Commits a report to the JSON API that names no call: digits, or without them a verification.
-    mutating func report(_ digits: String?, for attempt: Int) {
-        let id = scenario.ids[attempt]
-        var callback = callback(digits == nil ? .outcome : .digits, for: id, key: "\(log.count)")
-        callback.digits = digits.map { Scenario.keys.digest(Array($0.utf8), of: id) }
-        callback.outcome = digits == nil ? .verified : nil
-        submit(callback)
-    }
-
-    mutating func reportPIN(for attempt: Int, key: String) {
-        var callback = callback(.digits, for: scenario.ids[attempt], key: key)
-        callback.redact(as: .complete)
-        submit(callback)
-    }
-
-    mutating func cancel(_ attempt: Int) {
-        submit(callback(.cancel, for: scenario.ids[attempt], key: "cancel"))
-    }
-
-    private mutating func callback(_ event: EventKind, for id: AttemptID, key: String) -> Callback {
-        var callback = Callback(
-            attempt: id,
-            key: CallbackKey(logged: "verdict/key/\(key)"),
-            provider: Callback.ownProvider,
-            call: nil,
-            event: event,
-            sequence: nil,
-            digits: nil,
-            status: nil,
-            outcome: nil,
-            channel: "app",
-            occurredAt: nil,
-            origin: origin()
+    mutating func report(_ digits: String?, for attempt: Int, key: String? = nil) {
+        report(
+            digits == nil ? .outcome : .digits,
+            digits: digits,
+            for: attempt,
+            key: key ?? "\(log.count)"
         )
-        callback.level = scenario.level
-        return callback
+    }
+
+    mutating func report(_ event: EventKind, digits: String? = nil, for attempt: Int, key: String) {
+        let (id, keys) = (scenario.ids[attempt], digits.map { Array($0.utf8) })
+        let key = CallbackKey(logged: "verdict/key/\(key)")
+        var callback = Callback(key, event, of: id, from: Callback.ownProvider, origin())
+        callback.digits = keys.map { Scenario.keys.digest($0, of: id) }
+        (callback.outcome, callback.channel) = (event == .outcome ? .verified : nil, "app")
+        submit(prepared(IncomingCallback(callback, digits: keys)).command)
+    }
+
+    private func prepared(_ incoming: IncomingCallback) -> IncomingCallback {
+        var (incoming, id) = (incoming, incoming.command.attempt)
+        incoming.prepare(in: machine, flow: machine.flow(of: id))
+        return incoming
     }
 
     /// The attempt that serves a request.
@@ -140,7 +130,8 @@ struct Node: ~Copyable {
     mutating func serve(_ request: PlatformRequest, result: DigitsEntry? = nil) -> (
         response: Response, isRecorded: Bool
     )? {
-        var (callback, dialogue) = receive(request)
+        let (incoming, dialogue) = receive(request)
+        var callback = prepared(incoming).command
         if let result { callback.entry = result }
         var answer: Answer?
         if callback.event != .poll {
@@ -153,8 +144,7 @@ struct Node: ~Copyable {
             default: break
             }
         }
-        guard let final = answer ?? machine.pollAnswer(for: callback.attempt, call: callback.call)
-        else {
+        guard let final = answer ?? incoming.pollAnswer(in: machine) else {
             fatalError("invariant broken: \(callback.attempt) is not open")
         }
         return (noting(dialogue.response(to: final)), answer != nil)
@@ -162,11 +152,12 @@ struct Node: ~Copyable {
 
     /// What a node without a majority does.
     mutating func hold(_ request: PlatformRequest) -> (response: Response, queued: Callback) {
-        let (callback, dialogue) = receive(request)
-        guard let response = dialogue.hold(as: callback, at: callback.origin.receivedAt) else {
+        let (incoming, dialogue) = receive(request)
+        let held = incoming.forHold(in: machine, flow: machine.flow(of: incoming.command.attempt))
+        guard let response = dialogue.hold(as: held, at: held.origin.receivedAt) else {
             fatalError("invariant broken: a call cannot be held")
         }
-        return (noting(response), callback)
+        return (noting(response), prepared(incoming).command)
     }
 
     private mutating func noting(_ response: Response) -> Response {
@@ -174,7 +165,7 @@ struct Node: ~Copyable {
         return response
     }
 
-    private mutating func receive(_ request: PlatformRequest) -> (Callback, Dialogue) {
+    private mutating func receive(_ request: PlatformRequest) -> (IncomingCallback, Dialogue) {
         let number = attempt(of: request)
         let id = scenario.ids[number]
         let target = "/v1/callbacks/twilio\(request.attempt == nil ? "" : "/\(id)")\(request.query)"
@@ -208,20 +199,10 @@ struct Node: ~Copyable {
         else {
             fatalError("invariant broken: \(request) is refused")
         }
-        var callback = received.callback(
-            of: id,
-            provider: provider.name,
-            digits: received.digits.map { Scenario.keys.digest($0.bytes, of: id) }
-                ?? received.digitsDigest,
-            origin: origin()
-        )
-        callback.level = scenario.level
-        let flow = scenario.flows[number]
-        if scenario.hasChecker, callback.event == .digits {
-            callback.redact(as: received.digits.map { flow.entry(of: $0.bytes) } ?? .failed)
-        }
+        let platform = PlatformCallback(received, from: provider, keys: Scenario.keys)
         return (
-            callback, Dialogue(provider, received, flow: flow, variables: [], keys: Scenario.keys)
+            platform.incoming(for: id, origin: origin(), hasChecker: scenario.hasChecker),
+            platform.dialogue(in: scenario.flows[number], variables: [])
         )
     }
 }

@@ -37,6 +37,7 @@ package enum Rule: String, CaseIterable, Sendable {
     case unreservedCheck = "more entries are being checked than there are tries or guesses left"
     case needlessCheck =
         "the checker is asked about a decided attempt, a locked subject or an answered entry"
+    case pinInURL = "a hold's URL has the digest of a PIN"
     // Exactly once.
     case outcomeChanged = "an outcome changes"
     case retryDiffers = "a retry gets other bytes"

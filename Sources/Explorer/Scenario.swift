@@ -1,5 +1,6 @@
 internal import Digest
 internal import Providers
+internal import Requests
 package import Verification
 
 /// Where an exploration starts: one subject, a first attempt that is open, and a second one that may be opened.
@@ -133,13 +134,12 @@ package struct Scenario: Sendable, CustomStringConvertible {
                 },
             origin: origin
         )
-        open.level = level
         open.call = namedCall(of: attempt).map { Self.calls[$0] }
         open.codeShape = hasCode ? DigitsShape(of: digits.utf8) : nil
         open.fraudKey = flows[attempt].fraudKey.map { Self.keys.digest(Array($0.utf8), of: id) }
         open.agentKey = flows[attempt].agentKey.map { Self.keys.digest(Array($0.utf8), of: id) }
         open.guessLimit = GuessLimit(failures: UInt32(Self.maxFailures), lockSeconds: 0)
-        if level >= .three { open.flowLimits.fraudLockSeconds = 86_400 }
-        return open
+        open.flowLimits.fraudLockSeconds = 86_400
+        return IncomingOpen(open, of: flows[attempt]).command
     }
 }

@@ -184,9 +184,12 @@ struct World {
             check(checks.remove(at: number), result: result, &node)
         case .loseResult(let call):
             calls[call].page = calls[call].awaited.take().map { Page(node.hold($0).response) }
-        case .cancel: node.cancel(0)
+            witness.require(calls[call].page?.next?.contains("digest=") != true, else: .pinInURL)
+        case .cancel: node.report(.cancel, for: 0, key: "cancel")
         case .guessInParallel:
-            for key in 0..<scenario.maxTries + 4 { node.reportPIN(for: 0, key: "parallel\(key)") }
+            for key in 0..<scenario.maxTries + 4 {
+                node.report(Scenario.pin, for: 0, key: "parallel\(key)")
+            }
         case .persist(let digits): persist(with: digits, &node)
         case .persistWithPIN(let result): persist(with: Scenario.pin, result: result, &node)
         case .guessSlowly: guessSlowly(&node)
@@ -361,7 +364,7 @@ struct World {
     private mutating func guessSlowly(_ node: inout Node) {
         for number in 0..<scenario.maxTries + 4 {
             for attempt in 0...(hasSecond ? 1 : 0) {
-                node.reportPIN(for: attempt, key: "slow\(number / 2)")
+                node.report(Scenario.pin, for: attempt, key: "slow\(number / 2)")
             }
             pass(seconds: Scenario.checkSeconds, &node)
         }

@@ -103,8 +103,6 @@ package struct NormalizedCallback: Sendable {
             sequence: sequence,
             digits: digits,
             status: status,
-            outcome: nil,
-            channel: "voice",
             occurredAt: occurredAt,
             origin: origin
         )

@@ -8,45 +8,25 @@ package import Verification
 /// calls `start`, and renders the reply. It stores the handler while the request waits.
 package struct RequestHandler {
     package enum Operation {
-        case open(OpenAttempt, FlowDefinition)
-        /// An open that this node would refuse only because its state, such as its feature level, may be behind.
-        case checkLevel(Client = Client())
+        case open(IncomingOpen)
+        /// Makes the local state current, and restarts the request; see `mustCatchUp`.
+        case catchUp(maxHold: Duration? = nil)
         /// Includes polls.
-        case callback(Callback, Client)
+        case callback(IncomingCallback)
         /// Asks for another call.
         case dial(key: String, DialTerms, Origin)
         case attempt(isLocal: Bool)
         case timeline(isLocal: Bool)
     }
 
-    /// What the sender of a callback can be told.
-    package struct Client {
-        package enum Kind {
-            /// Needs a decision or an error.
-            case service
-            /// A caller is on the line, and may hang up before anybody retries.
-            case liveCall
-            /// A bare acknowledgement is enough.
-            case notification
-        }
-        fileprivate var kind: Kind
-        fileprivate var maxHold: Duration?
-        /// Set if the callback is allowed only for an attempt that the client of this name opened.
-        fileprivate var requiredOpener: String?
-        /// The callback's digits, in case a checker has to judge them.
-        package var keys: EnteredKeys?
-        /// The digits must not be kept while their attempt is unknown here.
-        package var mayEnterPIN = false
-
-        package init(
-            _ kind: Kind = .service,
-            maxHold: Duration? = nil,
-            requiredOpener: String? = nil
-        ) {
-            self.kind = kind
-            self.requiredOpener = requiredOpener
-            self.maxHold = maxHold
-        }
+    /// What a node would refuse a request for, although it may only be behind the cluster.
+    package enum Doubt: Sendable {
+        /// A platform's request would be read by the rules of an old level.
+        case unknownAttempt
+        case levelTooLow
+        /// Another node, with another configuration, may have opened the attempt just now.
+        case configuration
+        case noFeedOrigin
     }
 
     /// What the replica reported on the request's context.
@@ -73,10 +53,9 @@ package struct RequestHandler {
         indirect case queueing(Decision?, id: RequestID?, maySubmit: Bool)
     }
 
-    /// The callback as it was submitted or queued.
-    package private(set) var callback: Callback?
+    package private(set) var incoming: IncomingCallback?
     /// Whether the cluster's feature level is known for this request.
-    package private(set) var hasCheckedLevel = false
+    private var hasCheckedLevel = false
     private let attempt: AttemptID
     private let context: UInt64
     private let arrivedAt: Instant
@@ -84,11 +63,9 @@ package struct RequestHandler {
     private let deadline: Instant?
     /// The flows that the client is limited to; `nil` if it may use all.
     private let flows: Set<String>?
-    private var client = Client()
+    /// The longest that the sender waits.
+    private var maxHold: Duration?
     private var isOpenerChecked = false
-    /// Kept apart from the callback, which drops both below level 3: the level can rise while the request waits.
-    private var isNotification = false
-    private var dial: UInt8?
     private var state = State.idle
 
     package init(
@@ -103,6 +80,32 @@ package struct RequestHandler {
         self.attempt = attempt
         self.context = context
         self.arrivedAt = arrivedAt
+    }
+
+    /// The callback as it was submitted or queued.
+    package var callback: Callback? { incoming?.command }
+    private var sender: IncomingCallback.Sender { incoming?.sender ?? .service }
+
+    /// An attempt's flow, if the node can tell without waiting.
+    package static func knownFlow(of attempt: AttemptID, in replica: inout ReplicaNode)
+        -> FlowDefinition?
+    {
+        replica.isServing && replica.isAtHand(attempt) ? replica.machine.flow(of: attempt) : nil
+    }
+
+    /// Whether to start `catchUp` instead of acting on a doubt; a request does so once at most.
+    package func mustCatchUp(_ doubt: Doubt, _ replica: borrowing ReplicaNode, at now: Instant)
+        -> Bool
+    {
+        guard !hasCheckedLevel else { return false }
+        return switch doubt {
+        case .unknownAttempt:
+            !replica.isFullyUpgraded
+                && (replica.condition != .healthy || !replica.isWithoutQuorum(at: now))
+        case .levelTooLow: !replica.isFullyUpgraded
+        case .configuration: replica.canCommit && replica.machine.state(of: attempt) == nil
+        case .noFeedOrigin: true
+        }
     }
 
     /// Loads the attempt's record; call it only for an authenticated request, since it may read the disk.
@@ -127,28 +130,24 @@ package struct RequestHandler {
         at now: Instant
     ) -> RequestStep {
         switch operation {
-        case .open(let open, let flow):
-            guard flows?.contains(flow.name) ?? true else { return .reply(.forbiddenFlow) }
-            if let view = replica.machine.knownAnswer(to: open) {
+        case .open(let open):
+            guard flows?.contains(open.flow.name) ?? true else { return .reply(.forbiddenFlow) }
+            if let view = replica.machine.knownAnswer(to: open.command) {
                 return .reply(.opened(view, isNew: false))
             }
             guard replica.clusterRoom(at: now) == .enough else {
                 return .reply(.unavailable(.diskFull))
             }
             // An attempt keeps the level of its open, and this node may not have applied the activation yet.
-            guard replica.isFullyUpgraded || hasCheckedLevel else {
-                return read(.level, &replica, now)
-            }
-            return submit(.open(open), definition: flow, &replica, now)
-        case .checkLevel(let client):
-            self.client = client
+            if mustCatchUp(.levelTooLow, replica, at: now) { return read(.level, &replica, now) }
+            return submit(.open(open.command), definition: open.flow, &replica, now)
+        case .catchUp(let maxHold):
+            self.maxHold = maxHold
             return read(.level, &replica, now)
-        case .callback(let callback, let client):
-            self.client = client
-            (isNotification, dial) = (callback.isNotification, callback.dial)
-            self.callback = callback
-            guard callback.event == .poll else { return take(shouldMove, &replica, now) }
-            if replica.machine.hasFinalAnswer(for: attempt, call: callback.call) {
+        case .callback(let incoming):
+            (self.incoming, maxHold) = (incoming, incoming.maxHold)
+            guard incoming.command.event == .poll else { return take(shouldMove, &replica, now) }
+            if replica.machine.hasFinalAnswer(for: attempt, call: incoming.command.call) {
                 return finish(.poll, &replica, now)
             }
             return shouldMove ? .reply(.unavailable(.undecided)) : read(.poll, &replica, now)
@@ -217,8 +216,8 @@ package struct RequestHandler {
 
     /// Queues what a caller reported, when the connection closes before the reply.
     package mutating func abandon(_ replica: inout ReplicaNode, at now: Instant) {
-        guard !hidePIN(&replica), let callback, isAuthorized,
-            client.kind == .liveCall || callback.event == .digits
+        guard !redactPIN(&replica), let callback, isAuthorized,
+            sender == .liveCall || callback.event == .digits
         else { return }
         switch state {
         case .committing:
@@ -232,16 +231,16 @@ package struct RequestHandler {
 
     /// Refuses an attempt of another flow; needed after every wait, since the attempt may have arrived meanwhile.
     private func refuseFlow(_ replica: inout ReplicaNode) -> RequestStep? {
-        guard let flows, replica.isServing, replica.isAtHand(attempt),
-            let flow = replica.machine.flow(of: attempt), !flows.contains(flow.name)
+        guard let flows, let flow = Self.knownFlow(of: attempt, in: &replica),
+            !flows.contains(flow.name)
         else { return nil }
         return .reply(.forbiddenFlow)
     }
 
     /// Whether the callback may go to the log or the intake: a limited client's must wait until its attempt is known.
     private var isAuthorized: Bool {
-        (flows == nil || callback?.requiredFlow != nil)
-            && (client.requiredOpener == nil || isOpenerChecked)
+        (flows == nil || incoming?.command.requiredFlow != nil)
+            && (incoming?.requiredOpener == nil || isOpenerChecked)
     }
 
     // MARK: Reads
@@ -275,10 +274,12 @@ package struct RequestHandler {
         guard !replica.isCutOffByDisk else { return giveUp(read, .diskStalled, &replica, now) }
         state = .reading(read)
         // By the time the intake needs this, the attempt may count as unloaded again.
-        if read == .existence { callback?.notDecidedBefore = replica.decisionBound(of: attempt) }
+        if read == .existence {
+            incoming?.command.notDecidedBefore = replica.decisionBound(of: attempt)
+        }
         replica.beginRead(
             context: context,
-            maxHold: deadline?.timeLeft(at: now) ?? client.maxHold,
+            maxHold: deadline?.timeLeft(at: now) ?? maxHold,
             at: now
         )
         return .waiting(.read)
@@ -309,7 +310,7 @@ package struct RequestHandler {
             hasCheckedLevel = true
             return .restart
         case .existence:
-            guard callback != nil, replica.machine.state(of: attempt) != nil else {
+            guard incoming != nil, replica.machine.state(of: attempt) != nil else {
                 return .reply(
                     .notFound(
                         replica.machine.retention.refuses(attempt) ? .tooOld : .unknownAttempt
@@ -318,11 +319,7 @@ package struct RequestHandler {
             }
             return take(shouldMove, &replica, now)
         case .poll:
-            let answer = replica.machine.pollAnswer(
-                for: attempt,
-                call: callback?.call,
-                isFallback: callback?.isFallback == true
-            )
+            let answer = incoming?.pollAnswer(in: replica.machine)
             return .reply(answer.map { .polled($0) } ?? .notFound(.unknownAttempt))
         }
     }
@@ -333,17 +330,12 @@ package struct RequestHandler {
     private mutating func take(_ shouldMove: Bool, _ replica: inout ReplicaNode, _ now: Instant)
         -> RequestStep
     {
-        let (level, state) = (replica.machine.level, replica.machine.state(of: attempt))
-        callback?.level = level
-        callback?.notDecidedBefore = nil
-        if !level.rules.recordsCallDetails { callback?.origin.client = nil }
-        callback?.isNotification = level.rules.requiresPromptBeforeKey && isNotification
-        callback?.dial = level.rules.placesCalls ? dial : nil
-        if flows != nil { callback?.requiredFlow = replica.machine.flow(of: attempt)?.name }
-        let mayBePIN = hidePIN(&replica)
+        let (state, flow) = (replica.machine.state(of: attempt), flowOfEntry(&replica))
+        if flows != nil { incoming?.command.requiredFlow = replica.machine.flow(of: attempt)?.name }
+        let mayBePIN = incoming?.prepare(in: replica.machine, flow: flow) ?? false
         guard let callback else { return .reply(.unavailable(.undecided)) }
         // An opener never changes. If the ID is forgotten and reused, `notDecidedBefore` stops the callback.
-        if let opener = client.requiredOpener, state != nil {
+        if let opener = incoming?.requiredOpener, state != nil {
             guard replica.machine.opener(of: attempt) == opener else { return .reply(.notOpener) }
             isOpenerChecked = true
         }
@@ -356,7 +348,7 @@ package struct RequestHandler {
         {
             return step
         }
-        if client.kind == .notification, replica.isWithoutQuorum(at: now),
+        if sender == .notification, replica.isWithoutQuorum(at: now),
             let step = queue(callback, nil, &replica, now)
         {
             return step
@@ -371,7 +363,7 @@ package struct RequestHandler {
             return submit(.callback(callback), &replica, now)
         }
         // If only this node's disk is full it learns of no decision: the platform's next URL serves the call sooner.
-        if client.kind != .notification, replica.majorityRoom(at: now) != .none {
+        if sender != .notification, replica.majorityRoom(at: now) != .none {
             return .reply(.unavailable(.diskFull, mayHold: false))
         }
         return undecided(.diskFull, &replica, now)
@@ -393,13 +385,13 @@ package struct RequestHandler {
             as: known,
             context: context,
             heldSince: arrivedAt,
-            maxHold: deadline?.timeLeft(at: arrivedAt) ?? client.maxHold,
+            maxHold: deadline?.timeLeft(at: arrivedAt) ?? maxHold,
             at: now
         ) {
         case .taken(let id):
-            callback?.origin.request = id
+            incoming?.command.origin.request = id
             // The record may be evicted before the intake needs this.
-            callback?.notDecidedBefore = replica.decisionBound(of: attempt)
+            incoming?.command.notDecidedBefore = replica.decisionBound(of: attempt)
             state = .committing
             return .waiting(.commit(id))
         case .refused(.tooManyPending): return undecided(.overloaded, as: known, &replica, now)
@@ -424,7 +416,7 @@ package struct RequestHandler {
         case .applied(.dialled(let isNew, let dial)):
             return .reply(.dialled(attempt, dial, isNew: isNew))
         case .applied(.reserved(let permit)):
-            guard let callback, let keys = client.keys else {
+            guard let callback, let keys = incoming?.keys else {
                 return submit(entry: .failed, &replica, now)
             }
             state = .checking
@@ -438,7 +430,7 @@ package struct RequestHandler {
         case .applied(.refused(let refusal)):
             // The attempt can record no more, but its calls still need their next step.
             let isFull = [.tooManyCalls, .tooManyCallbacks, .tooManyBytes].contains(refusal.kind)
-            return isFull && client.kind == .liveCall
+            return isFull && sender == .liveCall
                 ? finish(.poll, &replica, now) : .reply(.refused(refusal))
         case .applied(.flowDefined), .applied(.noted), .applied(.erased), .takenIn, .notTakenIn:
             fatalError("invariant broken: a request completed with \(result)")
@@ -447,25 +439,18 @@ package struct RequestHandler {
 
     // MARK: Checkers
 
-    /// Redacts the callback if a checker judges its digits.
-    ///
-    /// - Returns: whether they may be a PIN, which must not be queued: the caller enters it again instead.
-    private mutating func hidePIN(_ replica: inout ReplicaNode) -> Bool {
-        guard callback?.event == .digits else { return false }
-        guard callback?.entry == nil else { return true }
-        guard replica.machine.hasCheckers || client.mayEnterPIN else { return false }
-        guard replica.isServing, replica.isAtHand(attempt),
-            let flow = replica.machine.flow(of: attempt)
-        else { return client.mayEnterPIN }
-        guard flow.checker != nil, var redacted = callback else { return false }
-        redacted.redact(as: client.keys.map { flow.entry(of: $0.bytes) } ?? .failed)
-        redacted.level = max(redacted.level, flow.level)
-        callback = redacted
-        return true
+    private func flowOfEntry(_ replica: inout ReplicaNode) -> FlowDefinition? {
+        incoming?.needsFlow(in: replica.machine) == true
+            ? Self.knownFlow(of: attempt, in: &replica) : nil
+    }
+
+    private mutating func redactPIN(_ replica: inout ReplicaNode) -> Bool {
+        let flow = flowOfEntry(&replica)
+        return incoming?.redactPIN(in: replica.machine, flow: flow) ?? false
     }
 
     private func schedule(_ replica: borrowing ReplicaNode) -> CheckSchedule {
-        let limit = deadline?.timeLeft(at: arrivedAt) ?? client.maxHold
+        let limit = deadline?.timeLeft(at: arrivedAt) ?? maxHold
         return CheckSchedule(
             arrivedAt: arrivedAt,
             endsAt: replica.holdEnd(of: limit, since: arrivedAt)
@@ -475,10 +460,9 @@ package struct RequestHandler {
     private mutating func submit(entry: DigitsEntry, _ replica: inout ReplicaNode, _ now: Instant)
         -> RequestStep
     {
-        guard var next = callback else { return .reply(.unavailable(.undecided)) }
-        next.entry = entry
-        callback = next
-        return submit(.callback(next), &replica, now)
+        incoming?.command.entry = entry
+        guard let callback else { return .reply(.unavailable(.undecided)) }
+        return submit(.callback(callback), &replica, now)
     }
 
     private mutating func awaitOtherCheck(
@@ -505,7 +489,7 @@ package struct RequestHandler {
     ) -> RequestStep {
         let unavailable = RequestStep.reply(.unavailable(reason))
         if let refusal = refuseFlow(&replica) { return refusal }
-        let mayBePIN = hidePIN(&replica)
+        let mayBePIN = redactPIN(&replica)
         guard let callback, isAuthorized else { return unavailable }
         if replica.isServing, replica.isAtHand(attempt),
             let known = replica.machine.knownAnswer(to: callback)
@@ -516,12 +500,12 @@ package struct RequestHandler {
             return queue(callback, late, as: id, &replica, now) ?? unavailable
         }
         if mayBePIN { return unavailable }
-        if client.kind == .notification {
+        if sender == .notification {
             return queue(callback, nil, as: id, &replica, now)
                 ?? .reply(.unavailable(reason == .undecided ? .intakeFull : reason, mayHold: false))
         }
         // The caller may hang up before anybody sends this again.
-        guard client.kind == .liveCall || callback.event == .digits && reason == .undecided else {
+        guard sender == .liveCall || callback.event == .digits && reason == .undecided else {
             return unavailable
         }
         return queue(callback, nil, as: id, &replica, now) ?? unavailable

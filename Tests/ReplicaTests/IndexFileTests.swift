@@ -287,7 +287,9 @@ struct IndexFileTests {
         _ = cluster.with(2) { handler.admit(&$0, at: cluster.now) }
         cluster.run(atMost: .seconds(1)) { cluster.loaded[7000] == true }
         let callback = Example.callback("new", .digits, digits: Example.right)
-        _ = cluster.with(2) { handler.start(.callback(callback, .init()), &$0, at: cluster.now) }
+        _ = cluster.with(2) {
+            handler.start(.callback(IncomingCallback(callback)), &$0, at: cluster.now)
+        }
         try #require(
             cluster.run(atMost: .seconds(4)) {
                 cluster.look(2) { $0.machine.isUnloaded(.attempt(id)) } == true

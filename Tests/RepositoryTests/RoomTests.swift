@@ -14,11 +14,11 @@ struct RoomTests {
         ("Journal", ["Raft", "Digest"]),
         ("Store", ["Raft", "Verification", "Journal", "Digest"]),
         ("Replica", ["Raft", "Verification", "Journal", "Store", "Digest"]),
-        ("Requests", ["Raft", "Verification", "Replica", "Digest"]),
+        ("Requests", ["Raft", "Verification", "Replica", "Providers", "HTTP", "Digest"]),
         ("Backup", ["Raft", "Verification", "Journal", "Store", "Digest"]),
         ("Providers", ["Verification", "HTTP", "Digest"]),
         ("Chaos", []),
-        ("Explorer", ["Providers", "Verification", "HTTP", "Digest"]),
+        ("Explorer", ["Requests", "Providers", "Verification", "HTTP", "Digest"]),
     ]
 
     /// The module of an import line: `package import struct Raft.Term` imports Raft.

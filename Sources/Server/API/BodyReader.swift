@@ -27,6 +27,7 @@ package struct BodyReader {
 
     /// An attempt to open, and the definition of its flow, which the log must have before it.
     package struct Opening: Sendable {
+        /// With all that the body states; `IncomingOpen` fits it to the flow's level.
         package var open: OpenAttempt
         package var flow: FlowDefinition
         /// The number to call; the node still has to allow it and add it to `open`.
@@ -49,7 +50,7 @@ package struct BodyReader {
             body = try OpenBody(FormBody.parse(request))
         }
         guard let configured = flow(body.flow) else {
-            throw .invalid(
+            throw .notConfigured(
                 field: "flow",
                 body.flow == nil ? "is required: there is no default flow" : "no such flow is known"
             )
@@ -109,7 +110,7 @@ package struct BodyReader {
             throw .invalid(field: "variables.\(missing)", "is required by the flow's prompts")
         }
         if hasProof, signingKey == nil {
-            throw .invalid(field: "proof", "needs signing_keys in this node's secrets file")
+            throw .notConfigured(field: "proof", "needs signing_keys in this node's secrets file")
         }
         var stated = OpenAttempt.Stated(rawValue: 0)
         if body.proof == true { stated.insert(.proof) }
@@ -130,25 +131,17 @@ package struct BodyReader {
             origin: origin
         )
         if let problem = definition.agentProblem(with: open.targets) {
-            throw .invalid(field: "targets.verified", problem)
+            throw .notConfigured(field: "targets.verified", problem)
         }
-        open.level = definition.level
-        if open.rules.hasCallSettings {
-            open.call = body.call
-            open.codeShape = code.flatMap { DigitsShape(of: $0.utf8) }
-            open.proofKey = hasProof ? signingKey : nil
-            open.salt = salt
-            open.language = body.language
-            open.variables = body.variables
-            open.fraudKey = definition.fraudKey.map { keys.digest(Array($0.utf8), of: attempt) }
-            open.agentKey = definition.agentKey.map { keys.digest(Array($0.utf8), of: attempt) }
-            if givesSpokenCode, let code {
-                open.sealedCode = keys.sealed(code: code, of: attempt, salt)
-            }
-            open.flowLimits = configured.protections.limits
-        } else {
-            open.origin.client = nil
+        (open.call, open.language, open.variables) = (body.call, body.language, body.variables)
+        open.codeShape = code.flatMap { DigitsShape(of: $0.utf8) }
+        (open.proofKey, open.salt) = (hasProof ? signingKey : nil, salt)
+        open.fraudKey = definition.fraudKey.map { keys.digest(Array($0.utf8), of: attempt) }
+        open.agentKey = definition.agentKey.map { keys.digest(Array($0.utf8), of: attempt) }
+        if givesSpokenCode, let code {
+            open.sealedCode = keys.sealed(code: code, of: attempt, salt)
         }
+        open.flowLimits = configured.protections.limits
         return Opening(open: open, flow: definition, dial: body.dial)
     }
 
@@ -206,7 +199,7 @@ package struct BodyReader {
                 )
             }
             guard allowsTarget(target.url) else {
-                throw .invalid(field: field, "is not under any of the allowed targets")
+                throw .notConfigured(field: field, "is not under any of the allowed targets")
             }
         }
         guard !configured.isEmpty else { return own }

@@ -1,6 +1,7 @@
 import Configuration
 import HTTP
 import Providers
+import Requests
 import Verification
 
 /// Dials and carriers, as the API shows them.
@@ -87,7 +88,7 @@ extension AttemptView {
 extension Problem {
     static func destinationNotAllowed(field: String, _ detail: String) -> Problem {
         var problem = Problem(.destinationNotAllowed, detail)
-        problem.field = field
+        (problem.field, problem.doubt) = (field, .configuration)
         return problem
     }
 

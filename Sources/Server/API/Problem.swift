@@ -1,4 +1,5 @@
 package import HTTP
+package import Requests
 
 /// Why a request was refused, as RFC 9457 has it.
 ///
@@ -36,6 +37,8 @@ package struct Problem: Error, Hashable, Sendable {
     package var oldest: UInt64?
     /// Headers that the status asks for besides `Retry-After`.
     package var headers: [Header] = []
+    /// Set if a node that has caught up might not refuse the request; it is not sent.
+    package var doubt: RequestHandler.Doubt?
 
     package struct Header: Hashable, Sendable {
         package var name: String

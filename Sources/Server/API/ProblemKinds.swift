@@ -1,6 +1,7 @@
 package import HTTP
 internal import Raft
 package import Replica
+internal import Requests
 package import Verification
 
 extension Problem.Kind {
@@ -92,6 +93,13 @@ extension Problem {
     package static func invalid(field: String, _ detail: String) -> Problem {
         var problem = Problem(.invalid, detail)
         problem.field = field
+        return problem
+    }
+
+    /// Invalid by this node's configuration.
+    static func notConfigured(field: String, _ detail: String) -> Problem {
+        var problem = invalid(field: field, detail)
+        problem.doubt = .configuration
         return problem
     }
 
@@ -352,7 +360,7 @@ extension Problem {
             .upgradeNotFinished,
             "this needs feature level \(level); upgrade every node, then run verdict upgrade finish"
         )
-        problem.field = field
+        (problem.field, problem.doubt) = (field, .levelTooLow)
         return problem
     }
 

@@ -82,12 +82,6 @@ final class Checkers {
         return waiting
     }
 
-    /// Whether digits of an attempt that this node does not know may be a PIN; a single key is a menu's or a report.
-    func mayBePIN(_ digits: Secret?, in machine: borrowing StateMachine) -> Bool {
-        guard let digits, digits.bytes.count > 1 else { return false }
-        return !settings.isEmpty || machine.hasCheckers
-    }
-
     var deadline: Instant {
         guard finished.isEmpty, !clients.contains(where: \.hasResults) else {
             return Instant(nanoseconds: 0)

@@ -1,7 +1,6 @@
 import Configuration
 import HTTP
 import Journal
-import Providers
 import Raft
 import Requests
 import Verification
@@ -36,7 +35,7 @@ final class Exchange {
     /// The client's limit on all waits together.
     var holdLimit: Duration?
     /// Set for a platform's callback; other requests get JSON.
-    var platform: PlatformRequest?
+    var platform: PlatformCallback?
     /// The attempt of a platform's callback; at a fixed URL, set once the call's attempt is found.
     var platformAttempt: AttemptID?
     /// Takes the place of any error: the request came to the fallback URL, so the platform has nowhere else to go.
@@ -55,21 +54,6 @@ final class Exchange {
     /// When the client's limit ends the waits for the cluster and the disk; `longest` is the node's limit.
     func deadline(within longest: Duration) -> Instant? {
         holdLimit.map { startedAt.advanced(by: min($0, longest)) }
-    }
-
-    /// The response that acknowledges a callback without a decision, if that is enough.
-    var acknowledgement: Response? {
-        platform.flatMap { $0.provider.acknowledgement(of: $0.received) }
-    }
-}
-
-/// A class, so that reading it does not copy the callback.
-final class PlatformRequest {
-    let provider: any Provider
-    let received: NormalizedCallback
-
-    init(_ received: NormalizedCallback, from provider: any Provider) {
-        (self.received, self.provider) = (received, provider)
     }
 }
 

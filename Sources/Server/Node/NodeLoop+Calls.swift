@@ -68,25 +68,21 @@ extension NodeLoop {
         guard let platform = exchange.platform else {
             return answer(exchange, problem(reason).response)
         }
-        let (provider, received) = (platform.provider, platform.received)
         var destination: PublicOrigin?
         switch failover.destination {
         case .node(let origin): destination = origin
-        case .fallbackURL where isDueForFallback(received, from: provider):
+        case .fallbackURL where isDueForFallback(platform):
             metrics.movedCalls += 1
             return answer(exchange, problem(reason).response)
         case .here, .fallbackURL: break
         }
         let attempt = exchange.platformAttempt
-        var callback =
-            exchange.handler?.callback
-            ?? attempt.map { self.callback(received, from: provider, of: $0) }
-        let mayBePIN =
-            knownFlow(of: attempt).map { $0.checker != nil }
-            ?? (received.isPIN || checkers.mayBePIN(received.digits, in: replica.machine))
-        if mayBePIN { callback?.digits = nil }
+        let incoming =
+            exchange.handler?.incoming ?? attempt.map { self.incoming(platform, for: $0) }
+        let flow = knownFlow(of: attempt)
+        let callback = incoming?.forHold(in: replica.machine, flow: flow)
         guard
-            var document = dialogue(provider, received, of: attempt).hold(
+            var document = dialogue(platform, of: attempt).hold(
                 as: callback,
                 at: wall,
                 movingTo: destination
@@ -106,14 +102,13 @@ extension NodeLoop {
         return switch failover.destination {
         case .here: false
         case .node: true
-        case .fallbackURL: isDueForFallback(platform.received, from: platform.provider)
+        case .fallbackURL: isDueForFallback(platform)
         }
     }
 
     /// Only a request that was held before may fail: its URL has the digits' digest, and the platform passes that URL on.
-    private func isDueForFallback(_ received: NormalizedCallback, from provider: any Provider)
-        -> Bool
-    {
+    private func isDueForFallback(_ platform: PlatformCallback) -> Bool {
+        let (provider, received) = (platform.provider, platform.received)
         guard provider.traits.hasFallbackURL, let hold = received.hold, !hold.hasUsedFallback,
             !received.isLastResort
         else {
@@ -124,28 +119,18 @@ extension NodeLoop {
     }
 
     /// Speaks with the prompts of the call's attempt, if this node can tell, else with the default flow's.
-    func dialogue(_ provider: any Provider, _ received: NormalizedCallback, of attempt: AttemptID?)
-        -> Dialogue
-    {
+    func dialogue(_ platform: PlatformCallback, of attempt: AttemptID?) -> Dialogue {
         if let attempt, let flow = knownFlow(of: attempt) {
-            let variables = replica.machine.variables(of: attempt)
-            return Dialogue(provider, received, flow: flow, variables: variables, keys: bodies.keys)
+            return platform.dialogue(in: flow, variables: replica.machine.variables(of: attempt))
         }
         guard let standard = flows[FlowSettings.unnamed] else {
             fatalError("invariant broken: there is no default flow")
         }
-        return Dialogue(
-            provider,
-            received,
-            flow: standard.definition,
-            variables: [],
-            keys: bodies.keys
-        )
+        return platform.dialogue(in: standard.definition, variables: [])
     }
 
     private func knownFlow(of attempt: AttemptID?) -> FlowDefinition? {
-        guard let attempt, replica.isServing, replica.isAtHand(attempt) else { return nil }
-        return replica.machine.flow(of: attempt)
+        attempt.flatMap { RequestHandler.knownFlow(of: $0, in: &replica) }
     }
 
     /// Part of the periodic tasks.

@@ -16,46 +16,36 @@ extension NodeLoop {
     ) throws(Problem) {
         exchange.platformAttempt = attempt
         let provider = try self.provider(named: name, exchange)
-        var received = try receive(request, from: provider, level: replica.machine.level, exchange)
+        var platform = try receive(request, from: provider, level: replica.machine.level, exchange)
         let step = admit(attempt, request, exchange)
         guard case .admitted = step else {
-            note(received, from: provider, exchange)
+            note(platform, exchange)
             return perform(step, exchange)
         }
         let level = replica.machine.level(of: attempt)
-        // A node that catches up would read the request by the rules of an old level.
-        if level == nil, !replica.isFullyUpgraded,
-            exchange.handler?.hasCheckedLevel == false,
-            replica.condition != .healthy || !replica.isWithoutQuorum(at: now)
-        {
-            note(received, from: provider, exchange)
-            return start(.checkLevel(.init(maxHold: provider.traits.maxHold / 2)), exchange)
+        if level == nil, mustCatchUp(.unknownAttempt, exchange) {
+            note(platform, exchange)
+            return start(.catchUp(maxHold: provider.traits.maxHold / 2), exchange)
         }
-        if let level, level != received.level {
-            received = try receive(request, from: provider, level: level, exchange)
+        if let level, level != platform.received.level {
+            platform = try receive(request, from: provider, level: level, exchange)
         }
-        note(received, from: provider, exchange)
-        let acknowledgement = exchange.acknowledgement
-        if received.isIgnored, let acknowledgement { return answer(exchange, acknowledgement) }
-        if let field = received.unreadableField {
+        note(platform, exchange)
+        if platform.received.isIgnored, let acknowledgement = platform.acknowledgement {
+            return answer(exchange, acknowledgement)
+        }
+        if let field = platform.received.unreadableField {
             metrics.malformed += 1
             log.warning(
                 "http",
                 "a live call's request could not be read and was not recorded; the call is told its current step",
                 [
-                    "attempt": .text(attempt.text), "call": .text(received.call),
+                    "attempt": .text(attempt.text), "call": .text(platform.received.call),
                     "field": .text(field),
                 ]
             )
         }
-        var client = RequestHandler.Client(
-            acknowledgement == nil ? .liveCall : .notification,
-            maxHold: provider.traits.maxHold
-        )
-        client.keys = received.digits.map { EnteredKeys($0.bytes) }
-        client.mayEnterPIN =
-            received.isPIN || checkers.mayBePIN(received.digits, in: replica.machine)
-        start(.callback(callback(received, from: provider, of: attempt), client), exchange)
+        start(.callback(incoming(platform, for: attempt)), exchange)
     }
 
     /// Serves a request to a platform's fixed URL as one to the URL of its call's attempt.
@@ -64,39 +54,38 @@ extension NodeLoop {
             return try servePlatform(name, attempt, request, exchange)
         }
         let provider = try self.provider(named: name, exchange)
-        let received = try receive(request, from: provider, level: .newest, exchange)
-        note(received, from: provider, exchange)
-        if received.isIgnored, let acknowledgement = exchange.acknowledgement {
+        let platform = try receive(request, from: provider, level: .newest, exchange)
+        note(platform, exchange)
+        if platform.received.isIgnored, let acknowledgement = platform.acknowledgement {
             return answer(exchange, acknowledgement)
         }
-        if let attempt = received.failedAttempt {
+        if let attempt = platform.received.failedAttempt {
             return serveInbound(name, attempt, request, exchange)
         }
         // Without a quorum, the call may belong to an attempt that this node does not know yet.
         guard !shouldMove(exchange) else { return holdOn(exchange) }
-        findAttempt(of: received, from: provider, request, exchange, hasWaited: false)
+        findAttempt(of: platform, request, exchange, hasWaited: false)
     }
 
     private func findAttempt(
-        of received: NormalizedCallback,
-        from provider: any Provider,
+        of platform: PlatformCallback,
         _ request: Request,
         _ exchange: Exchange,
         hasWaited: Bool
     ) {
-        let name = provider.name
+        let (received, name) = (platform.received, platform.provider.name)
         // A status callback can be queued without a quorum, for the attempt that this node knows.
         let mayBeStale = !received.wantsDocument && (hasWaited || replica.isWithoutQuorum(at: now))
         let query = Query.attemptOfCall(received.call, mayBeStale: mayBeStale)
         // The request may wait once more, and all waits must fit the platform's timeout.
-        run(query, maxHold: provider.traits.maxHold / 4, exchange) {
+        run(query, maxHold: platform.provider.traits.maxHold / 4, exchange) {
             [unowned self] reply, exchange in
             switch reply {
             case .attemptOfCall(let attempt?): serveInbound(name, attempt, request, exchange)
             case .unavailable(.notServing) where replica.quarantine != nil && !replica.isRebuilding:
                 answer(exchange, problem(reply).response)
             case .unavailable where !received.wantsDocument && !mayBeStale:
-                findAttempt(of: received, from: provider, request, exchange, hasWaited: true)
+                findAttempt(of: platform, request, exchange, hasWaited: true)
             case .unavailable(let reason): holdOn(exchange, else: reason)
             case .attemptOfCall(nil) where !received.isAuthentic:
                 // Whoever has no token must not learn which calls exist.
@@ -131,7 +120,7 @@ extension NodeLoop {
         from provider: any Provider,
         level: FeatureLevel,
         _ exchange: Exchange
-    ) throws(Problem) -> NormalizedCallback {
+    ) throws(Problem) -> PlatformCallback {
         do {
             let context = CallbackContext(
                 origins: configuration.publicOrigins,
@@ -151,7 +140,7 @@ extension NodeLoop {
                 )
             }
             if received.wantsDocument, received.isAuthentic { failover.noteCall(at: now) }
-            return received
+            return PlatformCallback(received, from: provider, keys: bodies.keys)
         } catch {
             switch error {
             case .unauthenticated(let reason):
@@ -168,28 +157,18 @@ extension NodeLoop {
         }
     }
 
-    private func note(
-        _ received: NormalizedCallback,
-        from provider: any Provider,
-        _ exchange: Exchange
-    ) {
-        exchange.platform = PlatformRequest(received, from: provider)
+    private func note(_ platform: PlatformCallback, _ exchange: Exchange) {
+        exchange.platform = platform
         exchange.apology =
-            received.isLastResort
-            ? dialogue(provider, received, of: exchange.platformAttempt).apology() : nil
+            platform.received.isLastResort
+            ? dialogue(platform, of: exchange.platformAttempt).apology() : nil
     }
 
-    func callback(
-        _ received: NormalizedCallback,
-        from provider: any Provider,
-        of attempt: AttemptID
-    ) -> Callback {
-        received.callback(
-            of: attempt,
-            provider: provider.name,
-            digits: received.digits.map { bodies.keys.digest($0.bytes, of: attempt) }
-                ?? received.digitsDigest,
-            origin: makeOrigin()
+    func incoming(_ platform: PlatformCallback, for attempt: AttemptID) -> IncomingCallback {
+        platform.incoming(
+            for: attempt,
+            origin: makeOrigin(),
+            hasChecker: !checkers.settings.isEmpty
         )
     }
 }

@@ -26,7 +26,7 @@ extension NodeLoop {
         case .decided(let decision), .queued(let decision?):
             answer(exchange, response(decision, exchange))
         case .queued(nil):
-            guard var response = exchange.acknowledgement else { return holdOn(exchange) }
+            guard var response = exchange.platform?.acknowledgement else { return holdOn(exchange) }
             response.headers.append(NodeLoop.pendingHeader, "intake")
             answer(exchange, response)
         case .polled(let step): answerPoll(step, exchange)
@@ -103,23 +103,20 @@ extension NodeLoop {
         var answer = answer
         var proof: String?
         // An acknowledgement has no redirect.
-        if answer.proof != nil, exchange.acknowledgement == nil {
+        if answer.proof != nil, exchange.platform?.acknowledgement == nil {
             do { proof = try signer.sign(&answer) } catch { return error.response }
         }
         guard let flow = replica.machine.flow(answer.flow) else {
             fatalError("invariant broken: an attempt's flow \(answer.flow) is not known")
         }
         guard let platform = exchange.platform else {
-            let call = exchange.handler?.callback?.call
+            let call = exchange.handler?.incoming?.command.call
             let code = answer.prepare(for: exchange.client, call: call, of: flow, keys: bodies.keys)
             return json(AnswerBody.bytes(answer, proof: proof, code: code))
         }
-        return Dialogue(
-            platform.provider,
-            platform.received,
-            flow: flow,
-            variables: answer.variables,
-            keys: bodies.keys
-        ).response(to: answer, wasHeld: wasHeld)
+        return platform.dialogue(in: flow, variables: answer.variables).response(
+            to: answer,
+            wasHeld: wasHeld
+        )
     }
 }

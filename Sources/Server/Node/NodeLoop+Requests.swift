@@ -112,6 +112,10 @@ extension NodeLoop {
         )
     }
 
+    func mustCatchUp(_ doubt: RequestHandler.Doubt, _ exchange: Exchange) -> Bool {
+        exchange.handler?.mustCatchUp(doubt, replica, at: now) == true
+    }
+
     func opening(_ attempt: AttemptID, _ request: Request, _ exchange: Exchange) throws(Problem)
         -> RequestHandler.Operation
     {
@@ -127,31 +131,39 @@ extension NodeLoop {
                 signingKey: signer.currentKey,
                 salt: salts.next()
             )
-            if opening.open.rules.tracksSubjects {
-                opening.open.guessLimit = configuration.guessLimit
-            }
-            if opening.open.rules.letsOpensTakeCalls {
-                opening.open.isClientLimited = exchange.client?.flows != nil
-            }
+            opening.open.guessLimit = configuration.guessLimit
+            opening.open.isClientLimited = exchange.client?.flows != nil
             if let number = opening.dial {
                 try require([.dial], exchange)
-                guard let terms = try dialTerms(for: number, exchange) else { return .checkLevel() }
+                guard let terms = try dialTerms(for: number, exchange) else { return .catchUp() }
                 opening.open.dial = FirstDial(
                     to: bodies.keys.destination(number, of: attempt, opening.open.salt),
                     terms
                 )
             }
-            return .open(opening.open, opening.flow)
+            return .open(IncomingOpen(opening.open, of: opening.flow))
         } catch {
-            guard exchange.handler?.hasCheckedLevel == false else { throw error }
-            if error.kind == .upgradeNotFinished, !replica.isFullyUpgraded { return .checkLevel() }
-            // Another node, with another configuration, may have opened the attempt just now.
-            guard let field = error.field, replica.canCommit,
-                replica.machine.state(of: attempt) == nil,
-                ["flow", "proof", "dial", "dial.to"].contains(field) || field.hasPrefix("targets.")
-            else { throw error }
-            return .checkLevel()
+            guard let doubt = error.doubt, mustCatchUp(doubt, exchange) else { throw error }
+            return .catchUp()
         }
+    }
+
+    /// Reads a callback of the JSON API.
+    func reporting(_ attempt: AttemptID, _ request: Request, _ exchange: Exchange) throws(Problem)
+        -> RequestHandler.Operation
+    {
+        var (callback, digits) = try bodies.callback(attempt, request, origin: makeOrigin())
+        let opener = try authorize(callback.event, exchange)
+        if callback.event == .agent, !replica.machine.clusterRules.hasAgents {
+            if mustCatchUp(.levelTooLow, exchange) { return .catchUp() }
+            throw .upgradeNotFinished(.three, field: "event")
+        }
+        callback.origin.client = exchange.client?.name
+        if exchange.client?.mayReadOutCodes != true { callback.shape = nil }
+        let hint: IncomingCallback.PINHint = checkers.settings.isEmpty ? .none : .hasChecker
+        var incoming = IncomingCallback(callback, digits: digits?.bytes, hint: hint)
+        incoming.requiredOpener = opener
+        return .callback(incoming)
     }
 
     /// Reads a request for another call.
@@ -176,7 +188,7 @@ extension NodeLoop {
         let number = exchange.route.flatMap { replica.machine.attempt($0.attempt) }.flatMap {
             $0.number(keys: bodies.keys)
         }
-        guard let terms = try dialTerms(for: number, exchange) else { return .checkLevel() }
+        guard let terms = try dialTerms(for: number, exchange) else { return .catchUp() }
         return .dial(key: key.text, terms, origin)
     }
 
@@ -196,7 +208,7 @@ extension NodeLoop {
             )
         }
         if let origin = replica.machine.feed.origin { return settings.terms(feedOrigin: origin) }
-        guard exchange.handler?.hasCheckedLevel == true else { return nil }
+        if mustCatchUp(.noFeedOrigin, exchange) { return nil }
         throw replica.machine.clusterRules.placesCalls
             ? problem(.undecided) : .upgradeNotFinished(.three, field: nil)
     }
@@ -228,7 +240,7 @@ extension NodeLoop {
                 DialSettings().terms(feedOrigin: 0)
             )
         }
-        guard replica.machine.knownAnswer(to: opening.open) != nil else { return nil }
-        return .open(opening.open, flow)
+        let open = IncomingOpen(opening.open, of: flow)
+        return replica.machine.knownAnswer(to: open.command) == nil ? nil : .open(open)
     }
 }

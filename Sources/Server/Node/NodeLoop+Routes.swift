@@ -55,25 +55,7 @@ extension NodeLoop {
                 }
             case .callback:
                 try handle(route.attempt, request, exchange) { () throws(Problem) in
-                    let origin = makeOrigin()
-                    var (callback, digits) = try bodies.callback(
-                        route.attempt,
-                        request,
-                        origin: origin
-                    )
-                    let opener = try authorize(callback.event, exchange)
-                    if callback.event == .agent, !replica.machine.clusterRules.hasAgents {
-                        guard exchange.handler?.hasCheckedLevel == true else {
-                            return .checkLevel()
-                        }
-                        throw .upgradeNotFinished(.three, field: "event")
-                    }
-                    callback.origin.client = exchange.client?.name
-                    if exchange.client?.mayReadOutCodes != true { callback.shape = nil }
-                    var client = RequestHandler.Client(requiredOpener: opener)
-                    client.keys = digits.map { EnteredKeys($0.bytes) }
-                    client.mayEnterPIN = checkers.mayBePIN(digits, in: replica.machine)
-                    return .callback(callback, client)
+                    try reporting(route.attempt, request, exchange)
                 }
             case .dial:
                 try handle(route.attempt, request, exchange) { () throws(Problem) in

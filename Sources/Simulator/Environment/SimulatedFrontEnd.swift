@@ -5,8 +5,8 @@ internal import Verification
 
 /// Stands in for a node's HTTP server: it holds the requests that wait.
 struct SimulatedFrontEnd {
-    /// How long a platform waits for a response, in nanoseconds; as Twilio does.
-    static let platformHold = 10 * WorldPlan.second
+    /// How long a platform waits for a response, as Twilio does.
+    static let platformHold = Duration.seconds(10)
 
     /// By context; sorted wherever it is iterated.
     var waiting: [UInt64: (handler: RequestHandler, wait: RequestWait)] = [:]
@@ -54,9 +54,9 @@ extension World {
             let shouldMove = shouldMove(number, request, process)
             step = handler.start(operation, shouldMove: shouldMove, &process.replica, at: instant)
             switch (operation, step) {
-            case (.open(let open, _), .waiting(.commit(let id))):
+            case (.open(let open), .waiting(.commit(let id))):
                 oracle.asked(for: request.attempt)
-                checker.submitted(.open(open), as: id)
+                checker.submitted(.open(open.command), as: id)
             case (.attempt(isLocal: true), _): break
             case (_, .reply(.opened)), (_, .reply(.decided)), (_, .reply(.queued)),
                 (_, .reply(.polled)),
@@ -76,7 +76,7 @@ extension World {
             && clientKind(of: request) == .liveCall
     }
 
-    func clientKind(of request: Request) -> RequestHandler.Client.Kind {
+    func clientKind(of request: Request) -> IncomingCallback.Sender {
         switch plan.attempts[request.attempt].posts[request.post].post {
         case .callback(let callback, _) where callback.isFromPlatform:
             [.initiated, .ringing, .ended].contains(callback.event) ? .notification : .liveCall
@@ -94,18 +94,15 @@ extension World {
         )
     }
 
-    /// What the server would make of the post at this node's feature level.
+    /// The post as the server's parsers leave it at this node's feature level.
     private func parse(_ request: Request, _ host: Host, _ process: Process)
         -> RequestHandler.Operation
     {
         let plan = plan.attempts[request.attempt]
         let level = process.replica.machine.level
         let origin = origin(at: host)
-        let kind = clientKind(of: request)
-        let client = RequestHandler.Client(
-            kind,
-            maxHold: kind == .service ? nil : .nanoseconds(Int64(SimulatedFrontEnd.platformHold))
-        )
+        let sender = clientKind(of: request)
+        let maxHold = sender == .service ? nil : SimulatedFrontEnd.platformHold
         switch plan.posts[request.post].post {
         case .open(let changes):
             let flow = Flows.versions(of: plan.kind, at: level)[now >= host.newFlowsFrom ? 1 : 0]
@@ -119,31 +116,27 @@ extension World {
                 targets: plan.targets,
                 origin: origin
             )
-            open.level = flow.level
-            if open.level > .one {
-                open.origin.client = "backend"
-                open.call = plan.call
-                open.salt = Salt(high: plan.seed, low: now)
-                open.guessLimit = self.plan.outcomes.guessLimits[host.number]
-                open.codeShape = plan.challenge == nil ? nil : Flows.codeShape
-                open.proofKey = plan.hasProof ? "key" : nil
-                open.variables = plan.variables
-                if flow.fraudKey != nil { open.fraudKey = plan.fraudKey }
+            (open.origin.client, open.call, open.variables) = ("backend", plan.call, plan.variables)
+            open.salt = Salt(high: plan.seed, low: now)
+            open.guessLimit = self.plan.outcomes.guessLimits[host.number]
+            open.flowLimits = self.plan.outcomes.flowLimits[Int(plan.kind.rawValue) - 1]
+            open.codeShape = plan.challenge == nil ? nil : Flows.codeShape
+            open.proofKey = plan.hasProof ? "key" : nil
+            if flow.fraudKey != nil { open.fraudKey = plan.fraudKey }
+            let isLimited = plan.seed.isMultiple(of: 2)
+            // The limit is lifted in the end: another attempt may hold the call for longer than the run.
+            open.isClientLimited = isLimited && now < self.plan.chaosEnds
+            // Clients use these once the cluster has them.
+            if flow.level > .one {
                 if plan.generates { open.stated.insert(.generate) }
                 // Another salt gives another code, and another configuration other keys.
                 let isChosen = plan.generates || plan.kind == .speak || plan.kind == .approve
                 if isChosen, !plan.posts[request.post].isStubborn { open.challenge?.reverse() }
             }
-            if open.level >= .three {
-                open.flowLimits = self.plan.outcomes.flowLimits[Int(plan.kind.rawValue) - 1]
-                let isLimited = plan.seed.isMultiple(of: 2)
-                // The limit is lifted in the end: another attempt may hold the call for longer than the run.
-                open.isClientLimited = isLimited && now < self.plan.chaosEnds
-                if isLimited || changes && request.post.isMultiple(of: 2) {
-                    open.origin.client = changes ? "other" : "limited"
-                }
+            if flow.level >= .three, isLimited || changes && request.post.isMultiple(of: 2) {
+                open.origin.client = changes ? "other" : "limited"
             }
-            return .open(open, flow)
+            return .open(IncomingOpen(open, of: flow))
         case .callback(var callback, let identity):
             oracle.name(callback, identity, request.attempt, checker: &checker, at: now)
             callback.origin = origin
@@ -158,23 +151,12 @@ extension World {
             if process.replica.machine.flow(of: plan.id)?.level == .one {
                 callback.isFallback = false
             }
-            return .callback(callback, client)
+            return .callback(IncomingCallback(callback, from: sender, maxHold: maxHold))
         case .poll(let call):
-            let poll = Callback(
-                attempt: plan.id,
-                key: CallbackKey(provider: "twilio", call: call, event: .poll, sequence: nil),
-                provider: "twilio",
-                call: call,
-                event: .poll,
-                sequence: nil,
-                digits: nil,
-                status: nil,
-                outcome: nil,
-                channel: "voice",
-                occurredAt: nil,
-                origin: origin
-            )
-            return .callback(poll, client)
+            let key = CallbackKey(provider: "twilio", call: call, event: .poll, sequence: nil)
+            var poll = Callback(key, .poll, of: plan.id, from: "twilio", origin)
+            poll.call = call
+            return .callback(IncomingCallback(poll, from: sender, maxHold: maxHold))
         case .read: return .attempt(isLocal: false)
         case .localRead: return .attempt(isLocal: true)
         }

@@ -113,28 +113,3 @@ extension World {
         }
     }
 }
-
-extension Callback {
-    init(
-        _ key: CallbackKey,
-        _ event: EventKind,
-        of attempt: AttemptID,
-        from provider: String,
-        _ origin: Origin
-    ) {
-        self.init(
-            attempt: attempt,
-            key: key,
-            provider: provider,
-            call: nil,
-            event: event,
-            sequence: nil,
-            digits: nil,
-            status: nil,
-            outcome: nil,
-            channel: "voice",
-            occurredAt: nil,
-            origin: origin
-        )
-    }
-}

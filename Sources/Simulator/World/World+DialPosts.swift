@@ -87,8 +87,8 @@ extension World {
             let operation = parse(request.post, feedOrigin: feedOrigin, host)
             step = request.handler.start(operation, &process.replica, at: instant)
             switch (operation, step) {
-            case (.open(let open, _), .waiting(.commit(let id))):
-                checker.submitted(.open(open), as: id)
+            case (.open(let open), .waiting(.commit(let id))):
+                checker.submitted(.open(open.command), as: id)
             case (.dial(let key, let terms, let origin), .waiting(.commit(let id))):
                 let flow = checker.model.attempts[request.attempt]?.flow.name ?? ""
                 let action = DialCommand.Action.again(key: key, flow: flow, terms)
@@ -122,18 +122,18 @@ extension World {
                 targets: [Target(state: .verified, url: "https://bank.example/ok")],
                 origin: origin(at: host)
             )
-            (open.level, open.codeShape, open.guessLimit) = (.three, Flows.codeShape, .unlimited)
+            open.codeShape = Flows.codeShape
             if attempt.isFromBackup { terms.feedOrigin = DialPlan.formerFeedOrigin }
             let digest = [UInt8](repeating: UInt8(attempt.number), count: 32)
             open.dial = FirstDial(to: Destination(digest: digest, sealed: digest), terms)
-            return .open(open, flow)
+            return .open(IncomingOpen(open, of: flow))
         case .again(let key): return .dial(key: key, terms, origin(at: host))
         case .callback(var callback):
             callback.origin = origin(at: host)
-            let kind: RequestHandler.Client.Kind =
+            let sender: IncomingCallback.Sender =
                 callback.call == nil
                 ? .service : callback.event == .ended ? .notification : .liveCall
-            return .callback(callback, RequestHandler.Client(kind))
+            return .callback(IncomingCallback(callback, from: sender))
         }
     }
 

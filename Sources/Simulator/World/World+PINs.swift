@@ -112,8 +112,8 @@ extension World {
         if case .admitted = step {
             let operation = parse(request.post, host)
             step = request.handler.start(operation, &process.replica, at: instant)
-            if case .open(let open, _) = operation, case .waiting(.commit(let id)) = step {
-                checker.submitted(.open(open), as: id)
+            if case .open(let open) = operation, case .waiting(.commit(let id)) = step {
+                checker.submitted(.open(open.command), as: id)
             }
         }
         perform(step, request, context, process)
@@ -134,24 +134,22 @@ extension World {
                 targets: [Target(state: .verified, url: "https://bank.example/ok")],
                 origin: origin(at: host)
             )
-            open.level = .three
             open.guessLimit = attempt.isLimitOfFlow ? .unlimited : attempt.limit
             open.flowLimits.guessLimit = attempt.isLimitOfFlow ? attempt.limit : nil
-            return .open(open, PINPlan.flow)
+            return .open(IncomingOpen(open, of: PINPlan.flow))
         }
         callback.origin = origin(at: host)
-        var client = RequestHandler.Client(
-            callback.isFromPlatform ? .liveCall : .service,
-            maxHold: .nanoseconds(Int64(SimulatedFrontEnd.platformHold))
+        // As in the server, the callback has a digest until the handler removes it.
+        callback.digits = post.keys.map { [UInt8](repeating: $0[0], count: 32) }
+        callback.shape = post.keys.flatMap { DigitsShape(of: $0) }
+        let incoming = IncomingCallback(
+            callback,
+            from: callback.isFromPlatform ? .liveCall : .service,
+            maxHold: SimulatedFrontEnd.platformHold,
+            digits: post.keys,
+            hint: callback.isFromPlatform && callback.sequence != nil ? .marked : .hasChecker
         )
-        client.mayEnterPIN = true
-        if let keys = post.keys {
-            // As in the server, the callback has a digest until the handler removes it.
-            callback.digits = [UInt8](repeating: keys[0], count: 32)
-            callback.shape = DigitsShape(of: keys)
-            client.keys = EnteredKeys(keys)
-        }
-        return .callback(callback, client)
+        return .callback(incoming)
     }
 
     /// The replica, the checker or a timer reports on a post that waits.

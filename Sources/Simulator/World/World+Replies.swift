@@ -78,7 +78,9 @@ extension World {
         let patience = plan.patience
         // A message that is overtaken may come two election time-outs late, and a request needs four:
         // that is no calm for one that is held shorter.
-        let limit = clientKind(of: request) == .service ? .max : SimulatedFrontEnd.platformHold
+        let limit =
+            clientKind(of: request) == .service
+            ? .max : UInt64(SimulatedFrontEnd.platformHold / .nanoseconds(1))
         let isOvertaken =
             plan.reordering > 0 && min(plan.requestHold, limit) <= 8 * plan.electionTimeout
         // A bit that flips on the wire costs the link, and all that is under way on it.

@@ -468,14 +468,14 @@ package struct Callback: Hashable, Sendable {
         attempt: AttemptID,
         key: CallbackKey,
         provider: String,
-        call: String?,
+        call: String? = nil,
         event: EventKind,
-        sequence: UInt64?,
-        digits: [UInt8]?,
-        status: EndStatus?,
-        outcome: ClaimedOutcome?,
-        channel: String,
-        occurredAt: WallTime?,
+        sequence: UInt64? = nil,
+        digits: [UInt8]? = nil,
+        status: EndStatus? = nil,
+        outcome: ClaimedOutcome? = nil,
+        channel: String = "voice",
+        occurredAt: WallTime? = nil,
         origin: Origin
     ) {
         self.attempt = attempt
@@ -490,6 +490,17 @@ package struct Callback: Hashable, Sendable {
         self.channel = channel
         self.occurredAt = occurredAt
         self.origin = origin
+    }
+
+    /// A callback of the voice channel that says nothing but its event.
+    package init(
+        _ key: CallbackKey,
+        _ event: EventKind,
+        of attempt: AttemptID,
+        from provider: String,
+        _ origin: Origin
+    ) {
+        self.init(attempt: attempt, key: key, provider: provider, event: event, origin: origin)
     }
 }
 

@@ -1,0 +1,101 @@
+package import Verification
+
+/// A parsed callback on its way to the log. Only this type decides whether digits may be a PIN.
+package struct IncomingCallback {
+    /// What the sender can be told.
+    package enum Sender {
+        /// Needs a decision or an error.
+        case service
+        /// A caller is on the line, and may hang up before anybody retries.
+        case liveCall
+        /// A bare acknowledgement is enough.
+        case notification
+    }
+
+    /// What tells a PIN while the attempt is unknown here.
+    package enum PINHint {
+        case none
+        /// This node's configuration has a checker.
+        case hasChecker
+        /// The request's URL says that a checker judges its digits.
+        case marked
+    }
+
+    /// Fit for the log once `prepare` has run.
+    package internal(set) var command: Callback
+    /// Set if the callback is allowed only for an attempt that the client of this name opened.
+    package var requiredOpener: String?
+    let sender: Sender
+    let maxHold: Duration?
+    /// The digits in clear, in case a checker has to judge them.
+    let keys: EnteredKeys?
+    private let hint: PINHint
+    /// A single key is a menu's or a report.
+    private let hasSeveralKeys: Bool
+    /// Kept apart from the command, which drops both below level 3: the level can rise while the request waits.
+    private let isNotification: Bool
+    private let dial: UInt8?
+
+    /// `callback` has only the digest of `digits`.
+    package init(
+        _ callback: consuming Callback,
+        from sender: Sender = .service,
+        maxHold: Duration? = nil,
+        digits: [UInt8]? = nil,
+        hint: PINHint = .none
+    ) {
+        (self.sender, self.maxHold, self.hint) = (sender, maxHold, hint)
+        (keys, hasSeveralKeys) = (digits.map(EnteredKeys.init), digits?.count ?? 0 > 1)
+        (isNotification, dial) = (callback.isNotification, callback.dial)
+        command = callback
+    }
+
+    /// Whether `prepare` has any use for the attempt's flow; most clusters have no checker.
+    func needsFlow(in machine: borrowing StateMachine) -> Bool {
+        command.event == .digits && command.entry == nil && (machine.hasCheckers || hint != .none)
+    }
+
+    /// Gives the command the cluster's level, drops what that level lacks, and redacts a PIN.
+    ///
+    /// `flow` is the attempt's, or `nil` while this node cannot tell.
+    ///
+    /// - Returns: whether the digits may be a PIN, which must not be queued: the caller enters it again instead.
+    @discardableResult
+    package mutating func prepare(in machine: borrowing StateMachine, flow: FlowDefinition?) -> Bool
+    {
+        let rules = machine.clusterRules
+        (command.level, command.notDecidedBefore) = (machine.level, nil)
+        if !rules.recordsCallDetails { command.origin.client = nil }
+        command.isNotification = rules.requiresPromptBeforeKey && isNotification
+        command.dial = rules.placesCalls ? dial : nil
+        return redactPIN(in: machine, flow: flow)
+    }
+
+    /// The last step of `prepare`, for a request that has waited since.
+    mutating func redactPIN(in machine: borrowing StateMachine, flow: FlowDefinition?) -> Bool {
+        guard command.event == .digits else { return false }
+        guard command.entry == nil else { return true }
+        guard mayBePIN(in: machine, flow: flow) else { return false }
+        guard let flow else { return true }
+        command.redact(as: keys.map { flow.entry(of: $0.bytes) } ?? .failed)
+        command.level = max(command.level, flow.level)
+        return true
+    }
+
+    /// The callback as a hold's URL may repeat it.
+    package func forHold(in machine: borrowing StateMachine, flow: FlowDefinition?) -> Callback {
+        var held = command
+        if mayBePIN(in: machine, flow: flow) { held.digits = nil }
+        return held
+    }
+
+    private func mayBePIN(in machine: borrowing StateMachine, flow: FlowDefinition?) -> Bool {
+        if let flow { return flow.checker != nil }
+        return hint == .marked || hasSeveralKeys && (hint == .hasChecker || machine.hasCheckers)
+    }
+
+    /// The call's current step; `nil` if the attempt is unknown.
+    package func pollAnswer(in machine: borrowing StateMachine) -> Answer? {
+        machine.pollAnswer(for: command.attempt, call: command.call, isFallback: command.isFallback)
+    }
+}

@@ -1,0 +1,36 @@
+package import HTTP
+package import Providers
+package import Verification
+
+/// An authentic request of a voice platform. It is a class, so that reading it does not copy the callback.
+package final class PlatformCallback {
+    package let provider: any Provider
+    package let received: NormalizedCallback
+    private let keys: AttemptKeys
+
+    package init(_ received: NormalizedCallback, from provider: any Provider, keys: AttemptKeys) {
+        (self.received, self.provider, self.keys) = (received, provider, keys)
+    }
+
+    /// The response that acknowledges it without a decision, if that is enough.
+    package var acknowledgement: Response? { provider.acknowledgement(of: received) }
+
+    /// `hasChecker` says that this node's configuration has one.
+    package func incoming(for attempt: AttemptID, origin: Origin, hasChecker: Bool)
+        -> IncomingCallback
+    {
+        let digits = received.digits?.bytes
+        let digest = digits.map { keys.digest($0, of: attempt) } ?? received.digitsDigest
+        return IncomingCallback(
+            received.callback(of: attempt, provider: provider.name, digits: digest, origin: origin),
+            from: received.wantsDocument ? .liveCall : .notification,
+            maxHold: provider.traits.maxHold,
+            digits: digits,
+            hint: received.isPIN ? .marked : hasChecker ? .hasChecker : .none
+        )
+    }
+
+    package func dialogue(in flow: FlowDefinition, variables: [Variable]) -> Dialogue {
+        Dialogue(provider, received, flow: flow, variables: variables, keys: keys)
+    }
+}
