@@ -9,7 +9,8 @@ import Verification
 private let (pin, wrongPIN) = ("48291357", "9081726")
 
 extension LocalCluster {
-    fileprivate func start(_ checker: FakeChecker, timeout: Int = 9000) throws {
+    /// Adds this checker under the name `bank`.
+    func configure(checker: FakeChecker, timeout: Int = 9000) throws {
         for node in numbers {
             try edit(configuration(of: node)) {
                 $0.replacingFirst(
@@ -26,6 +27,10 @@ extension LocalCluster {
                 with: "checkers: { bank: { secrets: ['\(secret)'] } }, digest_key:"
             )
         }
+    }
+
+    fileprivate func start(_ checker: FakeChecker, timeout: Int = 9000) throws {
+        try configure(checker: checker, timeout: timeout)
         try start(flows: "standing: { kind: 'code', checker: 'bank', digits: 8, min_digits: 4 }")
     }
 

@@ -11,6 +11,14 @@ struct OldRelease {
         var headers: [String: String]?
         var status: Int
         var type: String?
+
+        var isRead: Bool { method == "GET" }
+
+        /// A read also counts repeated requests, which the test itself sends.
+        func comparable(_ text: String) -> String {
+            guard isRead else { return text }
+            return text.replacing(#/,"(?:repeated|repeats|last_repeat_at)":[^,}]*/#, with: "")
+        }
     }
 
     let level: Int
@@ -104,7 +112,9 @@ struct OldRelease {
         let all = try JSONDecoder().decode([Recorded].self, from: fixture("responses.json"))
         for recorded in all where recorded.target.contains(part) {
             let response = try send(recorded, to: cluster, at: node)
-            #expect(response.text == recorded.response, "\(recorded.target) \(recorded.body)")
+            let text = recorded.comparable(response.text)
+            let expected = recorded.comparable(recorded.response)
+            #expect(text == expected, "\(recorded.target) \(recorded.body)")
             #expect(response.status == recorded.status && response.contentType == recorded.type)
         }
     }
@@ -126,14 +136,128 @@ struct OldRelease {
             headers.append(("Content-Type", "application/x-www-form-urlencoded"))
             headers.append(("X-Twilio-Signature", signature))
         }
+        let token = recorded.isRead ? cluster.document.tokens.read : cluster.document.tokens.ingest
         return try cluster.send(
             recorded.method,
             recorded.target,
             at: node,
-            token: isTwilio ? nil : cluster.document.tokens.ingest,
+            token: isTwilio ? nil : token,
             headers: headers,
-            body: recorded.body
+            body: recorded.isRead ? nil : recorded.body
         )
+    }
+}
+
+/// The checks for releases from level 2 on, which have a feed and evidence.
+///
+/// Each of their recordings has an attempt `approved`, and ends with the attempt `left_open` undecided.
+extension OldRelease {
+    /// Gets a node and the active level.
+    typealias NodeCheck = (_ node: Int, _ level: Int) throws -> Void
+
+    /// Starts a single node on the data directory, and checks it through the upgrade.
+    func upgradeDirectory(_ cluster: LocalCluster, checking check: NodeCheck) throws {
+        try unpack("directory.txt", into: cluster.dataDirectory(of: 1))
+        try cluster.start(1)
+        try cluster.awaitReady()
+        let origin = try recordedFeed().origin
+        try upgrade(cluster) { active in
+            try expectRecordedState(cluster, at: 1)
+            try check(1, active)
+            #expect(try cluster.feedPage().origin == origin)
+            let file = try save(["export", "approved"], of: cluster)
+            try expectProof(file, keys: path("keys.txt"), cluster)
+        }
+    }
+
+    /// Restores the backup to every node, and checks them through the upgrade.
+    func upgradeBackup(_ cluster: LocalCluster, checking check: NodeCheck) throws {
+        try unpack("backup.txt", into: cluster.directory + "/old")
+        try restore(cluster.directory + "/old", to: cluster)
+        try upgrade(cluster) { active in
+            for node in cluster.numbers {
+                try expectRecordedState(cluster, at: node)
+                try check(node, active)
+            }
+            // A restore changes the origin, and with it the keys' names.
+            let keys = try save(["keys"], of: cluster)
+            let file = try save(["export", "approved"], of: cluster)
+            try expectProof(file, keys: keys, cluster)
+        }
+    }
+
+    func expectRecordedEvidence(_ cluster: LocalCluster) throws {
+        try expectProof(path("evidence.txt"), keys: path("keys.txt"), cluster)
+    }
+
+    /// Checks at the old level, after the upgrade is finished, and after a restart.
+    ///
+    /// If the old level is still the newest, finishing changes nothing.
+    private func upgrade(_ cluster: LocalCluster, checking check: (Int) throws -> Void) throws {
+        try check(level)
+        try expectLevel(level, cluster)
+
+        let view = try cluster.view(of: 1)
+        let newest = try #require(view.node(1)?.supported_level)
+        // The leader needs every node's announcement, which may be later than readiness.
+        try eventually("the upgrade is finished") {
+            try cluster.command("upgrade", "finish", "--cluster", cluster.clusterFile).status == 0
+        }
+        try check(newest)
+        try expectLevel(newest, cluster)
+
+        for node in cluster.numbers { try cluster.start(node) }
+        try cluster.awaitReady()
+        try check(newest)
+        try expectLevel(newest, cluster)
+    }
+
+    private func expectLevel(_ expected: Int, _ cluster: LocalCluster) throws {
+        for node in cluster.numbers {
+            #expect(try cluster.view(of: node).level == expected)
+            let version = try formatVersion(of: cluster.dataDirectory(of: node) + "/IDENTITY")
+            #expect(Int(version) == expected)
+        }
+    }
+
+    private func recordedFeed() throws -> FeedPageDocument {
+        try JSONDecoder().decode(FeedPageDocument.self, from: fixture("feed.json"))
+    }
+
+    private func expectRecordedState(_ cluster: LocalCluster, at node: Int) throws {
+        // A restored feed first needs its new origin.
+        let recorded = try recordedFeed().items
+        try eventually("the open attempt has expired") {
+            let page: FeedPageDocument = try cluster.decode(cluster.get("/v1/feed", at: node))
+            return page.items.count > recorded.count
+        }
+        try expectRecordedResponses(cluster, at: node)
+
+        let items = try cluster.feedPage(at: node).items
+        #expect(Array(items.dropLast()) == recorded)
+        #expect(items.last?.attempt == "left_open" && items.last?.state == "expired")
+    }
+
+    /// Runs `verdict evidence` until it succeeds, and returns the path of its output.
+    private func save(_ words: [String], of cluster: LocalCluster) throws -> String {
+        // After a restore, the nodes' keys reach the log only once the cluster runs.
+        let text: String = try eventually("verdict evidence \(words) succeeds") {
+            let result = try cluster.command(
+                ["evidence"] + words + ["--cluster", cluster.clusterFile]
+            )
+            return result.status == 0 ? result.output : nil
+        }
+        let file = "\(cluster.directory)/evidence-\(words[0])"
+        try Data(text.utf8).write(to: URL(filePath: file))
+        return file
+    }
+
+    private func expectProof(_ file: String, keys: String, _ cluster: LocalCluster) throws {
+        let result = try cluster.command("evidence", "verify", file, "--keys", keys)
+        #expect(result.status == 0, "\(result.errors)")
+        for part in ["approved ended as verified", "120 Euro", "CA5"] {
+            #expect(result.output.contains(part), "\(result.output)")
+        }
     }
 }
 

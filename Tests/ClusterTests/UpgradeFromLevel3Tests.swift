@@ -1,0 +1,104 @@
+import FoundationEssentials
+import HTTP
+import Testing
+
+/// The carriers and the checker under their recorded names, none of which may get a request.
+private struct Services {
+    private let carriers: [FakeCarrier]
+    private let checker: FakeChecker
+
+    init(for cluster: LocalCluster) throws {
+        carriers = [try FakeCarrier(201), try FakeCarrier(201)]
+        checker = try FakeChecker()
+        try cluster.configure(carriers)
+        try cluster.configure(checker: checker)
+    }
+
+    func expectNoRequests() throws {
+        for carrier in carriers {
+            try carrier.serve()
+            #expect(carrier.requests.isEmpty)
+        }
+        try checker.serve()
+        #expect(checker.questions.isEmpty)
+    }
+}
+
+extension ClusterTests {
+    /// The fixtures were made by commit 90838736, the release of level 3.
+    ///
+    /// The recorded requests include reads of the attempts with their dials, of timelines and of subjects.
+    /// No answer depends on the date: the log sets a retention of 100 years, the guess lock has no end,
+    /// and the fraud locks ended during the recording.
+    @Suite("upgrades from level 3")
+    struct UpgradesFromLevel3 {
+        private let old = OldRelease(level: 3)
+
+        private func prepare(_ cluster: LocalCluster) throws -> Services {
+            try old.adopt(cluster)
+            // A refused open is not in the log, so its repeat needs the flow.
+            let flow = "guarded: { kind: 'code', max_failures: 2, lock_seconds: 0 }"
+            for node in cluster.numbers {
+                try cluster.edit(cluster.configuration(of: node)) {
+                    $0.replacingFirst("flows: {", with: "flows: { \(flow),")
+                }
+            }
+            return try Services(for: cluster)
+        }
+
+        /// The text of a page's items, without the origin, which a restore changes.
+        private func items(of page: String) -> String {
+            String(page.drop(while: { $0 != "[" }).prefix(while: { $0 != "]" }))
+        }
+
+        private func recordedItems(_ name: String) throws -> String {
+            items(of: String(decoding: try old.fixture(name), as: UTF8.self))
+        }
+
+        private func expectState(_ cluster: LocalCluster, at node: Int) throws {
+            let feed = items(of: try cluster.get("/v1/feed", at: node).text)
+            let recordedFeed = try recordedItems("feed.json")
+            #expect(feed.hasPrefix(recordedFeed), "\(feed)")
+            let alerts = items(of: try cluster.get("/v1/alerts", at: node).text)
+            let recordedAlerts = try recordedItems("alerts.json")
+            #expect(alerts == recordedAlerts)
+
+            // This attempt's subject was erased after the directory's checkpoint.
+            let erased = try cluster.get("/v1/attempts/erased", at: node).text
+            #expect(erased.contains(#""erased":true"#), "\(erased)")
+            // The carrier had not answered this dial when the recording ended.
+            let leftOpen = try cluster.get("/v1/attempts/left_open", at: node).text
+            let dials = #""dials":[{"dial":1,"carrier":"c0","status":"unknown""#
+            #expect(leftOpen.contains(dials), "\(leftOpen)")
+        }
+
+        @Test("a data directory keeps its answers through the upgrade, and sends nothing again")
+        func directory() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let services = try prepare(cluster)
+                try old.upgradeDirectory(cluster) { node, _ in
+                    try expectState(cluster, at: node)
+                    try services.expectNoRequests()
+                }
+            }
+        }
+
+        @Test("a backup is restored at its level, and keeps the same through the upgrade")
+        func backup() throws {
+            try withCluster(starts: false) { cluster in
+                let services = try prepare(cluster)
+                try old.upgradeBackup(cluster) { node, _ in
+                    try expectState(cluster, at: node)
+                    try services.expectNoRequests()
+                }
+            }
+        }
+
+        @Test("an evidence file of that release still verifies")
+        func evidence() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try old.expectRecordedEvidence(cluster)
+            }
+        }
+    }
+}
