@@ -21,8 +21,7 @@ final class Process {
         context: Telephony.context
     )
     /// By context; looked up only.
-    var dialRequests: [UInt64: DialRequest] = [:]
-    var pinRequests: [UInt64: PINRequest] = [:]
+    var blindRequests: [UInt64: BlindRequest] = [:]
     var erasures: [UInt64: ErasureRequest] = [:]
 
     init(replica: consuming ReplicaNode, run: Int) {

@@ -170,8 +170,9 @@ extension World {
             return wake(host(of: process).number, after: plan.turnDelay)
         }
         if number >= QueryClients.firstContext { return resumeQuery(number, event, process) }
-        if number >= Telephony.context { return resumeDialPost(number, event, process) }
-        if number >= PINCallers.context { return resumePINPost(number, event, process) }
+        // A command of the dial dispatcher needs no handling.
+        if number == Telephony.context { return }
+        if number >= PINCallers.context { return resumeBlindPost(number, event, process) }
         if number >= ErasureOperator.context { return resumeErasure(number, event, process) }
         guard case (var handler, let wait)? = process.frontEnd.waiting.removeValue(forKey: number),
             let request = requests[number]

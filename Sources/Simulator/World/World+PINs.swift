@@ -23,17 +23,7 @@ struct PINPost {
     var keys: [UInt8]?
 }
 
-/// A post that a node has received.
-struct PINRequest {
-    let post: PINPost
-    var handler: RequestHandler
-    /// The name of its newest command in the log.
-    var id: RequestID?
-}
-
-/// Runs PINs through the server's `RequestHandler`, against a checker that is slow, fails and answers late.
-///
-/// Senders ignore the replies, and repeat their posts blindly at other nodes.
+/// Enters PINs, against a checker that is slow, fails and answers late.
 extension World {
     func schedulePINAttempts() {
         for attempt in plan.pins.attempts + (plan.upkeep?.attempts ?? []) {
@@ -102,26 +92,10 @@ extension World {
         else { return }
         pins.lastContext += 1
         let handler = RequestHandler(post.attempt.id, context: pins.lastContext, arrivedAt: instant)
-        start(PINRequest(post: post, handler: handler), pins.lastContext, process)
+        start(BlindRequest(post: .pin(post), handler: handler), pins.lastContext, process)
     }
 
-    private func start(_ request: PINRequest, _ context: UInt64, _ process: Process) {
-        var request = request
-        let host = host(of: process)
-        var step = request.handler.admit(&process.replica, at: instant)
-        if case .admitted = step {
-            let operation = parse(request.post, host)
-            step = request.handler.start(operation, &process.replica, at: instant)
-            if case .open(let open) = operation, case .waiting(.commit(let id)) = step {
-                checker.submitted(.open(open.command), as: id)
-            }
-        }
-        perform(step, request, context, process)
-        checker.observe(host.number, &process.replica, at: now)
-        wake(host.number, after: plan.turnDelay)
-    }
-
-    private func parse(_ post: PINPost, _ host: Host) -> RequestHandler.Operation {
+    func parse(_ post: PINPost, _ host: Host) -> RequestHandler.Operation {
         guard var callback = post.callback else {
             let attempt = post.attempt
             var open = OpenAttempt(
@@ -152,68 +126,44 @@ extension World {
         return .callback(incoming)
     }
 
-    /// The replica, the checker or a timer reports on a post that waits.
-    func resumePINPost(_ context: UInt64, _ event: RequestHandler.Event, _ process: Process) {
-        let host = host(of: process)
-        guard var request = process.pinRequests.removeValue(forKey: context) else { return }
-        if case .completed(.applied(let applied)) = event, !host.isCorrupt {
-            var sent = Request(attempt: 0, post: 0, tries: 0, node: host.number, secret: 0)
-            sent.id = request.id
-            oracle.compare(applied, sent, checker: &checker, at: now)
-        }
-        switch (request.handler.resume(event, &process.replica, at: instant), event) {
-        case (let step?, _):
-            perform(step, request, context, process)
-            if case .waiting = step { wake(host.number, after: plan.turnDelay) }
-        case (nil, .timePassed): perform(.waiting(.otherCheck), request, context, process)
-        case (nil, _):
-            checker.fail("one answer a request", "a PIN does not wait for \(event)", at: now)
-        }
-    }
-
-    private func perform(
+    /// Plays the checker and the timer that a step waits for.
+    ///
+    /// - Returns: what is wrong with the step.
+    func follow(
         _ step: RequestStep,
-        _ request: PINRequest,
+        of post: PINPost,
+        _ callback: Callback?,
         _ context: UInt64,
-        _ process: Process
-    ) {
-        var request = request
-        let (host, attempt) = (host(of: process), request.post.attempt)
-        var wrong: String?
-        switch (step, request.handler.callback) {
-        case (.restart, _) where !host.isCorrupt: start(request, context, process)
-        case (.waiting(.commit(let id)), let callback):
-            request.id = id
-            guard let callback else { break }
-            checker.submitted(.callback(callback), as: id)
-            wrong = pins.oracle.check(stored: callback, isQueued: false, checker.model)
-        case (.waiting(.intake(let id)), let callback?):
-            checker.takenIn(callback, as: id)
-            wrong = pins.oracle.check(stored: callback, isQueued: true, checker.model)
+        _ host: Host
+    ) -> String? {
+        let attempt = post.attempt
+        switch (step, callback) {
+        case (.waiting(.commit), let callback?):
+            return pins.oracle.check(stored: callback, isQueued: false, checker.model)
+        case (.waiting(.intake), let callback?):
+            return pins.oracle.check(stored: callback, isQueued: true, checker.model)
         case (.waiting(.otherCheck), _):
             let at = now + 100 * WorldPlan.millisecond
             queue.schedule(.pinEvent(node: host.number, context: context, .timePassed), at: at)
+            return nil
         // A diverged replica may have lost a reservation, and nobody could tell before it is quarantined.
         case (.check(let order), _) where !host.isCorrupt:
-            process.pinRequests[context] = request
             let (result, at) = askChecker(order, failureRate: attempt.failureRate)
             queue.schedule(.pinEvent(node: host.number, context: context, .checked(result)), at: at)
-            wrong = pins.oracle.check(request: order.callback, result: result, checker.model)
+            return pins.oracle.check(request: order.callback, result: result, checker.model)
         case (.reply(.decided(let decision)), let callback?),
             (.reply(.queued(let decision?)), let callback?):
             // An erasure resets the count of wrong PINs.
-            guard !host.isCorrupt, attempt.caller == nil else { break }
+            guard !host.isCorrupt, attempt.caller == nil else { return nil }
             let siblings = plan.pins.attempts.filter { $0.subject == attempt.subject }
-            wrong = pins.oracle.check(
+            return pins.oracle.check(
                 decision.answer,
                 to: callback,
                 siblings: siblings,
                 checker.model
             )
-        default: break
+        default: return nil
         }
-        if case .waiting = step { process.pinRequests[context] = request }
-        if let wrong, !host.isCorrupt { checker.fail("PINs", "\(attempt.id): \(wrong)", at: now) }
     }
 
     // MARK: The checker

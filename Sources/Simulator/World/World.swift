@@ -225,7 +225,7 @@ package final class World {
             dialEnded(node, run: run, id: id, outcome)
         case .pinPost(let node, let post): serve(post, at: node)
         case .pinEvent(let node, let context, let event):
-            if let process = hosts[node].process { resumePINPost(context, event, process) }
+            if let process = hosts[node].process { resumeBlindPost(context, event, process) }
         }
     }
 }
