@@ -229,8 +229,8 @@ package struct ReplicaNode: ~Copyable {
         }
         driveActivation(at: now)
         if nextHousekeepingAt <= now { keepHouse(at: now) }
-        // Before entries are applied, so that what they have looked up is still known when they are answered.
-        let hasIndexWork = driveIndex(at: now)
+        // Not between an entry and its answer, which needs what the entry has looked up.
+        let hasIndexWork = output.completions.isEmpty ? driveIndex(at: now) : indexUpkeep.isUnderWay
         let hasMore = applyCommitted(at: now)
         activation.complete(isActive: isFullyUpgraded, at: now, into: &output)
         proposer.applied(through: appliedIndex)

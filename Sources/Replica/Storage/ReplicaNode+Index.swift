@@ -1,12 +1,12 @@
 import Journal
-import Raft
+package import Raft
 import Store
 import Verification
 
 /// Connects `IndexUpkeep` to the node's other work.
 extension ReplicaNode {
     /// - Returns: whether more can be done at once.
-    mutating func driveIndex(at now: Instant) -> Bool {
+    package mutating func driveIndex(at now: Instant) -> Bool {
         if indexUpkeep.isTimeToLook(at: now), isServing, !isRetired, checkpoint != nil,
             checkpointing.phase == .idle, !merging.isUnderWay, !store.isIndexBatchUnderWay
         {

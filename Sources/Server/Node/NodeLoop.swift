@@ -205,25 +205,7 @@ final class NodeLoop {
         needsTurn = false
         peers.connectDueLinks()
         takePeerEvents()
-        applyCommitted()
-        resumeChecks()
-        driveMemberChange()
-        webhooks.dispatch(&replica, at: now, wall: wall)
-        dialer.dispatch(
-            &replica,
-            keys: bodies.keys,
-            origin: makeOrigin(),
-            isStopping: shutdown.deadline != nil,
-            at: now
-        )
-        let start = Clock.monotonic()
-        if replica.turn(at: now, wall: wall) { needsTurn = true }
-        metrics.replicaTurned(nanoseconds: Clock.monotonic() - start + replicaTime)
-        replicaTime = 0
-        metrics.outcomes.collect(from: &replica)
-        if nextSweepAt <= now { replica.share(ownDetails) }
-        followMembers()
-        carryOut()
+        for step in TurnStep.order(for: replica) { run(step) }
         releaseDecidedPolls()
         if nextSweepAt <= now {
             sweepCalls()
@@ -254,16 +236,42 @@ final class NodeLoop {
         continueStopping()
     }
 
-    /// A part of the replica's turn, done before it to be measured by itself.
-    private func applyCommitted() {
-        guard replica.appliedIndex < replica.raft.commitIndex else { return }
-        let replicationStart = Clock.monotonic()
-        replica.replicate(at: now, wall: wall)
-        replicaTime += Clock.monotonic() - replicationStart
-        carryOut()
-        let start = Clock.monotonic()
-        if replica.applyCommitted(at: now) { needsTurn = true }
-        metrics.applyTime.observe(nanoseconds: Clock.monotonic() - start)
+    private func run(_ step: TurnStep) {
+        func time(_ work: () -> Bool) -> UInt64 {
+            let start = Clock.monotonic()
+            if work() { needsTurn = true }
+            return Clock.monotonic() - start
+        }
+        switch step {
+        case .replicate:
+            replicaTime += time {
+                replica.replicate(at: now, wall: wall)
+                return false
+            }
+        case .driveIndex: replicaTime += time { replica.driveIndex(at: now) }
+        case .apply:
+            let nanoseconds = time { replica.applyCommitted(at: now) }
+            metrics.applyTime.observe(nanoseconds: nanoseconds)
+        case .resumeChecks: resumeChecks()
+        case .changeMembers: driveMemberChange()
+        case .dispatchWebhooks: webhooks.dispatch(&replica, at: now, wall: wall)
+        case .dispatchDials:
+            dialer.dispatch(
+                &replica,
+                keys: bodies.keys,
+                origin: makeOrigin(),
+                isStopping: shutdown.deadline != nil,
+                at: now
+            )
+        case .runReplica:
+            replicaTime += time { replica.turn(at: now, wall: wall) }
+            metrics.replicaTurned(nanoseconds: replicaTime)
+            replicaTime = 0
+            metrics.outcomes.collect(from: &replica)
+            if nextSweepAt <= now { replica.share(ownDetails) }
+            followMembers()
+        case .carryOut: carryOut()
+        }
     }
 
     /// Where more connections are ready than one wait tells, peers and disks may have to wait for many of them: their

@@ -19,22 +19,28 @@ struct Telephony {
 extension World {
     private static let carrierTimeout = 10 * WorldPlan.second
 
+    private func mayDial(_ host: Host, _ process: Process) -> Bool {
+        // A diverged replica may have lost a claim, and nobody could tell before it is quarantined.
+        !plan.dials.attempts.isEmpty && !host.isCorrupt && process.replica.isServing
+    }
+
+    func areDialsDue(_ host: Host, _ process: Process) -> Bool {
+        mayDial(host, process) && process.dialer.isDue(process.replica, at: instant)
+    }
+
     /// Gives a process's dispatcher a turn if one is due, and wakes the process for the next.
     func dispatchDials(_ host: Host, _ process: Process) {
-        // A diverged replica may have lost a claim, and nobody could tell before it is quarantined.
-        guard !plan.dials.attempts.isEmpty, !host.isCorrupt, process.replica.isServing else {
-            return
-        }
-        if process.dialer.isDue(process.replica, at: instant) {
+        if areDialsDue(host, process) {
             let orders = process.dialer.turn(
                 &process.replica,
                 origin: origin(at: host),
                 at: instant
-            ) { DialPlan.routes[Int($0.destination.digest[0])] }
+            ) {
+                DialPlan.routes[Int($0.destination.digest[0])]
+            }
             for order in orders { receive(order, from: host) }
-            if process.replica.hasQueuedRequests { wake(host.number, after: plan.turnDelay) }
         }
-        guard process.dialer.deadline != .distantFuture else { return }
+        guard mayDial(host, process), process.dialer.deadline != .distantFuture else { return }
         wake(host.number, after: process.dialer.deadline.nanoseconds(since: instant))
     }
 

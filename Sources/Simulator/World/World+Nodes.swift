@@ -232,23 +232,34 @@ extension World {
         host.turnAt = .max
         if now >= checker.clocksSeenAt + WorldPlan.millisecond * 100 { lookAtClocks() }
         let wall = host.wall(at: now)
-        // Less often than in the server, which keeps runs fast.
-        if now >= process.dispatchedAt + 100 * WorldPlan.millisecond { dispatch(host, process) }
-        if process.replica.appliedIndex < process.replica.raft.commitIndex {
-            process.replica.replicate(at: instant, wall: wall)
-            checker.observe(node, &process.replica, at: now)
-            _ = carryOut(host, process)
+        var (hasMore, isIdle) = (false, true)
+        for step in TurnStep.order(for: process.replica) {
+            switch step {
+            case .replicate: process.replica.replicate(at: instant, wall: wall)
+            case .driveIndex: hasMore = process.replica.driveIndex(at: instant)
+            case .apply: hasMore = process.replica.applyCommitted(at: instant) || hasMore
+            // The checker and the operator act at times of their own.
+            case .resumeChecks, .changeMembers: break
+            case .dispatchWebhooks:
+                // Less often than in the server, which keeps runs fast.
+                if now >= process.dispatchedAt + 100 * WorldPlan.millisecond {
+                    dispatch(host, process)
+                }
+            case .dispatchDials: dispatchDials(host, process)
+            case .runReplica: hasMore = process.replica.turn(at: instant, wall: wall) || hasMore
+            case .carryOut: isIdle = !carryOut(host, process) && !hasMore
+            }
             guard host.process === process else { return }
+            if step == .replicate || step == .apply || step == .runReplica {
+                checker.observe(node, &process.replica, at: now)
+            }
+            if step == .runReplica { checker.observeRest(node, &process.replica, at: now) }
         }
-        let hasMore = process.replica.turn(at: instant, wall: wall)
-        checker.observe(node, &process.replica, at: now)
-        checker.observeRest(node, &process.replica, at: now)
-        let isIdle = !carryOut(host, process) && !hasMore
-        guard host.process === process, !killInGap(host, process) else { return }
+        guard !killInGap(host, process) else { return }
         checkStalledLeader(host, process)
         checkBlindLeader(host, process)
         changeMembers(ifAhead: process)
-        dispatchDials(host, process)
+        if areDialsDue(host, process) { wake(node, after: plan.turnDelay) }
         if hasMore { wake(node, after: plan.turnAgain) }
         let deadline = process.replica.nextDeadline(at: instant, wall: wall).nanoseconds
         host.idleTurns = isIdle && deadline <= instant.nanoseconds ? host.idleTurns + 1 : 0
