@@ -199,7 +199,7 @@ let package = Package(
         tests(of: "Reactor", ["Reactor", "CLinux", "Journal", "Raft"]),
         tests(
             of: "Server",
-            ["Server", "Configuration", "HTTP", "Providers", "Raft", "Verification"]
+            ["Server", "Configuration", "HTTP", "Providers", "Raft", "Requests", "Verification"]
         ),
 
         // Real processes of the command, whole clusters of them.

@@ -156,7 +156,7 @@ struct RoomTests {
 
     private static func comparesLevel(_ line: Substring) -> Bool {
         let level = #"(FeatureLevel)?\.(one|two|three|four|newest)\b"#
-        let pattern = #"([<>]=?|[=!]=|\bcase) \#(level)|\#(level) ([<>]=?|[=!]=)"#
+        let pattern = #"([<>]=?|[=!]=|\bcase) \#(level)|(^|[ (])\#(level) ([<>]=?|[=!]=)"#
         return (try? line.contains(Regex(pattern).wordBoundaryKind(.simple))) ?? true
     }
 

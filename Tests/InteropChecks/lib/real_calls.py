@@ -115,7 +115,7 @@ def early_key_and_fraud_in_german(pbx, phone):
 
 
 def hostile_payee(pbx, phone):
-    prompt = pbx.pay("hostile", phone, amount="２５０", payee='"; $(id) <b>\n[[x,').replace("２５０", "250")
+    prompt = pbx.pay("hostile", phone, amount="２５０", payee='"; $(id) <b>\n[[x, y').replace("２５０", "250")
     phone.answer()
     phone.hear(prompt.replace("\n", " ").replace("[", "("))
     phone.press("1")
@@ -138,7 +138,8 @@ def slow_voice_and_a_node_without_the_secret(pbx, phone):
     """The keys come while the prompt is still being made."""
     file, secrets = pbx.home / "verdict.json5", pbx.cluster.directory / "secrets.json5"
     good, gate = file.read_text(), pbx.home / "speaking"
-    speech = ["sh", "-c", f"[ -e {gate} ] && exec espeak-ng --stdin --stdout; sleep 1; : >{gate}; exec sleep 9"]
+    slow_at_first = f"[ -e {gate} ] && exec espeak-ng --stdin --stdout -v en-US; sleep 1; : >{gate}; exec sleep 9"
+    speech = ["sh", "-c", slow_at_first]
     file.write_text(good.replace("\n}", f"\n  speech: {json.dumps(speech)},\n}}"))
     rotate(pbx, re.sub(r'(asterisk: \{ secrets: \[")', r"\1other-", known := secrets.read_text()))
     pbx.open("slow", "login", phone, challenge={"digits": "730158"})

@@ -1,4 +1,5 @@
 import HTTP
+import Requests
 import Server
 import Testing
 import Verification
@@ -30,7 +31,7 @@ struct OpenBodyTests {
             origin: Fixture.origin
         )
         #expect(
-            opening.open
+            IncomingOpen(opening.open, of: opening.flow).command
                 == OpenAttempt(
                     attempt: attempt,
                     flow: Fixture.flow.digest,

@@ -1,6 +1,7 @@
 import Configuration
 import HTTP
 import Providers
+import Requests
 import Server
 import Testing
 import Verification
@@ -40,13 +41,15 @@ struct OpenFlowTests {
     private func open(_ body: String, level: FeatureLevel = .two, salt: UInt64 = 1) throws
         -> BodyReader.Opening
     {
-        try reader.open(
+        var opening = try reader.open(
             attempt,
             Fixture.request(body),
             origin: Fixture.origin,
             level: level,
             salt: Salt(high: salt, low: salt)
         )
+        opening.open = IncomingOpen(opening.open, of: opening.flow).command
+        return opening
     }
 
     /// The responses to opens of one attempt in one state machine.
