@@ -9,7 +9,9 @@ struct LowPassFilter {
 
     /// Samples on each side of the centre: 2.5 ms.
     private let radius: Int
-    /// One row for each phase. Fixed-point sums can be vectorised, and this is most of the work for a prompt.
+    /// One row for each phase.
+    ///
+    /// Fixed-point sums can be vectorised, and this is most of the work for a prompt.
     private let weights: [[Int16]]
 
     init(rate: Int) {

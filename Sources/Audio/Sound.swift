@@ -33,7 +33,9 @@ package struct Sound: Hashable, Sendable {
         return Sound(rate: rate, samples: Array(samples[kept]))
     }
 
-    /// Lowers the rate to a telephone's. A windowed sinc filter removes what would otherwise alias.
+    /// Lowers the rate to a telephone's.
+    ///
+    /// A windowed sinc filter removes what would otherwise alias.
     package func forTelephone() -> Sound {
         guard rate > Self.telephoneRate else { return self }
         let filter = LowPassFilter(rate: rate)

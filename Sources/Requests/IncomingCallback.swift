@@ -1,6 +1,8 @@
 package import Verification
 
-/// A parsed callback on its way to the log. Only this type decides whether digits may be a PIN.
+/// A parsed callback on its way to the log.
+///
+/// Only this type decides whether digits may be a PIN.
 package struct IncomingCallback {
     /// What the sender can be told.
     package enum Sender {

@@ -2,7 +2,9 @@ package import HTTP
 package import Providers
 package import Verification
 
-/// An authentic request of a voice platform. It is a class, so that reading it does not copy the callback.
+/// An authentic request of a voice platform.
+///
+/// It is a class, so that reading it does not copy the callback.
 package final class PlatformCallback {
     package let provider: any Provider
     package let received: NormalizedCallback

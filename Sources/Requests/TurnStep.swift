@@ -10,8 +10,9 @@ package enum TurnStep: Sendable {
     /// Sends the replica's output to disks and peers, and resumes the requests that it names.
     case carryOut
 
-    /// Peers and the disk work while committed entries are applied. The index comes before them, so that what they
-    /// have looked up is still known when they are answered.
+    /// Peers and the disk work while committed entries are applied.
+    ///
+    /// The index comes before them, so that what they have looked up is still known when they are answered.
     private static let applying: [TurnStep] = [.replicate, .carryOut, .driveIndex, .apply] + usual
     private static let usual: [TurnStep] = [
         .resumeChecks, .changeMembers, .dispatchWebhooks, .dispatchDials, .runReplica, .carryOut,

@@ -67,7 +67,9 @@ final class AGIChannel {
         run("EXEC \(application) \(Self.quoted(arguments))")?.result == 0
     }
 
-    /// Plays a file of `samples` samples. Keys that cannot interrupt it are lost.
+    /// Plays a file of `samples` samples.
+    ///
+    /// Keys that cannot interrupt it are lost.
     func play(_ file: String, samples: Int, interruptedBy keys: String) -> Playback {
         let reply = run("STREAM FILE \(Self.quoted(file)) \(Self.quoted(keys))")
         if let key = reply?.key { return .interrupted(by: key) }

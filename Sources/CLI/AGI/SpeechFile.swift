@@ -3,7 +3,9 @@ import Client
 import Glibc
 import Reactor
 
-/// A prompt on disk for Asterisk to play. It can hold a code, so only this user can read it.
+/// A prompt on disk for Asterisk to play.
+///
+/// It can hold a code, so only this user can read it.
 struct SpeechFile {
     private let folder: String
 

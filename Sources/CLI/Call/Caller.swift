@@ -1,7 +1,9 @@
 package import Client
 import Glibc
 
-/// The person on a call. Only a real one needs more than `answer`.
+/// The person on a call.
+///
+/// Only a real one needs more than `answer`.
 package protocol Caller: AnyObject {
     /// Otherwise words that only pauses divide, such as a spoken code, come as one prompt.
     var hearsPauses: Bool { get }

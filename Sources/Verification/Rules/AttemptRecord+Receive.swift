@@ -6,7 +6,9 @@ enum Receipt {
 }
 
 extension AttemptRecord {
-    /// Takes a callback from the log. A new one is classified, admitted, moves the attempt and gets its reply.
+    /// Takes a callback from the log.
+    ///
+    /// A new one is classified, admitted, moves the attempt and gets its reply.
     mutating func receive(
         _ callback: Callback,
         at moment: Moment,

@@ -1,6 +1,8 @@
 /// What a callback is told.
 extension AttemptRecord {
-    /// The replies in their order of precedence. The callback has moved the attempt, but is not recorded yet.
+    /// The replies in their order of precedence.
+    ///
+    /// The callback has moved the attempt, but is not recorded yet.
     func reply(to callback: Callback, _ check: DigitsCheck?, after effect: Effect) -> Reply {
         let (call, hasHungUp) = (callback.call, callback.status != nil)
         return switch effect {

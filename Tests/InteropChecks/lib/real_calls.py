@@ -363,7 +363,8 @@ def run(case, *arguments):
 
 def main():
     together = [code_with_a_key_during_the_prompt, spoken_code, confirmation, early_key_and_fraud_in_german]
-    together += [long_target, hostile_payee, silence_and_agent, inbound_pin, unanswered_calls, repeated_open_and_failover]
+    together += [long_target, hostile_payee, silence_and_agent, inbound_pin, unanswered_calls]
+    together.append(repeated_open_and_failover)
     with local_pbx() as pbx, trial_checker.checker(pbx.cluster), backend(pbx) as backend_url:
         pbx.cluster.configure({"flows: {": FLOWS})
         numbers = [f"+120255501{60 + n}" for n in range(len(together) - 1)] + [FAILING_OVER]

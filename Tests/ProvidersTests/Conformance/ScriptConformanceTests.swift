@@ -29,7 +29,7 @@ import Verification
         )
     }
 
-    @Test("a recording is played instead of its text, except on Asterisk", arguments: Platform.allCases)
+    @Test("a recording is played; Asterisk speaks its text", arguments: Platform.allCases)
     func recording(platform: Platform) throws {
         var speech = Speech("Hello.")
         speech.audio = "https://bank.example/a.wav?x=1&y=2"
