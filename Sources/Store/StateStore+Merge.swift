@@ -46,10 +46,11 @@ extension StateStore {
         }
         if let at = runs.firstIndex(where: { $0.held.mending == .merge }) {
             // What is forgotten is dropped on the way: no older version of it may be left behind, to count again.
-            let forgotten = runs[..<at].first {
+            let forgotten = runs[..<at].filter {
                 $0.held.run.newestDecision < retention.forgetMark
             }
-            return fitting([forgotten ?? runs[at]])
+            // Together: a peer that refuses the corrupt file pins the inputs, which allows one compaction per retry.
+            return fitting(forgotten + [runs[at]])
         }
         let aged = runs.filter { run in
             let newest = run.held.run.newestDecision

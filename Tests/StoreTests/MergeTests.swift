@@ -64,6 +64,24 @@ struct MergeTests {
         #expect(life.store.runCount == 0)
     }
 
+    @Test("one compaction removes a corrupt data file behind a backlog of expired ones")
+    func corruptBehindBacklog() throws {
+        var life = life()
+        for number in 0..<3 {
+            try life.open(number)
+            #expect(life.checkpoint() == nil)
+            try life.callback(number, .outcome, key: 1)
+            #expect(life.checkpoint() == nil)
+        }
+        life.pass(seconds: 20)
+        #expect(life.checkpoint() == nil)
+        life.store.mend(5, .merge)
+        try life.merge(life.store.mergeCandidates(MergePolicy(), life.machine.durableRetention))
+        let remains = life.store.isCurrent(5)
+        #expect(!remains)
+        #expect(try !comesBack(life))
+    }
+
     @Test("what is forgotten while runs are merged is not dropped before the older ones")
     func forgottenMeanwhile() throws {
         var life = life()

@@ -186,7 +186,7 @@ struct RunScanTests {
         #expect(Set(others) == [0, 2])
     }
 
-    @Test("a damaged run is merged after older, forgotten ones: nothing older may come back")
+    @Test("a damaged run is merged with older, forgotten ones: nothing older may come back")
     func forgottenFirst() throws {
         var life = Life()
         for round in 0..<3 {
@@ -199,7 +199,11 @@ struct RunScanTests {
         let retention = life.machine.durableRetention
         life.store.mend(1, .merge)
         let first = life.store.mergeCandidates(MergePolicy(), retention)
-        #expect(first == [0])
+        #expect(first == [0, 1])
+        var tight = MergePolicy()
+        tight.maxBytes = 1
+        let oldest = life.store.mergeCandidates(tight, retention)
+        #expect(oldest == [0])
         life.store.mend(1, .none)
         life.store.mend(0, .merge)
         let damaged = life.store.mergeCandidates(MergePolicy(), retention)
