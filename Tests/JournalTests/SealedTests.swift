@@ -145,6 +145,27 @@ struct SealedTests {
         #expect(disk.list().filter { $0.hasPrefix(file.dropLast(3)) } == [])
     }
 
+    @Test("removes a segment only once if its corruption is reported during the removal")
+    func corruptDuringRemoval() throws {
+        var (disk, model) = try longLog(truncating: false)
+        var opened = try open(
+            &disk,
+            after: model.checkpoint(at: model.hardState.commitIndex.number)
+        )
+        _ = try opened.journal.finish(on: &disk)
+        let file = disk.list().filter { $0.hasSuffix(".seg") }[2]
+        opened.journal.removeSegments(before: model.entries[60].time)
+        let next = opened.journal.nextBatch()
+        let removal = try #require(next)
+        try #require(removal.operations.contains(.remove(file: file)))
+        let needsRepair = opened.journal.foundDamage(in: file)
+        #expect(!needsRepair)
+        _ = try disk.perform(removal)
+        _ = opened.journal.completed(removal.number)
+        opened.journal.removeSegments(before: model.entries[100].time)
+        _ = try opened.journal.finish(on: &disk)
+    }
+
     @Test("keeps in mind what is still to be fetched, when segments before it go for their age")
     func retentionBeforeHole() throws {
         let (whole, model) = try longLog(truncating: false)

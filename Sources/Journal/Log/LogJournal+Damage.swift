@@ -7,7 +7,8 @@ extension LogJournal {
     /// - Returns: whether it can be made again from the entries of others: it is sealed, and a
     ///   checkpoint stands for it, so that no start reads it. If not, `postpone(_:)` sees to it that it can be.
     package mutating func foundDamage(in file: String, isLost: Bool = false) -> Bool {
-        guard let sequence = SegmentName.sequence(file),
+        // A file that the batch in flight removes or replaces must not be removed again later.
+        guard let sequence = SegmentName.sequence(file), !isBeingReplaced(sequence),
             let at = segments.firstIndex(where: { $0.sequence == sequence }),
             let through = breakEnd(at), through <= checkpoint
         else { return false }
