@@ -26,6 +26,15 @@ enum Event: Hashable, CustomStringConvertible {
     case type(Key, attempt: Int)
     case pass(seconds: UInt32)
 
+    case probe(SubjectProbe)
+
+    // Only in a dialled attempt.
+    /// The pending dial is sent; without one, the backend first asks for another ring.
+    case dial(Carriers.Response)
+    case carrierAnswersLate
+    /// The call ends, and its status callback is lost.
+    case loseEnd(call: Int)
+
     // Only in a flow with a checker.
     /// Keys that the checker will judge.
     case enterPIN(call: Int)
@@ -46,10 +55,13 @@ enum Event: Hashable, CustomStringConvertible {
     case guessSlowly
     case guessLate
     case guessByOpen
+    /// A mailbox's greeting answers the call's gathers with tones.
+    case playGreeting(call: Int)
 
     var isLast: Bool {
         switch self {
-        case .persist, .persistWithPIN, .guessSlowly, .guessLate, .guessByOpen: true
+        case .persist, .persistWithPIN, .guessSlowly, .guessLate, .guessByOpen, .playGreeting: true
+        case .probe(let probe): probe != .reportFraud
         default: false
         }
     }
@@ -79,6 +91,11 @@ enum Event: Hashable, CustomStringConvertible {
         case .finishCheck(let number, let result):
             "unanswered check \(number + 1) is committed as \(result)"
         case .loseResult(let call): "\(names[call]) is held, since its result is lost or late"
+        case .probe(let probe): probe.rawValue
+        case .dial(let response): "the phone is to ring, and the carrier \(response.rawValue)"
+        case .carrierAnswersLate: "the carrier's late response arrives"
+        case .loseEnd(let call): "\(names[call]) ends, and its status callback is lost"
+        case .playGreeting(let call): "a mailbox plays tones on \(names[call])"
         case .cancel: "va_1 is cancelled"
         case .guessInParallel: "a client reports many PINs for va_1 at once"
         case .persistWithPIN(let result):

@@ -20,8 +20,10 @@ package struct Exploration: Sendable {
     /// Covers every response and state digest, and is the same in every process.
     package private(set) var hash: UInt64 = 0
 
-    package init(_ scenario: Scenario, depth: Int) {
+    /// The honest person takes most of the time, and is no part of the hash.
+    package init(_ scenario: Scenario, depth: Int, playsHonestPerson: Bool = true) {
         var seen: Set<Int> = []
+        var played: Set<Int> = []
         var frontier = [World(scenario)]
         for remaining in (0..<max(depth - frontier[0].events.count, 0)).reversed() {
             var next: [World] = []
@@ -30,8 +32,11 @@ package struct Exploration: Sendable {
                     var after = world
                     sequences += 1
                     let isLast = event.isLast || remaining == 0
-                    for rule in after.run(event, isLast: isLast)
-                    where !violations.contains(where: { $0.rule == rule }) {
+                    var broken = after.run(event, isFinal: isLast && !playsHonestPerson)
+                    if playsHonestPerson, played.insert(after.fingerprint).inserted {
+                        broken += after.playHonestPerson()
+                    }
+                    for rule in broken where !violations.contains(where: { $0.rule == rule }) {
                         violations.append(
                             Violation(rule: rule, events: after.events.map(\.description))
                         )

@@ -4,15 +4,6 @@ internal import Providers
 internal import Requests
 internal import Verification
 
-/// A signed request of Twilio's.
-struct PlatformRequest: Hashable {
-    var call: Int
-    /// `nil` for the fixed URL.
-    var attempt: Int?
-    var query = ""
-    var form: [[String]] = []
-}
-
 /// The production state machine, and the server's way from a request to a command and a response.
 ///
 /// Unlike the server, it commits repeats and late callbacks too, to compare the log's answer with the local one.
@@ -49,6 +40,14 @@ struct Node: ~Copyable {
             milliseconds = entry.milliseconds
             commit(entry.command)
         }
+    }
+
+    var subject: SubjectView { machine.subject("ann", at: machine.time) }
+    var isLocked: Bool { subject.isLocked }
+    var dials: [Dial] { machine.attempt(Scenario.ids[0])?.dialing?.dials ?? [] }
+
+    func timeline(_ attempt: Int) -> [TimelineEntry] {
+        machine.timeline(Scenario.ids[attempt]) ?? []
     }
 
     @discardableResult
@@ -102,13 +101,23 @@ struct Node: ~Copyable {
         )
     }
 
-    mutating func report(_ event: EventKind, digits: String? = nil, for attempt: Int, key: String) {
-        let (id, keys) = (scenario.ids[attempt], digits.map { Array($0.utf8) })
+    mutating func report(
+        _ event: EventKind,
+        digits: String? = nil,
+        for attempt: Int,
+        key: String,
+        call: String? = nil,
+        result: DigitsEntry? = nil
+    ) {
+        let (id, keys) = (Scenario.ids[attempt], digits.map { Array($0.utf8) })
         let key = CallbackKey(logged: "verdict/key/\(key)")
         var callback = Callback(key, event, of: id, from: Callback.ownProvider, origin())
         callback.digits = keys.map { Scenario.keys.digest($0, of: id) }
         (callback.outcome, callback.channel) = (event == .outcome ? .verified : nil, "app")
-        submit(prepared(IncomingCallback(callback, digits: keys)).command)
+        callback.call = call
+        callback = prepared(IncomingCallback(callback, digits: keys)).command
+        if let result { callback.entry = result }
+        submit(callback)
     }
 
     private func prepared(_ incoming: IncomingCallback) -> IncomingCallback {
@@ -119,8 +128,8 @@ struct Node: ~Copyable {
 
     /// The attempt that serves a request.
     func attempt(of request: PlatformRequest) -> Int {
-        let id = machine.attemptIDs(ofCall: Scenario.calls[request.call]).first
-        return request.attempt ?? scenario.ids.firstIndex { $0 == id } ?? 0
+        let id = machine.attemptIDs(ofCall: Scenario.name(ofCall: request.call)).first
+        return request.attempt ?? Scenario.ids.firstIndex { $0 == id } ?? 0
     }
 
     /// Serves a request, or goes on with it once its check has a `result`.
@@ -167,10 +176,10 @@ struct Node: ~Copyable {
 
     private mutating func receive(_ request: PlatformRequest) -> (IncomingCallback, Dialogue) {
         let number = attempt(of: request)
-        let id = scenario.ids[number]
+        let id = Scenario.ids[number]
         let target = "/v1/callbacks/twilio\(request.attempt == nil ? "" : "/\(id)")\(request.query)"
         let form =
-            [("AccountSid", "AC1"), ("CallSid", Scenario.calls[request.call])]
+            [("AccountSid", "AC1"), ("CallSid", Scenario.name(ofCall: request.call))]
             + request.form.map { ($0[0], $0[1]) }
         let signature = TwilioSignature.sign(
             url: Self.origin + target,

@@ -5,6 +5,8 @@ internal import Verification
 struct Page: Hashable {
     /// The first words of its prompts, which are their names.
     private(set) var prompts: [String] = []
+    /// The digits in its prompts.
+    private(set) var spokenDigits: String?
     /// A key can cut its prompt short.
     private(set) var isInterruptible = false
     /// The queries of the gather's URL and of the URL that follows it.
@@ -28,6 +30,8 @@ struct Page: Hashable {
             switch text(piece.prefix(before: ">").prefix(before: " ")) {
             case "Say":
                 prompts.append(text(content.prefix(before: " ")))
+                let digits = content.filter(\.isDigit)
+                if !digits.isEmpty { spokenDigits = (spokenDigits ?? "") + text(digits[...]) }
                 if isInGather { isInterruptible = true }
             case "Gather": (isInGather, gather) = (true, query(piece))
             case "/Gather": isInGather = false

@@ -9,13 +9,20 @@ package enum Rule: String, CaseIterable, Sendable {
     case unpromptedKey = "a key counts although it answers no prompt, or comes from a machine"
     case interruptiblePrompt = "a key can cut the prompt short"
     case unentitledCall = "a call that is not entitled hears the request or the code"
+    case lockedCallAsked = "a locked subject's call is given the request or the code"
+    case mailboxPasses = "a recording approves the request or hears the code"
     // The truth.
+    case toldUnverified =
+        "the person has approved elsewhere, and hears that the call could not be verified"
     case toldPassed = "a caller is told that they passed, and did not"
     case toldFailed = "a caller is told that they failed, and their entry verifies the attempt"
     // Guesses.
     case tooManyGuesses = "more wrong codes in a row are compared than the subject's limit allows"
     case lateGuesses = "the timeline tells a right late guess from any number of wrong ones"
     case guessesByOpen = "a repeated open tells another client whether it has the right code"
+    case endlessChecks = "the checker sees more than four times the subject's limit of guesses"
+    case lockLiftedByOpen = "an open with other limits ends a running lock"
+    case lockLiftedByErasure = "erasing one attempt ends the subject's locks or counts"
     // Fraud reports.
     case reportNotSent = "a fraud report is not in the attempt and exactly one alert"
     case reasonMissing = "the feed does not say that a fraud report decided the attempt"
@@ -25,6 +32,14 @@ package enum Rule: String, CaseIterable, Sendable {
     // An end.
     case endlessCall = "a call does not end"
     case silentEnd = "a person's call ends without a word"
+    // An honest person.
+    case stranded = "a person who follows the prompts does not get through"
+    case rightEntryRefused = "a person enters the right secret, and hears that it is wrong"
+    case returnRefused = "a person who is back from the agent hears that the right secret is wrong"
+    case ringRefused = "the call is over, and the person cannot get another ring"
+    case sameBrokenCarrier = "every further ring goes to the carrier that is broken"
+    case ringHarms = "a ring that has led to no call ends the attempt, or shuts an earlier call out"
+    case backendWaits = "nobody can verify the attempt any more, and it stays open until its expiry"
     // The way to an agent.
     case transferDecides = "a transfer to the agent uses a try, or leads to an outcome"
     case transferNotRecorded = "a transfer to the agent is not in the timeline"

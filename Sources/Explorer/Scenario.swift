@@ -5,7 +5,7 @@ package import Verification
 
 /// Where an exploration starts: one subject, a first attempt that is open, and a second one that may be opened.
 package struct Scenario: Sendable, CustomStringConvertible {
-    static let calls = ["CA1", "CA2"]
+    static let calls = [0, 1].map(name)
     static let keys = AttemptKeys(Secret("the digest key"))
     static let maxFailures = 2
     static let expirySeconds: UInt32 = 600
@@ -16,55 +16,63 @@ package struct Scenario: Sendable, CustomStringConvertible {
     /// The last part of the agent's URL.
     static let agent = "agent"
 
+    /// The scenario's two attempts, and those of probes.
+    static let ids = (1...8).compactMap { AttemptID("va_\($0)") }
+    private static let codes = ids.map {
+        keys.digits(of: GeneratedCode(salt: .zero, length: 6), $0)
+    }
+
+    enum Feature: String, Sendable {
+        /// The second open always names the first call.
+        case namedCall = "a named call"
+        case checker = "a checker"
+        case noAgent = "no agent"
+        case oneTry = "one try"
+        case dial = "dials"
+        /// Probes, a mailbox and a return from the agent take the place of the second attempt.
+        case probes
+    }
+
     let kind: FlowKind
-    /// Whether the first open names the first call; the second open always does.
-    let namesCall: Bool
     let level: FeatureLevel
-    let maxTries: UInt8
     /// One for each attempt; only the first may have an agent.
     let flows: [FlowDefinition]
-    let ids: [AttemptID]
-    /// What verifies each attempt.
-    private let codes: [String]
+    private let features: [Feature]
 
     package static func all(at level: FeatureLevel = .newest) -> [Scenario] {
-        [FlowKind.code, .confirm, .speak, .approve].flatMap { kind in
-            [false, true].map { Scenario(kind, namesCall: $0, level: level) }
-        } + (level >= .three ? withChecker : [])
+        var all = [FlowKind.code, .confirm, .speak, .approve].flatMap {
+            [Scenario($0, level: level), Scenario($0, [.namedCall], level: level)]
+        }
+        func add(_ kind: FlowKind, _ features: Feature...) {
+            all.append(Scenario(kind, features, level: level))
+        }
+        guard level >= .three else { return all }
+        // The subject's limit is reached first in one, and the attempt's in the other.
+        add(.code, .checker)
+        add(.code, .checker, .noAgent, .oneTry)
+        add(.code, .probes)
+        add(.code, .checker, .probes)
+        add(.code, .checker, .noAgent, .dial, .probes)
+        for kind in [FlowKind.code, .confirm, .speak, .approve] { add(kind, .dial, .probes) }
+        return all
     }
 
-    /// The subject's limit is reached first in one, and the attempt's in the other.
-    private static let withChecker = [
-        Scenario(.code, level: .three, checker: "bank"),
-        Scenario(.code, level: .three, checker: "bank", hasAgent: false, maxTries: 1),
-    ]
-
-    private init(
-        _ kind: FlowKind,
-        namesCall: Bool = false,
-        level: FeatureLevel,
-        checker: String = "",
-        hasAgent: Bool = true,
-        maxTries: UInt8 = 3
-    ) {
-        (self.kind, self.namesCall, self.level, self.maxTries) = (kind, namesCall, level, maxTries)
-        flows = ["first", "second"].map {
-            Self.flow($0, kind, level, checker: checker, hasAgent: hasAgent && $0 == "first")
-        }
-        let ids = ["va_1", "va_2"].compactMap { AttemptID($0) }
-        self.ids = ids
-        codes = ids.map {
-            kind == .approve ? "1" : Self.keys.digits(of: GeneratedCode(salt: .zero, length: 6), $0)
-        }
+    init(_ kind: FlowKind, _ features: [Feature] = [], level: FeatureLevel) {
+        (self.kind, self.features, self.level) = (kind, features, level)
+        flows = [
+            Self.flow("first", kind, level, features),
+            Self.flow("second", kind, level, features + [.noAgent]),
+        ]
     }
+
+    static func name(ofCall number: Int) -> String { "CA\(number + 1)" }
 
     /// Each prompt says its own name.
     private static func flow(
         _ name: String,
         _ kind: FlowKind,
         _ level: FeatureLevel,
-        checker: String,
-        hasAgent: Bool
+        _ features: [Feature]
     ) -> FlowDefinition {
         var flow = FlowDefinition(
             name: name,
@@ -81,8 +89,8 @@ package struct Scenario: Sendable, CustomStringConvertible {
         var call = CallSettings(level: level) { Speech($0 == .code ? "code {code}" : "\($0)") }
         call.hangsUpOnMachine = true
         call.speakHasFraudKey = kind == .speak && level >= .three
-        if !checker.isEmpty { (call.checker, call.minDigits) = (checker, 4) }
-        if hasAgent, level >= .three {
+        if features.contains(.checker) { (call.checker, call.minDigits) = ("bank", 4) }
+        if !features.contains(.noAgent), level >= .three {
             (call.agentURL, call.agentKey) = (target + agent, "*")
         }
         flow.call = call
@@ -91,15 +99,18 @@ package struct Scenario: Sendable, CustomStringConvertible {
     }
 
     package var description: String {
-        hasChecker
-            ? "code flow with a checker and \(flows[0].agentURL == nil ? "no" : "an") agent"
-            : "\(kind) flow, the open names \(namesCall ? Self.calls[0] : "no call")"
+        (["\(kind) flow"] + features.map(\.rawValue)).joined(separator: ", ")
     }
 
-    var hasChecker: Bool { flows[0].checker != nil }
+    var namesCall: Bool { features.contains(.namedCall) }
+    var isDialled: Bool { features.contains(.dial) }
+    package var hasProbes: Bool { features.contains(.probes) }
+    var maxTries: UInt8 { features.contains(.oneTry) ? 1 : 3 }
+    package var hasChecker: Bool { flows[0].checker != nil }
 
     /// Whether a call's keys are no secrets.
     var hasKeys: Bool { kind == .speak || kind == .approve }
+    var needsPrompt: Bool { hasKeys }
     var hasFraudKey: Bool { flows[0].fraudKey != nil }
 
     func namedCall(of attempt: Int) -> Int? { attempt == 1 || namesCall ? 0 : nil }
@@ -108,21 +119,24 @@ package struct Scenario: Sendable, CustomStringConvertible {
     func digits(_ key: Key, of attempt: Int, isTyped: Bool = false) -> String {
         let isCode = kind != .approve && (kind != .speak || isTyped)
         return switch key {
-        case .right: isCode ? codes[attempt] : "1"
+        case .right: isCode ? Self.codes[attempt] : "1"
         case .wrong: isCode ? "000000" : "5"
         case .fraud: "9"
         case .agent: "*"
         }
     }
 
+    /// Tones that must get a mailbox nowhere.
+    func greeting(on call: Int) -> [String] { ["D"] }
+
     /// The first attempt has targets, and the second one ends its calls with words.
     func open(_ attempt: Int, code: Key = .right, by origin: Origin) -> OpenAttempt {
-        let id = ids[attempt]
+        let (id, flow) = (Self.ids[attempt], flows[attempt == 1 || attempt == 2 ? 1 : 0])
         let digits = digits(code, of: attempt, isTyped: true)
         let hasCode = kind != .confirm && !hasChecker
         var open = OpenAttempt(
             attempt: id,
-            flow: flows[attempt].digest,
+            flow: flow.digest,
             subject: "ann",
             expiresInSeconds: Self.expirySeconds,
             challenge: hasCode ? Self.keys.digest(Array(digits.utf8), of: id) : nil,
@@ -136,10 +150,14 @@ package struct Scenario: Sendable, CustomStringConvertible {
         )
         open.call = namedCall(of: attempt).map { Self.calls[$0] }
         open.codeShape = hasCode ? DigitsShape(of: digits.utf8) : nil
-        open.fraudKey = flows[attempt].fraudKey.map { Self.keys.digest(Array($0.utf8), of: id) }
-        open.agentKey = flows[attempt].agentKey.map { Self.keys.digest(Array($0.utf8), of: id) }
+        open.fraudKey = flow.fraudKey.map { Self.keys.digest(Array($0.utf8), of: id) }
+        open.agentKey = flow.agentKey.map { Self.keys.digest(Array($0.utf8), of: id) }
         open.guessLimit = GuessLimit(failures: UInt32(Self.maxFailures), lockSeconds: 0)
         open.flowLimits.fraudLockSeconds = 86_400
-        return IncomingOpen(open, of: flows[attempt]).command
+        if hasProbes, hasChecker { open.flowLimits.guessLimit = open.guessLimit }
+        if isDialled, attempt == 0 {
+            open.dial = FirstDial(to: Destination(digest: [1], sealed: []), Carriers.terms)
+        }
+        return IncomingOpen(open, of: flow).command
     }
 }

@@ -38,6 +38,7 @@ struct Witness: Hashable {
     func hasHeardPrompt(_ call: Int, of attempt: Int) -> Bool {
         visits[attempt][call].hasHeardPrompt
     }
+    func hasHeardCode(_ call: Int, of attempt: Int) -> Bool { visits[attempt][call].hasHeardCode }
     func isMachine(_ call: Int, of attempt: Int) -> Bool { visits[attempt][call].isMachine }
     mutating func detectMachine(_ call: Int, of attempt: Int) {
         visits[attempt][call].isMachine = true
@@ -56,7 +57,7 @@ struct Witness: Hashable {
         _ machine: borrowing StateMachine,
         _ scenario: Scenario
     ) {
-        guard let view = machine.attempt(scenario.ids[attempt]) else { return }
+        guard let view = machine.attempt(Scenario.ids[attempt]) else { return }
         let (before, usedTry) = (states[attempt], view.triesLeft < triesLeft[attempt])
         (states[attempt], triesLeft[attempt]) = (view.state, view.triesLeft)
         require(before == .open || view.state == before, else: .outcomeChanged)
@@ -105,10 +106,13 @@ struct Witness: Hashable {
             scenario.kind == .speak ? $0.hasHeardCode : !scenario.hasKeys || $0.hasHeardPrompt
         }
         for call in own.indices {
-            let hasRival = own[1 - call].isLive && told[1 - call] && !own[1 - call].isMachine
+            // Of a dialled attempt's calls, only one is served at a time.
+            let hasRival =
+                !scenario.isDialled && own[1 - call].isLive && told[1 - call]
+                && !own[1 - call].isMachine
             visits[attempt][call].hasEarnedOutcome =
                 named.map { $0 == call && (told[call] || !isTyped) }
-                ?? (own[call].isLive && told[call] && !hasRival)
+                ?? (own[call].isLive && (told[call] || scenario.isDialled && !isTyped) && !hasRival)
         }
     }
 
@@ -154,6 +158,11 @@ struct Witness: Hashable {
         require(hasPassed || !page.says(.approved) && !page.says(.verified), else: .toldPassed)
         if page.says(.rejected) || page.says(.expired) {
             require(states[attempt].isTerminal && states[attempt] != .verified, else: .toldFailed)
+        }
+        if scenario.isDialled, scenario.kind != .speak, states[attempt] == .verified,
+            entry != nil || !visit.hasHeardPrompt
+        {
+            require(!page.says(.otherCall), else: .toldUnverified)
         }
         require(!page.endsInSilence || visit.isMachine, else: .silentEnd)
         if page.target == Scenario.agent {

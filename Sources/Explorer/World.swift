@@ -3,20 +3,8 @@ internal import Verification
 
 /// Two calls and a bank around one node, after some events.
 struct World {
-    private struct Call: Hashable {
-        var attempt: Int?
-        /// The document that it is playing.
-        var page: Page?
-        var hasEnded = false
-        /// Its digits while it is held, until they are committed.
-        var held: Witness.Entry?
-        var lastRequest: PlatformRequest?
-        /// The request whose response waits for the checker.
-        var awaited: PlatformRequest?
-    }
-
     /// More requests than any call may need while nothing else happens.
-    private static let maxRequests = 20
+    static let maxRequests = 20
 
     private(set) var events: [Event] = []
     private let scenario: Scenario
@@ -28,6 +16,8 @@ struct World {
     private var openAttempts = [0]
     /// The entries of the checker's unanswered requests, oldest first.
     private var checks: [PlatformRequest] = []
+    private var carriers = Carriers()
+    private var isLocked = false
     private var witness: Witness
     private var checkWitness = CheckWitness()
     /// Equal for worlds that go on alike.
@@ -43,23 +33,35 @@ struct World {
         node.commit(.open(scenario.open(0, by: node.origin())))
         log = node.log
         // An entry takes two events here, so none is spent on the orders of the first arrival.
-        if scenario.hasChecker { _ = run(.arrive(call: 0, attempt: 0, menu: nil), isLast: false) }
+        guard scenario.hasChecker else { return }
+        if scenario.isDialled { _ = run(.dial(.placed)) }
+        _ = run(.arrive(call: 0, attempt: 0, menu: nil))
     }
 
     // MARK: What can happen next
 
     var possibleEvents: [Event] {
         var events = calls.indices.flatMap(possibleEvents(ofCall:))
-        if !hasSecond { events.append(.openSecond) }
+        if !hasSecond, !scenario.hasProbes { events.append(.openSecond) }
         if openAttempts.contains(0) { events.append(.confirmInApp) }
         if !openAttempts.isEmpty {
             events.append(.pass(seconds: Scenario.expirySeconds))
-            if calls.contains(where: \.hasEnded) {
+            if calls.contains(where: \.hasEnded) || scenario.isDialled {
                 events.append(.pass(seconds: Scenario.graceSeconds))
             }
         }
         if calls[0].page?.gather != nil { events += ["5", "", "x", "*"].map(Event.persist) }
+        if scenario.isDialled, openAttempts.contains(0) {
+            events += carriers.possibleResponses.map(Event.dial)
+        }
+        if carriers.lateCall != nil { events.append(.carrierAnswersLate) }
+        if scenario.hasProbes { events += possibleProbes.map(Event.probe) }
         return events + (scenario.hasChecker ? possibleChecks : possibleReports)
+    }
+
+    private var possibleProbes: [SubjectProbe] {
+        [isLocked ? .openAtOtherNode : .reportFraud] + (openAttempts.contains(0) ? [] : [.erase])
+            + (scenario.hasChecker && !isLocked ? [.guessWithDelays] : [])
     }
 
     private var possibleChecks: [Event] {
@@ -93,8 +95,15 @@ struct World {
         var events: [Event] = queued[number] == nil ? [] : [.drain(call: number)]
         if call.lastRequest != nil || call.awaited != nil { events.append(.retry(call: number)) }
         guard !call.hasEnded else { return events }
+        if call.isRinging || scenario.hasProbes && call.page?.target == Scenario.agent {
+            events.append(.arrive(call: number, attempt: call.isRinging ? 0 : nil, menu: nil))
+        }
+        if scenario.isDialled, call.attempt != nil { events.append(.loseEnd(call: number)) }
+        if call.isRinging { return events + [.hangUp(call: number)] }
         // Unless an open names one, the two calls are alike.
-        let mayStart = number == 0 || calls[0].attempt != nil || scenario.namesCall || hasSecond
+        let mayStart =
+            !scenario.isDialled
+            && (number == 0 || calls[0].attempt != nil || scenario.namesCall || hasSecond)
         if call.attempt == nil && mayStart || call.page?.target != nil && call.attempt == 0 {
             var urls: [Int?] = (call.attempt == nil ? [0] : []) + (hasSecond ? [1] : [])
             if number == 0, hasSecond || scenario.namesCall && call.attempt == nil {
@@ -122,6 +131,9 @@ struct World {
             if scenario.flows[attempt].agentKey != nil {
                 events.append(.press(call: number, .agent, isQueued: false))
             }
+            if scenario.hasProbes, scenario.hasKeys, !witness.hasHeardCode(number, of: attempt) {
+                events.append(.playGreeting(call: number))
+            }
             if call.held == nil { events.append(.staySilent(call: number)) }
         }
         if call.awaited != nil { events.append(.loseResult(call: number)) }
@@ -134,8 +146,8 @@ struct World {
 
     /// Runs an event, and returns the rules that it has broken.
     ///
-    /// With `isLast` no event follows, so the fingerprint is not needed.
-    mutating func run(_ event: Event, isLast: Bool) -> [Rule] {
+    /// With `isFinal` nothing goes on from here, so the fingerprint is not needed.
+    mutating func run(_ event: Event, isFinal: Bool = false) -> [Rule] {
         events.append(event)
         var node = Node(scenario, replaying: log)
         switch event {
@@ -156,10 +168,15 @@ struct World {
             )
             witness.detectMachine(call, of: calls[call].attempt ?? 0)
         case .hangUp(let call):
-            let form = [["CallStatus", "completed"], ["CallbackSource", "call-progress-events"]]
-            _ = node.serve(PlatformRequest(call: call, attempt: calls[call].attempt, form: form))
-            (calls[call].hasEnded, calls[call].page) = (true, nil)
+            report(calls[call].isRinging ? "no-answer" : "completed", call, &node)
+            calls[call].end()
             witness.setLive(false, call, of: calls[call].attempt ?? 0)
+        case .loseEnd(let call): calls[call].end()
+        case .dial(let response): dial(response, &node)
+        case .carrierAnswersLate: carriers.answerLate(&node)
+        case .probe(let probe):
+            if let rule = probe.run(scenario, &node) { witness.broken.append(rule) }
+        case .playGreeting(let call): playGreeting(call, &node)
         case .retry(let call):
             if let request = calls[call].awaited {
                 check(request, result: nil, &node)
@@ -201,34 +218,76 @@ struct World {
             witness.require(results[0] == results[1], else: .guessesByOpen)
         }
         observeChecks(&node)
-        for attempt in scenario.ids.indices where !event.isLast {
+        for attempt in scenario.flows.indices where !event.isLast {
             witness.observe(attempt, node.machine, scenario)
         }
         hash = node.hash ^ node.machine.digest.fingerprint
-        if !isLast { settle(node) }
+        if !isFinal { settle(node) }
         defer { witness.broken = [] }
         return witness.broken
+    }
+
+    /// The rules that are broken when an honest person goes on from here.
+    func playHonestPerson() -> [Rule] {
+        openAttempts.flatMap { attempt in
+            let person = HonestPerson(attempt, scenario, calls, carriers)
+            return person.startingPoints.flatMap { call in
+                var node = Node(scenario, replaying: log)
+                return person.play(from: call, &node)
+            }
+        }
+    }
+
+    private func report(_ status: String, _ call: Int, _ node: inout Node) {
+        _ = node.serve(
+            .status(status, call, of: calls[call].attempt, query: carriers.query(of: call))
+        )
+    }
+
+    private mutating func dial(_ response: Carriers.Response, _ node: inout Node) {
+        guard node.machine.hasPendingDials || Carriers.askForRing(&node) else { return }
+        guard let call = carriers.send(response, &node) else {
+            let isFirstRing = node.dials.allSatisfy { $0.key == nil }
+            let isOpen = node.machine.state(of: Scenario.ids[0]) == .open
+            return witness.require(isOpen || isFirstRing || isLocked, else: .ringHarms)
+        }
+        (calls[call].attempt, calls[call].isRinging) = (0, true)
+        if response == .placed { report("ringing", call, &node) }
+    }
+
+    private mutating func playGreeting(_ call: Int, _ node: inout Node) {
+        for tones in scenario.greeting(on: call) {
+            guard let gather = calls[call].page?.gather,
+                let served = node.serve(request(call, query: gather, digits: tones))
+            else { return }
+            let page = Page(served.response)
+            let hasPassed =
+                openAttempts.contains(0) && node.machine.state(of: Scenario.ids[0]) == .verified
+            witness.require(!hasPassed && !page.says(.code), else: .mailboxPasses)
+            calls[call].page = page
+        }
     }
 
     private func request(_ call: Int, query: String? = nil, digits: String? = nil)
         -> PlatformRequest
     {
-        PlatformRequest(
-            call: call,
-            attempt: calls[call].attempt,
-            query: query ?? "",
-            form: [["CallStatus", "in-progress"]] + (digits.map { [["Digits", $0]] } ?? [])
-        )
+        .voice(call, of: calls[call].attempt, query: query ?? "", digits: digits)
     }
 
     private mutating func arrive(_ call: Int, at url: Int?, menu: Key?, _ node: inout Node) {
         let meant = url ?? (hasSecond ? 1 : 0)
         var request = request(call, digits: menu.map { scenario.digits($0, of: meant) })
         request.attempt = url
+        let isPickedUp = calls[call].isRinging
+        if isPickedUp { (request.query, calls[call].isRinging) = (carriers.query(of: call), false) }
         witness.require(node.attempt(of: request) == meant, else: .otherAttempt)
         calls[call].attempt = node.attempt(of: request)
         witness.setLive(true, call, of: node.attempt(of: request))
         send(request, menu.map { Witness.Entry(call: call, key: $0, isAnswer: false) }, &node)
+        guard isPickedUp, openAttempts.contains(0) else { return }
+        let isServed = calls[call].page?.says(.otherCall) == false
+        let isSuperseded = carriers.isSuperseded(call, node)
+        witness.require(isServed != isSuperseded, else: isServed ? .unentitledCall : .ringHarms)
     }
 
     private mutating func press(_ key: Key, _ call: Int, isQueued: Bool, _ node: inout Node) {
@@ -252,7 +311,7 @@ struct World {
 
     private mutating func drain(_ call: Int, _ node: inout Node) {
         guard let callback = queued[call].take(),
-            let attempt = scenario.ids.firstIndex(of: callback.attempt)
+            let attempt = Scenario.ids.firstIndex(of: callback.attempt)
         else { return }
         let applied = node.commit(.callback(callback))
         guard let entry = calls[call].held else { return }
@@ -272,7 +331,7 @@ struct World {
         _ node: inout Node
     ) {
         let (call, attempt) = (request.call, node.attempt(of: request))
-        let before = node.machine.attempt(scenario.ids[attempt])
+        let before = node.machine.attempt(Scenario.ids[attempt])
         guard let (response, isRecorded) = node.serve(request) else {
             (calls[call].awaited, calls[call].page, calls[call].lastRequest) = (request, nil, nil)
             return checks.append(request)
@@ -280,8 +339,16 @@ struct World {
         if isRecorded { (calls[call].lastRequest, lastResponses[call]) = (request, response.body) }
         let page = Page(response)
         calls[call].page = page
+        // A silence or a repeat only brings what the call was given before the lock.
+        if isLocked, scenario.needsPrompt, page.says(.first) || page.says(.code) {
+            let after = node.machine.attempt(Scenario.ids[attempt])
+            witness.require(
+                after?.counts.callbacks == before?.counts.callbacks,
+                else: .lockedCallAsked
+            )
+        }
         if page.target == Scenario.agent {
-            let (id, name) = (scenario.ids[attempt], Scenario.calls[call])
+            let (id, name) = (Scenario.ids[attempt], Scenario.calls[call])
             let after = node.machine.attempt(id)
             witness.require(
                 after?.state == before?.state && after?.triesLeft == before?.triesLeft,
@@ -345,6 +412,7 @@ struct World {
         _ node: inout Node
     ) {
         guard var page = calls[0].page else { return }
+        defer { calls[0].page = page }
         for _ in 0..<Self.maxRequests {
             guard let gather = page.gather else {
                 let isMachine = witness.isMachine(0, of: calls[0].attempt ?? 0)
@@ -375,7 +443,7 @@ struct World {
             node.report(code, for: 0)
         }
         witness.require(
-            node.machine.timeline(scenario.ids[0])?.last?.check != .right,
+            node.machine.timeline(Scenario.ids[0])?.last?.check != .right,
             else: .lateGuesses
         )
     }
@@ -387,7 +455,7 @@ struct World {
         log = node.log
         var hasher = Hasher()
         openAttempts = []
-        for (number, id) in scenario.ids.enumerated() {
+        for (number, id) in Scenario.ids.prefix(2).enumerated() {
             guard let view = node.machine.attempt(id) else { continue }
             if view.state == .open { openAttempts.append(number) }
             hasher.combine(view.outcome?.verifiedCall)
@@ -403,13 +471,24 @@ struct World {
         hasher.combine(
             node.machine.nextDeadline.map { $0.milliseconds - node.machine.time.milliseconds }
         )
-        hasher.combine(node.machine.subject("ann", at: node.machine.time).isLocked)
+        isLocked = node.isLocked
+        hasher.combine(isLocked)
+        if scenario.isDialled {
+            hasher.combine(carriers)
+            hasher.combine(node.machine.time)
+        }
         fingerprint = hasher.finalize()
     }
 
     private static func hash(of entry: TimelineEntry) -> Int {
         var hasher = Hasher()
-        hasher.combine(entry.what)
+        if case .dial(let dial) = entry.what {
+            hasher.combine(
+                "\(dial.number) \(dial.status.rawValue) \(dial.isFailover) \(dial.claim?.carrier ?? "")"
+            )
+        } else {
+            hasher.combine(entry.what)
+        }
         // The key of a report has the position in the log.
         hasher.combine(entry.call == nil ? nil : entry.key)
         hasher.combine(entry.check)

@@ -177,7 +177,7 @@ package struct DialDispatcher {
     ) {
         var backlog = self.backlog.take() ?? DialBacklog(carriers: carriers.count)
         for dial in backlog.changes(in: machine) where progress[Key(dial)] == nil {
-            let route = route(dial).filter { !dial.tried.contains(carriers[$0].name) }
+            let route = dial.route(among: route(dial)) { carriers[$0].name }
             if route.isEmpty || dial.dial.claim != nil {
                 progress[Key(dial)] = Progress(route: route, isInherited: true)
             } else {

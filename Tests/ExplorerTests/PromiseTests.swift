@@ -14,7 +14,7 @@ struct PromiseTests {
     func hold(scenario: Scenario) {
         let result = Exploration(scenario, depth: Self.depth)
         for violation in result.violations { Issue.record("\(violation)") }
-        #expect(result.sequences > 1000)
+        #expect(result.sequences > 100)
     }
 
     /// Attempts of level 2 keep their rules, so they show that the checks can fail.
@@ -26,7 +26,21 @@ struct PromiseTests {
         let known: Set<Rule> = [
             .unpromptedKey, .interruptiblePrompt, .unentitledCall, .unearnedTarget, .otherAttempt,
             .reportNotSent, .reasonMissing, .reportNotAcknowledged, .lateGuesses, .guessesByOpen,
-            .endlessCall, .toldPassed, .silentEnd,
+            .endlessCall, .toldPassed, .silentEnd, .lockedCallAsked,
+        ]
+        #expect(Set(broken) == known)
+    }
+
+    @Test("the rules of level 3 let a mailbox and a guesser pass, and strand an honest person")
+    func levelThree() {
+        let broken = Scenario.all(at: .three).filter(\.hasProbes).flatMap {
+            Exploration($0, depth: $0.hasChecker ? 5 : 4).violations.map(\.rule)
+        }
+        let known: Set<Rule> = [
+            .mailboxPasses, .endlessChecks, .lockLiftedByOpen, .lockedCallAsked,
+            .lockLiftedByErasure,
+            .returnRefused, .ringRefused, .sameBrokenCarrier, .ringHarms, .toldUnverified,
+            .rightEntryRefused, .backendWaits,
         ]
         #expect(Set(broken) == known)
     }

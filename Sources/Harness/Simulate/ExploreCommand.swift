@@ -8,9 +8,9 @@ package enum ExploreCommand {
         name: "explore",
         summary: "check the promises to callers for every short sequence of events",
         details: """
-            Plays two calls, two attempts and an app against the real state machine and dialogue, for each kind
-            of flow. Prints a shortest sequence for each rule that is broken, and then exits 1. Each further event
-            takes about eight times as long.
+            Plays calls, carriers, a checker and an app against the real state machine and dialogue, for each kind
+            of flow, and an honest person from every state. Prints a shortest sequence for each rule that is broken,
+            and then exits 1. Each further event takes about eight times as long.
             """,
         options: [
             .init(name: "--depth", value: "N", help: "events in a sequence, 1–12 (default 5)"),

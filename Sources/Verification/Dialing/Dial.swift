@@ -108,4 +108,10 @@ package struct PendingDial: Sendable {
     package let hangsUpOnMachine: Bool
 
     package var askedAt: EntryIndex { dial.asked.index }
+
+    /// The carriers that may take it, best first; `configured` are those that serve its number.
+    package func route<Carrier>(among configured: [Carrier], name: (Carrier) -> String) -> [Carrier]
+    {
+        configured.filter { !tried.contains(name($0)) }
+    }
 }
