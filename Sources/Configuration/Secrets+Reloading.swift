@@ -13,14 +13,19 @@ extension Secrets {
                 "digest_key differs, so no open attempt's code would match; restore the old key"
             throw ConfigurationError([.init(file: newer.secretsFile, problem: problem)])
         }
-        // A removed webhook or checker runs until the restart.
-        for name in running.webhooks.map(\.name) where fresh.webhooks[name] == nil {
-            fresh.webhooks[name] = webhooks[name]
+        // A removed or moved endpoint runs until the restart, and its old address must not get the new one's credentials.
+        for old in running.webhooks
+        where !newer.webhooks.contains(where: {
+            ($0.name, $0.origin, $0.target) == (old.name, old.origin, old.target)
+        }) {
+            fresh.webhooks[old.name] = webhooks[old.name]
         }
-        for name in running.checkers.map(\.name) where fresh.checkers[name] == nil {
-            fresh.checkers[name] = checkers[name]
+        for old in running.checkers
+        where !newer.checkers.contains(where: {
+            ($0.name, $0.origin, $0.target) == (old.name, old.origin, old.target)
+        }) {
+            fresh.checkers[old.name] = checkers[old.name]
         }
-        // So does a removed or moved carrier, whose old origin must not get another vendor's credentials.
         let old = (running.dialing?.carriers ?? []).filter { old in
             newer.dialing?.carriers.contains {
                 ($0.name, $0.provider, $0.origin) == (old.name, old.provider, old.origin)
