@@ -16,19 +16,29 @@ package struct BuiltInPrompts: Sendable {
         self.column = column
     }
 
-    package func text(
-        _ prompt: Prompt,
-        in kind: FlowKind,
-        offersFraudKey: Bool = false,
-        endsWithPound: Bool = false
-    ) -> String {
+    package func text(_ prompt: Prompt, in kind: FlowKind, with call: CallSettings? = nil) -> String
+    {
         let phrase = Self.phrase(prompt, in: kind)
-        var phrases = [phrase]
-        if phrase == .offerCode, offersFraudKey { phrases.append(.offerFraudKey) }
-        if endsWithPound, [.first, .retry, .incomplete, .unchecked].contains(prompt) {
-            phrases.append(.endWithPound)
-        }
+        let phrases = call.map { Self.phrases(for: phrase, with: $0) } ?? [phrase]
         return phrases.compactMap { Self.table[$0]?[column] }.joined(separator: " ")
+    }
+
+    /// Where keys count only after the prompt, the entry comes last.
+    private static func phrases(for phrase: Phrase, with call: CallSettings) -> [Phrase] {
+        let report: [Phrase] = call.offersFraudKey ? [.reportWithPound] : []
+        let pound: [Phrase] = call.minDigits > 0 ? [.endWithPound] : []
+        return switch phrase {
+        case .askToApprove where call.drawnDigits > 0: [.reportWithPound, .drawToApprove]
+        case .offerCode where call.drawnDigits > 0: [.verificationCall] + report + [.drawForCode]
+        case .offerCode where call.offersFraudKey: [phrase, .offerFraudKey]
+        case .askForCode: report + [phrase] + pound
+        // The first prompt follows these three.
+        case .wrongCode where call.hasFullPrompt: [.wasWrong]
+        case .incompleteCode where call.hasFullPrompt: [.wasIncomplete]
+        case .uncheckedCode where call.hasFullPrompt: [.wasUnchecked]
+        case .wrongCode, .incompleteCode, .uncheckedCode: [phrase] + pound
+        default: [phrase]
+        }
     }
 
     private static func phrase(_ prompt: Prompt, in kind: FlowKind) -> Phrase {
@@ -55,6 +65,7 @@ package struct BuiltInPrompts: Sendable {
         case (.expired, _): .expired
         case (.agent, _): .agent
         case (.unchecked, _): .uncheckedCode
+        case (.handled, _): .handled
         }
     }
 }

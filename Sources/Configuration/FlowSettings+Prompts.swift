@@ -12,7 +12,7 @@ extension FlowSettings {
             Token.isValid($0.utf8) ? nil : "must be 1–128 of A-Z a-z 0-9 . _ : -"
         }
         call = settings
-        if settings.speakHasFraudKey { newerSettings.append("fraud_key") }
+        if settings.offersFraudKey { newerSettings.append("fraud_key") }
         if fields.has("speech_label") { newerSettings.append(fields.text("speech_label")) }
         var given: [Prompt: Speech] = [:]
         for occasion in Prompt.allCases {
@@ -33,6 +33,7 @@ extension FlowSettings {
         )
         levelTwoDefinitions.append(older.definition)
         setPrompts(given, else: builtIn, voice: voice)
+        checkFullPrompt(fields)
         if builtIn == nil { warnOfMissingTranslations(given, fields) }
     }
 
@@ -65,12 +66,7 @@ extension FlowSettings {
     ) {
         guard var settings = call else { return }
         func standard(_ occasion: Prompt) -> String {
-            (builtIn ?? .english).text(
-                occasion,
-                in: kind,
-                offersFraudKey: settings.speakHasFraudKey,
-                endsWithPound: settings.minDigits > 0
-            )
+            (builtIn ?? .english).text(occasion, in: kind, with: settings)
         }
         let first = given[.first] ?? Speech(standard(.first), language: language, voice: voice)
         (prompt, retryPrompt) = (first.text, given[.retry]?.text ?? standard(.retry))
@@ -78,7 +74,9 @@ extension FlowSettings {
             let own = given[occasion] ?? (occasion == .approved ? given[.verified] : nil)
             // A caller who has pressed another key hears the request again. Asking again in the caller's language
             // is also better than explaining in English.
-            let repeats = kind == .approve || builtIn == nil && given[.first] != nil
+            let repeats =
+                kind == .approve || settings.drawnDigits > 0
+                || builtIn == nil && given[.first] != nil
             let text = standard(occasion)
             settings[occasion] =
                 own
@@ -120,8 +118,13 @@ extension FlowSettings {
     }
 
     private func problem(in occasion: Prompt) -> (String) -> String? {
-        { [kind] text in
+        { [kind, call] text in
             if let problem = FlowSettings.promptProblem(text) { return problem }
+            if call?.drawnDigits ?? 0 > 0,
+                let problem = Self.drawnDigitsProblem(PromptTemplate.names(in: text), in: occasion)
+            {
+                return problem
+            }
             let hasCode = PromptTemplate.names(in: text).contains(PromptTemplate.code)
             guard kind == .speak, hasCode != (occasion == .code) else { return nil }
             return hasCode
@@ -163,6 +166,7 @@ extension Prompt {
         case .goodbye: "goodbye_prompt"
         case .agent: "agent_prompt"
         case .unchecked: "unchecked_prompt"
+        case .handled: "handled_prompt"
         }
     }
 
@@ -180,6 +184,7 @@ extension Prompt {
         case .goodbye: flow.kind != .confirm
         case .agent: flow.agentURL != nil
         case .unchecked: flow.checker != nil
+        case .handled: flow.kind != .speak
         }
     }
 }

@@ -32,7 +32,7 @@ package struct FlowSettings: Hashable, Sendable {
     /// The definitions for other languages; their digests are still to be set.
     package var translations: [FlowDefinition] = []
     package var protections = FlowProtections()
-    /// The settings of level 3 that the definitions hold and the configuration sets, for fingerprints.
+    /// The settings above level 2 that the definitions hold and the configuration sets, for fingerprints.
     var newerSettings: [String] = []
     /// The definition and its translations as release 0.2.0 reads them, for fingerprints; empty if they are the same.
     var levelTwoDefinitions: [FlowDefinition] = []
@@ -126,6 +126,7 @@ extension FlowSettings {
         flow.call = readCallSettings(fields, kind: flow.kind)
         flow.readAgent(fields, allowing: allowed)
         flow.readChecker(fields, among: checkers)
+        flow.readEntries(fields)
         flow.readPrompts(fields)
         flow.readTranslations(fields.object("languages"), needPrompt: fields.has("prompt"))
         flow.protections = FlowProtections(reading: fields, shared: guessLimit)
@@ -208,7 +209,7 @@ extension FlowSettings {
         LanguageTag.isValid(text) ? nil : "must be \(LanguageTag.form)"
     }
 
-    private static func keyProblem(_ text: String) -> String? {
+    static func keyProblem(_ text: String) -> String? {
         text.utf8.count == 1 && text.utf8.allSatisfy(\.isDigit) ? nil : "must be one digit"
     }
 
@@ -232,7 +233,7 @@ extension FlowSettings {
             fields.integer("proof_expires_in", 10...86_400, default: Int(call.proofSeconds))
         )
         if kind == .speak {
-            call.speakHasFraudKey = fields.has("fraud_key")
+            call.offersFraudKey = fields.has("fraud_key")
             call.fraudKey = fields.string("fraud_key", default: call.fraudKey) {
                 keyProblem($0)
                     ?? ($0 == "1"

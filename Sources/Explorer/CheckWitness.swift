@@ -34,10 +34,12 @@ struct CheckWitness: Hashable {
     /// The entries whose verdict would be in time.
     private var open: Set<Entry> = []
     private var answered: Set<Entry> = []
-    /// The calls that were told to call later; their verdicts come too late.
+    /// The calls that were told to call later, or are being ended as machines; their verdicts come too late.
     private var dismissed: Set<String> = []
 
     var hasOpenChecks: Bool { !open.isEmpty }
+
+    mutating func dismiss(_ call: String) { dismissed.insert(call) }
 
     mutating func endOpenChecks() { open = [] }
 
@@ -87,11 +89,11 @@ struct CheckWitness: Hashable {
                 (.verifiedWithoutRight, !isVerified),
                 (.verdictIgnored, tries == (wasOpen ? 1 : 0) && failures == 1),
             ]
-        // After a few of these, each uses a try.
-        case .incomplete: return [(.verifiedWithoutRight, !isVerified)]
+        // After a few incomplete entries each uses a try, and a fraud report decides.
+        case .incomplete, .fraudKey: return [(.verifiedWithoutRight, !isVerified)]
         default:
             let isFree =
-                tries == 0 && failures == 0 && (after.state == before.state || before.isLocked)
+                tries == 0 && failures == 0 && (after.state == before.state || after.isLocked)
             return [
                 (.verifiedWithoutRight, !isVerified), (.failedCheckCosts, isFree || isVerified),
             ]

@@ -111,11 +111,24 @@ struct HonestPerson {
     private func verdict(_ node: inout Node) -> [Rule] {
         guard node.machine.state(of: id) != .verified else { return [] }
         let lines = node.timeline(attempt)
+        if lines.count(where: { $0.check == .wrongDraw }) >= scenario.maxTries {
+            // Whoever has heard the code can still type it.
+            let hasWay = lines.contains { $0.check == .keyPress || $0.isTransferred }
+            return isOpen(node) && !hasWay ? [.backendWaits] : []
+        }
+        let isNearLock =
+            node.log.count(where: { $0.command.asksForCheck }) >= 4 * Scenario.maxFailures - 2
         let isExcused =
-            node.isLocked || lines.count { $0.check == .unchecked } > 3
+            node.isLocked || isNearLock || lines.count { $0.check == .unchecked } > 3
             || lines.count { $0.what == .check } >= scenario.maxTries + 3
         guard isExcused else { return [obstacle] }
         node.pass(seconds: Self.patienceSeconds)
         return isOpen(node) && !lines.contains(where: \.isTransferred) ? [.backendWaits] : []
+    }
+}
+
+extension Command {
+    fileprivate var asksForCheck: Bool {
+        if case .callback(let callback) = self { callback.entry == .complete } else { false }
     }
 }

@@ -8,6 +8,7 @@ package enum Rule: String, CaseIterable, Sendable {
     // The right words.
     case unpromptedKey = "a key counts although it answers no prompt, or comes from a machine"
     case interruptiblePrompt = "a key can cut the prompt short"
+    case requestNotRepeated = "a secret is asked for without the request that it approves"
     case unentitledCall = "a call that is not entitled hears the request or the code"
     case lockedCallAsked = "a locked subject's call is given the request or the code"
     case mailboxPasses = "a recording approves the request or hears the code"

@@ -29,6 +29,8 @@ package struct Scenario: Sendable, CustomStringConvertible {
         case noAgent = "no agent"
         case oneTry = "one try"
         case dial = "dials"
+        case drawn = "drawn digits"
+        case fullPrompt = "a full prompt"
         /// Probes, a mailbox and a return from the agent take the place of the second attempt.
         case probes
     }
@@ -54,6 +56,13 @@ package struct Scenario: Sendable, CustomStringConvertible {
         add(.code, .checker, .probes)
         add(.code, .checker, .noAgent, .dial, .probes)
         for kind in [FlowKind.code, .confirm, .speak, .approve] { add(kind, .dial, .probes) }
+        guard level >= .four else { return all }
+        add(.approve, .drawn, .dial, .probes)
+        add(.speak, .drawn, .dial, .probes)
+        add(.speak, .drawn, .oneTry, .probes)
+        add(.code, .fullPrompt, .dial, .probes)
+        add(.code, .fullPrompt, .namedCall, .probes)
+        add(.code, .fullPrompt, .checker, .probes)
         return all
     }
 
@@ -88,7 +97,14 @@ package struct Scenario: Sendable, CustomStringConvertible {
         )
         var call = CallSettings(level: level) { Speech($0 == .code ? "code {code}" : "\($0)") }
         call.hangsUpOnMachine = true
-        call.speakHasFraudKey = kind == .speak && level >= .three
+        call.offersFraudKey = kind == .speak && level >= .three || features.contains(.fullPrompt)
+        call.hasFullPrompt = features.contains(.fullPrompt)
+        if features.contains(.drawn) {
+            call.drawnDigits = 3
+            for prompt in [Prompt.first, .retry, .incomplete] {
+                call[prompt].text += " {drawn_digits}"
+            }
+        }
         if features.contains(.checker) { (call.checker, call.minDigits) = ("bank", 4) }
         if !features.contains(.noAgent), level >= .three {
             (call.agentURL, call.agentKey) = (target + agent, "*")
@@ -110,13 +126,22 @@ package struct Scenario: Sendable, CustomStringConvertible {
 
     /// Whether a call's keys are no secrets.
     var hasKeys: Bool { kind == .speak || kind == .approve }
-    var needsPrompt: Bool { hasKeys }
+    var needsPrompt: Bool { hasKeys || features.contains(.fullPrompt) }
+    var drawsDigits: Bool { features.contains(.drawn) }
     var hasFraudKey: Bool { flows[0].fraudKey != nil }
 
     func namedCall(of attempt: Int) -> Int? { attempt == 1 || namesCall ? 0 : nil }
 
     /// What is pressed in a call, or with `isTyped` entered elsewhere.
-    func digits(_ key: Key, of attempt: Int, isTyped: Bool = false) -> String {
+    func digits(_ key: Key, of attempt: Int, on call: Int = 0, isTyped: Bool = false) -> String {
+        if drawsDigits, !isTyped, key == .right || key == .wrong {
+            // The wrong ones are those of another call.
+            return Self.keys.drawnDigits(
+                3,
+                for: Self.name(ofCall: key == .right ? call : 1 - call),
+                of: Self.ids[attempt]
+            )
+        }
         let isCode = kind != .approve && (kind != .speak || isTyped)
         return switch key {
         case .right: isCode ? Self.codes[attempt] : "1"
@@ -127,7 +152,9 @@ package struct Scenario: Sendable, CustomStringConvertible {
     }
 
     /// Tones that must get a mailbox nowhere.
-    func greeting(on call: Int) -> [String] { ["D"] }
+    func greeting(on call: Int) -> [String] {
+        ["D"] + (drawsDigits ? ["1", digits(.wrong, of: 0, on: call)] : [])
+    }
 
     /// The first attempt has targets, and the second one ends its calls with words.
     func open(_ attempt: Int, code: Key = .right, by origin: Origin) -> OpenAttempt {

@@ -65,7 +65,11 @@ struct Witness: Hashable {
             require(!visits[attempt].contains(where: \.wasTransferred), else: .transferDecides)
         }
         let isVerified = before == .open && view.state == .verified
-        if scenario.kind == .approve || scenario.kind == .speak && !isTyped, entry != nil || isTyped
+        var isLockedOut: Bool {
+            view.state == .rejected && machine.subject("ann", at: machine.time).isLocked
+        }
+        if scenario.needsPrompt, scenario.kind != .speak || !isTyped, entry != nil || isTyped,
+            !isLockedOut
         {
             let counts = entry.map {
                 $0.isAnswer && ($0.key == .fraud || !isMachine($0.call, of: attempt))
@@ -99,11 +103,11 @@ struct Witness: Hashable {
             require(!own[entry.call].wasToldOfFailure, else: .toldFailed)
             visits[attempt][entry.call].hasEarnedOutcome =
                 entry.key == .right
-                && (!scenario.hasKeys || entry.isAnswer && named ?? entry.call == entry.call)
+                && (!scenario.needsPrompt || entry.isAnswer && named ?? entry.call == entry.call)
             return
         }
         let told = own.map {
-            scenario.kind == .speak ? $0.hasHeardCode : !scenario.hasKeys || $0.hasHeardPrompt
+            scenario.kind == .speak ? $0.hasHeardCode : !scenario.needsPrompt || $0.hasHeardPrompt
         }
         for call in own.indices {
             // Of a dialled attempt's calls, only one is served at a time.
@@ -143,9 +147,12 @@ struct Witness: Hashable {
     ) {
         var visit = visits[attempt][call]
         let isAsked = page.says(.first) && page.gather != nil
-        if scenario.hasKeys {
+        if scenario.needsPrompt {
             let isEntitled = scenario.namedCall(of: attempt) ?? call == call
             require(isEntitled || !isAsked && !page.says(.code), else: .unentitledCall)
+            if scenario.kind == .code {
+                require(isAsked || page.gather == nil, else: .requestNotRepeated)
+            }
             require(!isAsked || !page.isInterruptible, else: .interruptiblePrompt)
         }
         // The response to a held key is that of its commit, which may have come before the detection.
@@ -167,7 +174,7 @@ struct Witness: Hashable {
         require(!page.endsInSilence || visit.isMachine, else: .silentEnd)
         if page.target == Scenario.agent {
             require(
-                !scenario.hasKeys || scenario.namedCall(of: attempt) ?? call == call,
+                !scenario.needsPrompt || scenario.namedCall(of: attempt) ?? call == call,
                 else: .unentitledCall
             )
             visit.wasTransferred = true

@@ -111,7 +111,7 @@ struct World {
             }
             // A checker's result, not the digits, says whether they are right.
             let menus: [Key?] =
-                scenario.hasKeys
+                scenario.needsPrompt
                 ? [nil, .right, .fraud] : [nil, scenario.hasChecker ? .right : .wrong]
             events += urls.flatMap { url in
                 menus.map { .arrive(call: number, attempt: url, menu: $0) }
@@ -120,11 +120,12 @@ struct World {
         guard let attempt = call.attempt else { return events }
         if call.page?.gather != nil {
             let keys: [Key] =
-                [.right] + (scenario.kind == .speak ? [] : [.wrong])
+                [.right] + (scenario.kind == .speak && !scenario.drawsDigits ? [] : [.wrong])
                 + (scenario.hasFraudKey ? [.fraud] : [])
             events +=
                 scenario.hasChecker
                 ? [.enterPIN(call: number)]
+                    + (scenario.hasFraudKey ? [.press(call: number, .fraud, isQueued: false)] : [])
                 : keys.flatMap { key in
                     [false, true].map { .press(call: number, key, isQueued: $0) }
                 }
@@ -167,6 +168,9 @@ struct World {
                 )
             )
             witness.detectMachine(call, of: calls[call].attempt ?? 0)
+            if scenario.hasChecker, scenario.needsPrompt {
+                checkWitness.dismiss(Scenario.calls[call])
+            }
         case .hangUp(let call):
             report(calls[call].isRinging ? "no-answer" : "completed", call, &node)
             calls[call].end()
@@ -276,7 +280,7 @@ struct World {
 
     private mutating func arrive(_ call: Int, at url: Int?, menu: Key?, _ node: inout Node) {
         let meant = url ?? (hasSecond ? 1 : 0)
-        var request = request(call, digits: menu.map { scenario.digits($0, of: meant) })
+        var request = request(call, digits: menu.map { scenario.digits($0, of: meant, on: call) })
         request.attempt = url
         let isPickedUp = calls[call].isRinging
         if isPickedUp { (request.query, calls[call].isRinging) = (carriers.query(of: call), false) }
@@ -295,7 +299,7 @@ struct World {
         let request = request(
             call,
             query: calls[call].page?.gather,
-            digits: scenario.digits(key, of: attempt)
+            digits: scenario.digits(key, of: attempt, on: call)
         )
         let entry = Witness.Entry(
             call: call,

@@ -27,10 +27,36 @@ package struct AttemptKeys: Sendable {
         }
         var text = Array("code of \(attempt.text) ".utf8)
         code.salt.encode(into: &text)
+        return digits(code.length, from: text)
+    }
+
+    /// The digits that an answer asks its call to enter, if any.
+    package func drawnDigits(in answer: Answer) -> String? {
+        guard let call = answer.drawsForCall, case .gather(let length, _, _) = answer.next else {
+            return nil
+        }
+        return drawnDigits(length, for: call, of: answer.attempt)
+    }
+
+    /// They need no salt and no flow, so that a node can compare them before it knows the attempt.
+    package func drawnDigits(_ length: UInt8, for call: String, of attempt: AttemptID) -> String {
+        digits(length, from: Array("draw of \(attempt.text) \(call)".utf8))
+    }
+
+    /// The value of `Callback.drawnLength`; a held call has only the digest and the length of its digits.
+    package func drawnLength(of callback: Callback) -> UInt8 {
+        guard let length = callback.shape?.length, CallSettings.drawnLengths.contains(Int(length)),
+            let call = callback.call
+        else { return 0 }
+        let drawn = drawnDigits(length, for: call, of: callback.attempt)
+        return digest(Array(drawn.utf8), of: callback.attempt) == callback.digits ? length : 0
+    }
+
+    private func digits(_ length: UInt8, from text: [UInt8]) -> String {
         // 128 bits for at most 16 digits leave no measurable bias.
         var number = key.authenticate(text).prefix(16).reduce(UInt128(0)) { $0 << 8 | UInt128($1) }
         var digits = ""
-        for _ in 0..<code.length {
+        for _ in 0..<length {
             digits += String(UInt8(number % 10))
             number /= 10
         }

@@ -10,8 +10,8 @@ package struct CallScript: Sendable {
         var timeout: UInt8?
         /// The code has `*` or `#`, so no key may end the entry.
         var takesSymbols: Bool
-        /// A single key that is a whole entry too, however many digits are asked for.
-        var agentKey: String?
+        /// Keys that are a whole entry too, however many digits are asked for.
+        var singleKeys: [String]
         /// A key cuts it short; `nil` if the verbs before the gather must be heard to their end.
         var prompt: Speech?
         /// Where the digits go.
@@ -67,7 +67,7 @@ extension CallScript.Gather {
             digits: digits,
             minDigits: minDigits,
             takesSymbols: false,
-            agentKey: agentKey,
+            singleKeys: agentKey.map { [$0] } ?? [],
             prompt: prompt,
             action: action
         )

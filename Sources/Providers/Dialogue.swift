@@ -74,31 +74,38 @@ package struct Dialogue {
         case .gather where countsSilence && poll > Self.maxSilentPolls:
             verbs = say(.goodbye) + [.hangup]
         case .gather(let length, _, let step):
-            let digits = flow.kind == .speak ? 1 : length
+            let drawn = keys.drawnDigits(in: answer)
+            let digits = flow.kind == .speak && drawn == nil ? 1 : length
             guard digits <= traits.maxDigits else { return apology() }
             let silence =
                 traits.postsSilence || countsSilence && poll > 0 ? [("silent", nextPoll)] : []
             let mark = flow.checker == nil ? [] : [(StepQuery.pin, "1")]
             let code = answer.spokenCode.map { keys.digits(of: $0, answer.attempt) }
-            let prompt = speech(answer.prompt ?? (step > 1 ? .retry : .first), code: code)
+            let prompt = speech(
+                answer.prompt ?? (step > 1 ? .retry : .first),
+                code: code,
+                drawn: drawn
+            )
             let gather = CallScript.Gather(
                 digits: digits,
                 minDigits: answer.minDigits,
                 timeout: flow.call?.timeoutSeconds,
                 takesSymbols: answer.gathersSymbols,
-                agentKey: flow.agentKey,
+                singleKeys: [flow.agentKey, digits > 1 ? flow.fraudKey : nil].compactMap(\.self),
                 prompt: flow.needsPromptBeforeKey ? nil : prompt,
                 action: url(links, [("step", "\(step)")] + silence + mark)
             )
             if flow.needsPromptBeforeKey {
                 verbs = code.map { readOut($0, as: prompt) } ?? [.say(prompt)]
+                // The request is heard before every entry.
+                if flow.hasFullPrompt, prompt != speech(.first) { verbs += say(.first) }
             }
             let goesOn = poll < Self.maxSilentPolls || flow.rules.countsEverySilence
             verbs += [.gather(gather), goesOn ? again : .hangup]
         }
         let result =
             switch answer.prompt {
-            case .otherCall, .lateFraud: "turned_away"
+            case .otherCall, .handled, .lateFraud: "turned_away"
             case .error: "error"
             case .agent: "agent"
             default: answer.state.name
@@ -238,7 +245,7 @@ package struct Dialogue {
         return verbs + [.say(speech)]
     }
 
-    private func speech(_ prompt: Prompt, code: String? = nil) -> Speech {
+    private func speech(_ prompt: Prompt, code: String? = nil, drawn: String? = nil) -> Speech {
         var speech = flow.speech(prompt)
         guard let call = flow.call else { return speech }
         if speech.language == flow.language,
@@ -247,8 +254,15 @@ package struct Dialogue {
             speech.voice = voice.value
         }
         // Commas make a voice read single digits, with a pause after each.
-        let spelled = code?.map(String.init).joined(separator: ", ")
-        speech.text = flow.words(prompt, variables: variables, code: spelled)
+        func spelled(_ digits: String?) -> String? {
+            digits?.map(String.init).joined(separator: ", ")
+        }
+        speech.text = flow.words(
+            prompt,
+            variables: variables,
+            code: spelled(code),
+            drawn: spelled(drawn)
+        )
         guard flow.rules.choosesListedVoices else { return speech }
         let choice = speech.voiceChoice(on: provider.name)
         (speech.language, speech.voice) = (choice.language, choice.voice)

@@ -27,6 +27,8 @@ package struct IncomingCallback {
     package internal(set) var command: Callback
     /// Set if the callback is allowed only for an attempt that the client of this name opened.
     package var requiredOpener: String?
+    /// The checkers that this node can ask; `nil` for all.
+    package var checkers: [String]?
     let sender: Sender
     let maxHold: Duration?
     /// The digits in clear, in case a checker has to judge them.
@@ -34,9 +36,10 @@ package struct IncomingCallback {
     private let hint: PINHint
     /// A single key is a menu's or a report.
     private let hasSeveralKeys: Bool
-    /// Kept apart from the command, which drops both below level 3: the level can rise while the request waits.
+    /// Kept apart from the command, which drops what its level lacks: the level can rise while the request waits.
     private let isNotification: Bool
     private let dial: UInt8?
+    private let drawnLength: UInt8
 
     /// `callback` has only the digest of `digits`.
     package init(
@@ -48,7 +51,9 @@ package struct IncomingCallback {
     ) {
         (self.sender, self.maxHold, self.hint) = (sender, maxHold, hint)
         (keys, hasSeveralKeys) = (digits.map(EnteredKeys.init), digits?.count ?? 0 > 1)
-        (isNotification, dial) = (callback.isNotification, callback.dial)
+        (isNotification, dial, drawnLength) = (
+            callback.isNotification, callback.dial, callback.drawnLength
+        )
         command = callback
     }
 
@@ -70,18 +75,27 @@ package struct IncomingCallback {
         if !rules.recordsCallDetails { command.origin.client = nil }
         command.isNotification = rules.requiresPromptBeforeKey && isNotification
         command.dial = rules.placesCalls ? dial : nil
+        command.drawnLength = rules.hasEntriesForPeople && command.entry == nil ? drawnLength : 0
         return redactPIN(in: machine, flow: flow)
     }
 
     /// The last step of `prepare`, for a request that has waited since.
     mutating func redactPIN(in machine: borrowing StateMachine, flow: FlowDefinition?) -> Bool {
         guard command.event == .digits else { return false }
-        guard command.entry == nil else { return true }
+        guard command.entry == nil else { return command.entry != .fraudKey }
         guard mayBePIN(in: machine, flow: flow) else { return false }
         guard let flow else { return true }
         command.redact(as: keys.map { flow.entry(of: $0.bytes) } ?? .failed)
         command.level = max(command.level, flow.level)
-        return true
+        return command.entry != .fraudKey
+    }
+
+    /// Whether the entry needs a checker that this node lacks, and so must not use up a check here.
+    func lacksChecker(in machine: borrowing StateMachine) -> Bool {
+        guard command.entry == .complete, machine.state(of: command.attempt) == .open,
+            let name = machine.flow(of: command.attempt)?.checker
+        else { return false }
+        return checkers?.contains(name) == false
     }
 
     /// The callback as a hold's URL may repeat it.

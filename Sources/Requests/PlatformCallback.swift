@@ -23,8 +23,15 @@ package final class PlatformCallback {
     {
         let digits = received.digits?.bytes
         let digest = digits.map { keys.digest($0, of: attempt) } ?? received.digitsDigest
+        var callback = received.callback(
+            of: attempt,
+            provider: provider.name,
+            digits: digest,
+            origin: origin
+        )
+        callback.drawnLength = keys.drawnLength(of: callback)
         return IncomingCallback(
-            received.callback(of: attempt, provider: provider.name, digits: digest, origin: origin),
+            callback,
             from: received.wantsDocument ? .liveCall : .notification,
             maxHold: provider.traits.maxHold,
             digits: digits,

@@ -359,6 +359,9 @@ package struct RequestHandler {
             return read(.existence, &replica, now)
         }
         if mayBePIN, callback.entry == nil { return .reply(.unavailable(.notServing)) }
+        if incoming?.lacksChecker(in: replica.machine) == true {
+            return .reply(.unavailable(.noChecker))
+        }
         if replica.clusterRoom(at: now) != .none {
             return submit(.callback(callback), &replica, now)
         }

@@ -62,4 +62,6 @@ package enum Unavailability: Hashable, Sendable {
     case diskStalled
     case diskFull
     case intakeFull
+    /// This node's configuration lacks the attempt's checker.
+    case noChecker
 }

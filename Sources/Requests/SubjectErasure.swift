@@ -18,10 +18,12 @@ package struct SubjectErasure {
     }
 
     /// The next command; commit it before asking for another.
-    package mutating func next(as request: RequestID) -> Erasure? {
+    package mutating func next(as request: RequestID, _ rules: Rules) -> Erasure? {
         guard !left.isEmpty else { return nil }
         defer { left = left.dropFirst(Erasure.maxAttempts) }
-        return Erasure(Array(left.prefix(Erasure.maxAttempts)), request: request)
+        var erasure = Erasure(Array(left.prefix(Erasure.maxAttempts)), request: request)
+        erasure.liftsProtections = rules.keepsProtections
+        return erasure
     }
 
     package mutating func erased(_ more: UInt32) { count += more }

@@ -13,7 +13,9 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     package static let two = FeatureLevel(2)
     /// Release 0.3: a key counts only from the call that heard its prompt.
     package static let three = FeatureLevel(3)
-    package static let newest = three
+    /// Release 0.4: a recording does not pass, and a person who follows the prompts does.
+    package static let four = FeatureLevel(4)
+    package static let newest = four
 
     package static func < (a: FeatureLevel, b: FeatureLevel) -> Bool { a.number < b.number }
     package var description: String { "\(number)" }

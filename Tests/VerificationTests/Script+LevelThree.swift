@@ -22,7 +22,7 @@ extension Script {
         flow.digest = FlowDigest(bytes: Array(repeating: kind.rawValue, count: 32))
         flow.call = CallSettings(level: .three) { Speech($0 == .first ? "Pay {amount}?" : "\($0)") }
         flow.call?.hangsUpOnMachine = true
-        flow.call?.speakHasFraudKey = kind == .speak
+        flow.call?.offersFraudKey = kind == .speak
         return flow
     }
 

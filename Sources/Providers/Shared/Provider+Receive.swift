@@ -258,7 +258,10 @@ private struct CallbackReader {
             }
             return callback
         }
-        if let digits = report.digits, !digits.isEmpty, poll == nil {
+        if let digits = report.digits, !digits.isEmpty, poll == nil,
+            !(context.rules.ignoresLetterTones
+                && digits.bytes.contains(where: "ABCD".utf8.contains))
+        {
             guard let shape = DigitsShape(of: digits.bytes),
                 digits.bytes.allSatisfy({ $0.isDigit || "*#ABCD".utf8.contains($0) })
             else { throw .malformed(field: "Digits", detail: "not 1 to 32 keys of a telephone") }

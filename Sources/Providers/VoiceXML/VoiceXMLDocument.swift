@@ -90,7 +90,8 @@ struct VoiceXMLDocument {
         let timeout = seconds.map { "\($0)s" } ?? "100ms"
         let length = gather?.digits ?? 1
         let hasGrammar =
-            gather?.takesSymbols == true || gather?.agentKey != nil || gather?.minDigits != nil
+            gather?.takesSymbols == true || gather?.singleKeys.isEmpty == false
+            || gather?.minDigits != nil
         xml.element(
             "field",
             [
@@ -136,11 +137,11 @@ struct VoiceXMLDocument {
         }
         xml.element("grammar", ["mode": "dtmf", "version": "1.0", "root": "keys"]) { xml in
             xml.element("rule", ["id": "keys"]) { xml in
-                guard let key = gather.agentKey else { return entry(&xml) }
+                guard !gather.singleKeys.isEmpty else { return entry(&xml) }
                 xml.element("one-of") { xml in
                     // An alternative is an item of its own, which repeats nothing.
                     xml.element("item", content: entry)
-                    xml.element("item", text: key)
+                    for key in gather.singleKeys { xml.element("item", text: key) }
                 }
             }
         }

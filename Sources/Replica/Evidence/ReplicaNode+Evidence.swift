@@ -62,7 +62,7 @@ extension ReplicaNode {
         }
         guard !notary.isIdle else { return }
         if isServing {
-            let voters = raft.membership.voters
+            let (voters, wall) = (raft.membership.voters, corrected(wall))
             for key in notary.sign(machine, voters: voters, at: now, wall: wall, into: &output) {
                 prefetch(key)
             }

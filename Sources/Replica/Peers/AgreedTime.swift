@@ -174,6 +174,14 @@ extension ReplicaNode {
     /// time.
     package var clockCorrection: Int64 { clockCorrection(beyond: AgreedTime.tolerance) }
 
+    /// This node's time, unless most voters show another.
+    package func corrected(_ wall: WallTime) -> WallTime {
+        guard isClockDoubted else { return wall }
+        return WallTime(
+            milliseconds: UInt64(clamping: Int128(wall.milliseconds) + Int128(clockCorrection))
+        )
+    }
+
     private func clockCorrection(beyond tolerance: UInt64) -> Int64 {
         AgreedTime.correction(
             own: lastWall.milliseconds,

@@ -9,7 +9,12 @@ package import Verification
 /// have a fixed order, nothing is spaced, and nothing in it comes from a clock or a configuration.
 /// Changing a byte here breaks the promise to callers who were answered before.
 package enum AnswerBody {
-    package static func bytes(_ answer: Answer, proof: String? = nil, code: String? = nil)
+    package static func bytes(
+        _ answer: Answer,
+        proof: String? = nil,
+        code: String? = nil,
+        drawn: String? = nil
+    )
         -> [UInt8]
     {
         var json = JSONText()
@@ -19,7 +24,14 @@ package enum AnswerBody {
         json.member("terminal", answer.state.isTerminal)
         json.member("index", answer.index.number)
         json.key("next")
-        write(answer.next, proof: proof, code: code, minDigits: answer.minDigits, to: &json)
+        write(
+            answer.next,
+            proof: proof,
+            code: code,
+            drawn: drawn,
+            minDigits: answer.minDigits,
+            to: &json
+        )
         if answer.isFraud { json.member("reason", DigitsCheck.fraud.name) }
         if answer.acknowledgesFraud { json.member("fraud_reported", true) }
         if answer.isUnchecked { json.member("unchecked", true) }
@@ -34,6 +46,7 @@ package enum AnswerBody {
         _ next: NextStep,
         proof: String?,
         code: String? = nil,
+        drawn: String? = nil,
         minDigits: UInt8? = nil,
         to json: inout JSONText
     ) {
@@ -52,6 +65,7 @@ package enum AnswerBody {
             json.member("tries_left", triesLeft)
             json.member("step", step)
             if let code { json.member("code", code) }
+            if let drawn { json.member("drawn_digits", drawn) }
         case .wait(let seconds):
             json.member("action", "wait")
             json.member("seconds", seconds)
@@ -62,7 +76,12 @@ package enum AnswerBody {
     }
 
     /// The whole answer to a callback: 200 with the disposition, or 422 when the key was mismatched.
-    package static func response(_ decision: Decision, proof: String? = nil, code: String? = nil)
+    package static func response(
+        _ decision: Decision,
+        proof: String? = nil,
+        code: String? = nil,
+        drawn: String? = nil
+    )
         -> Response
     {
         guard decision.disposition != .mismatched else {
@@ -74,7 +93,7 @@ package enum AnswerBody {
             status: 200,
             contentType: JSONBody.contentType,
             headers: Headers([(dispositionHeader, decision.disposition.name)]),
-            body: bytes(decision.answer, proof: proof, code: code)
+            body: bytes(decision.answer, proof: proof, code: code, drawn: drawn)
         )
     }
 
@@ -94,7 +113,7 @@ extension Answer {
         -> String?
     {
         guard client?.mayReadOutCodes == true, call != nil, let flow, flow.kind == .speak,
-            flow.rules.speaksSuppliedCodes, prompt != .retry,
+            flow.rules.speaksSuppliedCodes, prompt != .retry, drawsForCall == nil,
             case .gather(_, let triesLeft, let step) = next
         else { return nil }
         next = .gather(digits: 1, triesLeft: triesLeft, step: step)

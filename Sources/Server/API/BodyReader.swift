@@ -66,6 +66,11 @@ package struct BodyReader {
             throw .invalid(field: "challenge.max_tries", "must be from 1 to 10")
         }
         let definition = configured.definition(in: body.language, at: level)
+        if !definition.rules.hasEntriesForPeople,
+            configured.definition.drawnDigits != nil || configured.definition.hasFullPrompt
+        {
+            throw .upgradeNotFinished(.four, field: "flow")
+        }
         let code = try code(body.challenge, of: attempt, in: definition, salt: salt)
         if let call = body.call, !CallID.isValid(call.utf8) {
             throw .invalid(field: "call", "must be \(CallID.form)")
@@ -97,7 +102,7 @@ package struct BodyReader {
             throw .invalid(field: "subject", "is required by the flow")
         }
         // Prompts that were written before there were variables may have braces for other reasons.
-        if isNewKind || !body.variables.isEmpty,
+        if isNewKind || definition.hasFullPrompt || !body.variables.isEmpty,
             let missing = PromptTemplate.variables(of: definition).first(where: { name in
                 !body.variables.contains {
                     // An older attempt's open may be repeated, and must pass again.
@@ -108,6 +113,9 @@ package struct BodyReader {
             })
         {
             throw .invalid(field: "variables.\(missing)", "is required by the flow's prompts")
+        }
+        if definition.hasFullPrompt {
+            try checkFullPrompt(of: definition, body.variables, code: code)
         }
         if hasProof, signingKey == nil {
             throw .notConfigured(field: "proof", "needs signing_keys in this node's secrets file")
@@ -143,6 +151,32 @@ package struct BodyReader {
         }
         open.flowLimits = configured.protections.limits
         return Opening(open: open, flow: definition, dial: body.dial)
+    }
+
+    /// The proof binds every variable, so the payer must hear each, and must be able to report fraud.
+    private func checkFullPrompt(of flow: FlowDefinition, _ variables: [Variable], code: String?)
+        throws(Problem)
+    {
+        let spoken = PromptTemplate.variables(of: flow, in: [.first])
+        if let unheard = variables.first(where: { !spoken.contains($0.name) }) {
+            throw .invalid(
+                field: "variables.\(unheard.name)",
+                "is not in the flow's prompt for \(flow.language), so the caller would not hear it"
+            )
+        }
+        guard code != nil || flow.checker != nil else {
+            throw .invalid(
+                field: "challenge",
+                "needs digits or generate, since the flow has full_prompt and no checker"
+            )
+        }
+        if flow.fraudKey != nil, let code, code.utf8.count == 1 || !code.utf8.allSatisfy(\.isDigit)
+        {
+            throw .invalid(
+                field: "challenge.digits",
+                "must be at least two of 0-9, so that the fraud key can be told from it"
+            )
+        }
     }
 
     /// The digits that verify the attempt: the sender's, generated ones, or the key that approves.
@@ -234,9 +268,10 @@ package struct BodyReader {
             occurredAt: body.occurredAt,
             origin: origin
         )
-        // Only this tells a key in a `speak` flow from the typed code.
-        if let digits = body.digits?.utf8, digits.count == 1 {
+        // Only this tells keys in a `speak` flow from the typed code.
+        if let digits = body.digits?.utf8, digits.count <= CallSettings.drawnLengths.upperBound {
             callback.shape = DigitsShape(of: digits)
+            callback.drawnLength = keys.drawnLength(of: callback)
         }
         return (callback, body.digits.map(Secret.init))
     }

@@ -38,7 +38,7 @@ package struct ConfiguredFlow: Sendable {
 
     /// Whether it has a protection or an exit that an attempt of level 2 would silently go without.
     var needsLevelThree: Bool {
-        protections.limits != FlowLimits() || definition.call?.speakHasFraudKey == true
+        protections.limits != FlowLimits() || definition.call?.offersFraudKey == true
             || definition.agentURL != nil || definition.checker != nil
     }
 

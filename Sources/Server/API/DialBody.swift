@@ -117,6 +117,7 @@ extension Problem {
             case .decided: "the attempt is decided"
             case .pending: "an earlier dial is pending"
             case .live: "the call of an earlier dial has not ended"
+            case .exhausted: "the attempt takes no further entry from a call; open a new one"
             }
         self.init(.dialConflict, detail)
     }

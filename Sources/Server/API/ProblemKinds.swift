@@ -257,6 +257,15 @@ extension Problem {
         )
     }
 
+    static var noChecker: Problem {
+        busy(
+            .undecidedInTime,
+            "this node's configuration lacks the flow's checker; send the digits to another node",
+            1,
+            leader: nil
+        )
+    }
+
     /// The attempt's record did not come from this node's disk.
     package static func recordUnread(retryAfter: UInt32) -> Problem {
         busy(

@@ -35,6 +35,7 @@ final class Checkers {
     }
 
     let settings: [CheckerSettings]
+    let names: [String]
     private(set) var statistics: [Statistics]
     /// The contexts of repeats that wait for another request's result.
     private var waiting: [UInt64] = []
@@ -54,6 +55,7 @@ final class Checkers {
         log: Log
     ) {
         (self.settings, self.trust, self.log) = (settings, trust, log)
+        names = settings.map(\.name)
         statistics = settings.map { _ in Statistics() }
         var limits = OutboundClient.Limits()
         limits.connections = Self.maxInFlight

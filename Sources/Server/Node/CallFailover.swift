@@ -74,9 +74,13 @@ struct CallFailover {
     }
 
     /// The public origin of the next member after `node` that has another one than `origin`.
-    func standby(after node: NodeID, besides origin: PublicOrigin?) -> PublicOrigin? {
+    func standby(
+        after node: NodeID,
+        besides origin: PublicOrigin?,
+        isUp: (NodeID) -> Bool = { _ in true }
+    ) -> PublicOrigin? {
         let others = peers.map(\.settings).filter {
-            $0.publicOrigin != nil && $0.publicOrigin != origin
+            $0.publicOrigin != nil && $0.publicOrigin != origin && isUp($0.node)
         }
         return (others.first { $0.node.number > node.number } ?? others.first)?.publicOrigin
     }

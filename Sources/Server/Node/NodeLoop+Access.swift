@@ -13,7 +13,7 @@ extension NodeLoop {
         guard !scopes.isEmpty else { return }
         let client: APIClient
         do {
-            client = try authorizer.client(request.headers, needing: [], at: wall)
+            client = try authorizer.client(request.headers, needing: [], at: clusterTime)
         } catch {
             throw deny(error, exchange)
         }

@@ -16,6 +16,13 @@ extension NodeLoop {
 
     /// Answers a poll with the attempt's current step, or holds it if the call could only wait.
     func answerPoll(_ step: Answer, _ exchange: Exchange) {
+        // A held caller is asked for the PIN again only where it can be checked.
+        if case .gather = step.next, exchange.platform?.received.hold != nil,
+            let checker = replica.machine.flow(step.flow)?.checker,
+            !checkers.names.contains(checker)
+        {
+            return holdOn(exchange, else: .noChecker)
+        }
         guard case .wait = step.next, let platform = exchange.platform,
             platform.received.event == .poll,
             replica.machine.flow(step.flow)?.rules.holdsPolls != false
@@ -69,7 +76,7 @@ extension NodeLoop {
             return answer(exchange, problem(reason).response)
         }
         var destination: PublicOrigin?
-        switch failover.destination {
+        switch reason == .noChecker ? wayToChecker(for: platform) : failover.destination {
         case .node(let origin): destination = origin
         case .fallbackURL where isDueForFallback(platform):
             metrics.movedCalls += 1
@@ -92,6 +99,21 @@ extension NodeLoop {
         if destination != nil { metrics.movedCalls += 1 }
         document.headers.append(NodeLoop.pendingHeader, "hold")
         answer(exchange, document)
+    }
+
+    /// Nodes do not know each other's checkers, so the call tries them in turn, with a pause after each two moves.
+    private func wayToChecker(for platform: PlatformCallback) -> CallFailover.Destination {
+        let next = failover.standby(
+            after: configuration.node,
+            besides: configuration.publicOrigins.first,
+            isUp: isReachable
+        )
+        guard let next, (platform.received.hold?.count ?? 0) % 3 != 2 else { return .here }
+        return .node(next)
+    }
+
+    func isReachable(_ node: NodeID) -> Bool {
+        replica.peerStates.contains { $0.node == node && replica.isReachable($0, at: now) }
     }
 
     /// Whether a live call should leave at once, instead of waiting here for a quorum.

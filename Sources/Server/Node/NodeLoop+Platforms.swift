@@ -125,7 +125,7 @@ extension NodeLoop {
             let context = CallbackContext(
                 origins: configuration.publicOrigins,
                 keys: bodies.keys,
-                now: wall,
+                now: clusterTime,
                 level: level,
                 attempt: exchange.platformAttempt,
                 isAtFixedURL: exchange.route?.kind == .inboundCallback
@@ -165,11 +165,13 @@ extension NodeLoop {
     }
 
     func incoming(_ platform: PlatformCallback, for attempt: AttemptID) -> IncomingCallback {
-        platform.incoming(
+        var incoming = platform.incoming(
             for: attempt,
             origin: makeOrigin(),
             hasChecker: !checkers.settings.isEmpty
         )
+        incoming.checkers = checkers.names
+        return incoming
     }
 }
 

@@ -61,6 +61,7 @@ extension NodeLoop {
             if replica.condition == .excluded, let admissionProblem { return admissionProblem }
             return .quarantined(isRebuilding: replica.isRebuilding)
         case .decisionWithdrawn: return .undecidedInTime(retryAfter: 1)
+        case .noChecker: return .noChecker
         case .overloaded: return .overloaded(retryAfter: 1)
         case .recordUnread: return .recordUnread(retryAfter: 1)
         case .diskStalled: return .diskStalled(retryAfter: 2)
@@ -93,7 +94,12 @@ extension NodeLoop {
                 of: flow,
                 keys: bodies.keys
             )
-            return AnswerBody.response(disclosed, proof: proof, code: code)
+            return AnswerBody.response(
+                disclosed,
+                proof: proof,
+                code: code,
+                drawn: bodies.keys.drawnDigits(in: disclosed.answer)
+            )
         } catch {
             return error.response
         }
@@ -112,7 +118,14 @@ extension NodeLoop {
         guard let platform = exchange.platform else {
             let call = exchange.handler?.incoming?.command.call
             let code = answer.prepare(for: exchange.client, call: call, of: flow, keys: bodies.keys)
-            return json(AnswerBody.bytes(answer, proof: proof, code: code))
+            return json(
+                AnswerBody.bytes(
+                    answer,
+                    proof: proof,
+                    code: code,
+                    drawn: bodies.keys.drawnDigits(in: answer)
+                )
+            )
         }
         return platform.dialogue(in: flow, variables: answer.variables).response(
             to: answer,

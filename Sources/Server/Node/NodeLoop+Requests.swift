@@ -74,7 +74,7 @@ extension NodeLoop {
                 secrets,
                 keys: bodies.keys,
                 at: now,
-                wall: wall
+                wall: clusterTime
             )
         case .waiting(.otherCheck):
             checkers.wait(exchange.context)
@@ -162,7 +162,7 @@ extension NodeLoop {
         if exchange.client?.mayReadOutCodes != true { callback.shape = nil }
         let hint: IncomingCallback.PINHint = checkers.settings.isEmpty ? .none : .hasChecker
         var incoming = IncomingCallback(callback, digits: digits?.bytes, hint: hint)
-        incoming.requiredOpener = opener
+        (incoming.requiredOpener, incoming.checkers) = (opener, checkers.names)
         return .callback(incoming)
     }
 

@@ -62,7 +62,7 @@ extension NodeLoop {
         _ exchange: Exchange
     ) {
         var rest = erasure
-        if let batch = rest.next(as: makeOrigin().request) {
+        if let batch = rest.next(as: makeOrigin().request, replica.machine.clusterRules) {
             return erase(batch, exchange) { [unowned self] count, exchange in
                 rest.erased(count)
                 continueErasure(rest, of: subject, exchange)
@@ -112,7 +112,7 @@ extension NodeLoop {
     }
 
     private func answerSubject(_ subject: String, isCurrent: Bool, _ exchange: Exchange) {
-        let query = Query.subject(subject, at: LogTime(milliseconds: wall.milliseconds))
+        let query = Query.subject(subject, at: LogTime(milliseconds: clusterTime.milliseconds))
         run(query, isCurrent: isCurrent, exchange) { [unowned self] reply, exchange in
             guard case .subject(let view) = reply else {
                 return answer(exchange, problem(reply).response)

@@ -49,6 +49,8 @@ final class NodeLoop {
 
     private(set) var now: Instant
     private(set) var wall: WallTime
+    /// For what the node signs, sends or compares with a sender's timestamp.
+    var clusterTime: WallTime { replica.corrected(wall) }
 
     private var events: [Poller.Event] = []
     private var mail: [LoopMessage] = []
@@ -185,7 +187,7 @@ final class NodeLoop {
     private func readClocks() {
         now = Instant(nanoseconds: Clock.monotonic())
         wall = WallTime(milliseconds: Clock.wallMilliseconds())
-        http.setTime(now, wallMilliseconds: wall.milliseconds)
+        http.setTime(now, wallMilliseconds: clusterTime.milliseconds)
         peers.setTime(now)
         // No wait is longer than until the next sweep, so the process was stopped or its machine suspended.
         if nextSweepAt.advanced(by: .seconds(1)) <= now {
@@ -220,13 +222,12 @@ final class NodeLoop {
         if webhooks.send(secrets, itemCount: replica.machine.itemCount, at: now) {
             needsTurn = true
         }
-        let hasDialled = dialer.send(secrets, keys: bodies.keys, at: now, wall: wall) {
+        let hasDialled = dialer.send(secrets, keys: bodies.keys, at: now, wall: clusterTime) {
             failover.origins(
                 forDialOf: $0,
-                own: (configuration.node, configuration.publicOrigins.first)
-            ) { node in
-                replica.peerStates.contains { $0.node == node && replica.isReachable($0, at: now) }
-            }
+                own: (configuration.node, configuration.publicOrigins.first),
+                isUp: isReachable
+            )
         }
         if hasDialled || dialer.isDue(replica, at: now) { needsTurn = true }
         if nextSweepAt <= now { sweep() }

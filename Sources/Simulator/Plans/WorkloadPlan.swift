@@ -91,7 +91,7 @@ enum Flows {
             flow.call = CallSettings(level: level, speech: old.speech)
             if level >= .three {
                 flow.name = ["login", "app", "otp", "payment"][Int(kind.rawValue) - 1]
-                flow.call?.speakHasFraudKey = kind == .speak
+                flow.call?.offersFraudKey = kind == .speak
             }
             flow.call?.hangsUpOnMachine = version > 0
             flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))

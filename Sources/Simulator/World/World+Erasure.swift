@@ -118,7 +118,10 @@ extension World {
 
     private func nextBatch(_ request: ErasureRequest, _ process: Process) {
         var request = request
-        if let batch = request.batches?.next(as: origin(at: host(of: process)).request) {
+        if let batch = request.batches?.next(
+            as: origin(at: host(of: process)).request,
+            process.replica.machine.clusterRules
+        ) {
             return commit(batch, request, process)
         }
         run(.subject(request.person.subject, at: process.replica.machine.time), request, process)

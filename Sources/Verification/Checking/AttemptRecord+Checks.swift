@@ -14,7 +14,60 @@ extension AttemptRecord {
     var hasUsedUpChecks: Bool {
         flow.definition.checker != nil
             && (failedChecks > Self.spareChecks
-                || checks.requests.count >= Int(maxTries) + Self.spareChecks)
+                || checks.requests.count >= Int(maxTries) + Self.spareChecks
+                || attemptRules.limitsFailedChecks && lastFailedCheckAt != nil)
+    }
+
+    /// When a failed check was first not followed by another gather.
+    private var lastFailedCheckAt: LogTime? {
+        callbacks.first { $0.check == .unchecked && ($0.reply == .failed || $0.reply == .agent) }?
+            .at
+    }
+
+    /// When an attempt ends that neither an entry nor an agent can verify any more.
+    var checksDeadline: LogTime? {
+        guard attemptRules.endsUncheckableAttempts, hasUsedUpChecks, !awaitsAgent else {
+            return nil
+        }
+        return [lastFailedCheckAt, checks.requests.last?.endsAt].compactMap(\.self).max()?
+            .advanced(bySeconds: flow.definition.graceSeconds)
+    }
+
+    /// A call's entries that had a request but no result when the attempt had so many lines.
+    ///
+    /// Their results may still come, so the call's next entry needs another step.
+    func unansweredEntries(of call: String?, lines: Int, before index: EntryIndex?) -> Int {
+        guard !checks.requests.isEmpty, attemptRules.renumbersChecks, call != nil else { return 0 }
+        let own = checks.requests.filter { request in
+            request.call == call && index.map { request.moment.index < $0 } ?? true
+        }
+        return Set(own.map(\.key)).count { position(of: $0) ?? lines >= lines }
+    }
+
+    /// The key of a request that only looks like a repeat, since the log has no digest of its digits.
+    ///
+    /// That is a fraud report under the key of a PIN, or the first request of a call that the agent has sent back: its
+    /// old response would lead to a step whose PIN is judged already.
+    func renumberedKey(of callback: Callback) -> CallbackKey? {
+        let isArrival =
+            callback.isFromPlatform && callback.sequence == nil && !callback.isNotification
+            && !callback.isFallback
+            && (callback.event == .answered || callback.event == .digits)
+        guard isArrival || isFraudKey(callback) else { return nil }
+        let numbered = callback.key.text + "."
+        let same = callbacks.indices.filter {
+            callbacks[$0].disposition != .mismatched
+                && (callbacks[$0].key == callback.key || callbacks[$0].key.text.hasPrefix(numbered))
+        }
+        guard let newest = same.last else { return nil }
+        let isNew =
+            isArrival
+            ? state == .open
+                && callbacks[(newest + 1)...].contains {
+                    $0.reply == .agent && $0.call == callback.call
+                }
+            : callbacks[newest].check != .fraud
+        return isNew ? CallbackKey(logged: "\(numbered)\(same.count + 1)") : callbacks[newest].key
     }
 
     /// The newest request about an entry, if it is still open.

@@ -7,10 +7,12 @@ package enum DigitsEntry: UInt8, Hashable, Sendable, CaseIterable {
     case complete = 3
     /// Reserves another request about the entry, since the first has had no result.
     case completeAgain = 4
-    /// The last three are the results of a check.
+    /// These three are the results of a check.
     case right = 5
     case wrong = 6
     case failed = 7
+    /// Needs level 4.
+    case fraudKey = 8
 
     var asksForCheck: Bool { self == .complete || self == .completeAgain }
     var isVerdict: Bool { self == .right || self == .wrong }
@@ -41,6 +43,7 @@ extension FlowDefinition {
         {
             return .complete
         }
+        if fraudKey?.utf8.elementsEqual(keys) == true { return .fraudKey }
         return agentKey?.utf8.elementsEqual(keys) == true ? .agentKey : .incomplete
     }
 }
@@ -48,7 +51,7 @@ extension FlowDefinition {
 extension Callback {
     /// Puts `entry` in the place of everything that was derived from the digits.
     package mutating func redact(as entry: DigitsEntry) {
-        (self.entry, digits, shape) = (entry, nil, nil)
+        (self.entry, digits, shape, drawnLength) = (entry, nil, nil, 0)
         // A platform's digits that name no step have their digest in the key.
         if isFromPlatform, sequence == nil, let call {
             key = CallbackKey(provider: provider, call: call, event: event, sequence: nil)

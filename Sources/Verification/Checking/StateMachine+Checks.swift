@@ -7,7 +7,12 @@ extension StateMachine {
         -> Applied?
     {
         // A node that knew neither the attempt nor any checker may have queued a digest.
-        if callback.entry == nil { callback.redact(as: .failed) }
+        if callback.entry == nil {
+            let isReport =
+                callback.digits != nil && callback.digits == attempts[position].keys.fraudKey
+            callback.redact(as: isReport ? .fraudKey : .failed)
+        }
+        callback = attempts[position].identified(callback, limits: limits) ?? callback
         let open = attempts[position].openCheck(of: callback.key, at: time)
         let isLocked = lock(ofAttemptAt: position) != nil
         let isNew = attempts[position].position(of: callback.key) == nil
@@ -25,7 +30,15 @@ extension StateMachine {
         {
             callback.entry = .failed
         }
-        if let open { updateChecks(of: position, ending: open.endsAt, starting: nil) }
+        guard let open else { return nil }
+        updateChecks(
+            of: position,
+            ending: open.endsAt,
+            hasVerdict: callback.entry?.isVerdict == true
+        )
+        if !isLocked, lock(ofAttemptAt: position) != nil {
+            raise(.subjectLocked, for: position, at: moment)
+        }
         return nil
     }
 
@@ -41,8 +54,10 @@ extension StateMachine {
         }
         if isCopy || open != nil && callback.entry == .complete { return .beingChecked }
         let (flow, subject) = (attempts[position].flow.definition, attempts[position].subject)
+        let record = subjectRecord(subject, at: time)
         guard attempts[position].hasRoomForCheck(of: callback.key, at: time),
-            open != nil || subjectRecord(subject, at: time)?.hasRoomForCheck(in: flow.name) ?? true
+            open != nil || record?.hasRoomForCheck(in: flow.name) ?? true,
+            record?.entriesLeft(in: flow.name) ?? 1 > 0
         else { return nil }
         var origin = callback.origin
         origin.client = nil
@@ -54,20 +69,28 @@ extension StateMachine {
         )
         attempts[position].checks.add(request)
         updateChecks(of: position, ending: open?.endsAt, starting: request.endsAt)
+        if attempts[position].checksDeadline != nil {
+            deadlines.set(attempts[position].deadline, of: position)
+        }
         foldAttempt(at: position)
         return .reserved(
             CheckPermit(checker: flow.checker ?? "", flow: flow.name, subject: subject)
         )
     }
 
-    private mutating func updateChecks(of position: Int, ending: LogTime?, starting: LogTime?) {
-        let subject = attempts[position].subject
+    private mutating func updateChecks(
+        of position: Int,
+        ending: LogTime?,
+        starting: LogTime? = nil,
+        hasVerdict: Bool = false
+    ) {
+        let (subject, flow) = (attempts[position].subject, attempts[position].flow.definition.name)
         guard var record = subjectRecord(subject, at: time) else { return }
-        record.updateChecks(
-            in: attempts[position].flow.definition.name,
-            ending: ending,
-            starting: starting
-        )
+        record.updateChecks(in: flow, ending: ending, starting: starting)
+        if starting != nil, clusterRules.limitsFailedChecks {
+            record.countRequest(in: flow, at: time)
+        }
+        if hasVerdict { record.countVerdict(in: flow) }
         putIndex(.subject(subject), time: time, record.encode)
     }
 }

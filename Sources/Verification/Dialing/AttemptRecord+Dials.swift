@@ -5,12 +5,22 @@ extension AttemptRecord {
     }
 
     /// A person who has the code, or has reached an agent, can still be verified without another call.
-    private var needsCall: Bool { !hasSpokenCode && !awaitsAgent }
+    var needsCall: Bool { !hasSpokenCode && !awaitsAgent }
 
-    /// When an open attempt ends as unreachable for want of any callback.
+    /// When an open attempt ends as unreachable for want of a call.
     var dialDeadline: LogTime? {
-        guard let dialing, servedCallRecord == nil, needsCall else { return nil }
-        return dialing.deadline(graceSeconds: flow.definition.graceSeconds)
+        guard let dialing, needsCall else { return nil }
+        let grace = flow.definition.graceSeconds
+        let isUnclaimed = dialing.newest.claim == nil && dialing.newest.status != .refused
+        guard attemptRules.presumesCallEnds, !isUnclaimed || dialing.servedCall != nil else {
+            return servedCallRecord == nil ? dialing.deadline(graceSeconds: grace) : nil
+        }
+        let calls = dialing.dials.dropFirst(Int(dialing.current?.number ?? 1) - 1).map {
+            DialledCall($0, in: callbacks)
+        }
+        // Only another ring presumes the end of such a call: an outage may be holding it.
+        guard !calls.contains(where: \.mayBeOnTheLine) else { return nil }
+        return calls.map { $0.endsAt(in: flow.definition) }.max()?.advanced(bySeconds: grace)
     }
 
     var pendingDial: PendingDial? {
@@ -22,15 +32,25 @@ extension AttemptRecord {
             destination: dialing.destination,
             salt: salt,
             tried: dialing.dials[first...].dropLast().compactMap(\.claim?.carrier),
+            failed: dialing.dials[..<first].filter {
+                attemptRules.ringsWithoutHarm && DialledCall($0, in: callbacks).hasFailed
+            }.compactMap(\.claim?.carrier),
             expiresAt: expiresAt,
             hangsUpOnMachine: flow.definition.call?.hangsUpOnMachine == true
         )
     }
 
-    var redialConflict: DialConflict? {
+    func redialConflict(at time: LogTime) -> DialConflict? {
         guard state == .open else { return .decided }
         guard let dialing else { return .notDialled }
         if dialing.newest.status == .pending { return .pending }
+        if checksDeadline != nil || hasUsedUpDraws { return .exhausted }
+        if attemptRules.presumesCallEnds {
+            let end = dialing.current.map {
+                DialledCall($0, in: callbacks).endsAt(in: flow.definition)
+            }
+            return time < end ?? time ? .live : nil
+        }
         // A placed call that has not reported yet may be ringing.
         return dialing.newest.status == .placed && servedCallRecord?.progress != .ended
             ? .live : nil
@@ -75,7 +95,6 @@ extension AttemptRecord {
         switch result {
         case .placed(let call):
             (dial.status, dial.call) = (.placed, call)
-            if state == .open, place == dialing.dials.count - 1 { dialing.servedCall = call }
         case .refused: dial.status = .refused
         case .unknown where isPending: dial.status = .unknown
         case .notSent where isPending: dial.claim = nil
@@ -86,8 +105,12 @@ extension AttemptRecord {
         if isPending, result == .refused(triesNext: true), dialing.dials.count < UInt8.max {
             dialing.add(key: nil, isFailover: true, dial.terms, by: dial.origin, at: moment)
         }
-        self.dialing = dialing
-        if isPending, dialing.newest.status == .refused, needsCall { giveUpDialing(at: moment) }
+        adopt(dialing, changedAt: place)
+        let hasOtherCall =
+            attemptRules.ringsWithoutHarm && dialing.dials.contains { $0.status != .refused }
+        if isPending, dialing.newest.status == .refused, needsCall, !hasOtherCall {
+            giveUpDialing(at: moment)
+        }
         return dial
     }
 
@@ -119,8 +142,15 @@ extension AttemptRecord {
         else { return }
         (dial.status, dial.call, dial.detail) = (.placed, call, "")
         dialing.dials[place] = dial
-        if state == .open, place == dialing.dials.count - 1 { dialing.servedCall = call }
-        self.dialing = dialing
+        adopt(dialing, changedAt: place)
+    }
+
+    private mutating func adopt(_ changed: Dialing, changedAt place: Int) {
+        let (rules, before) = (attemptRules, changed.servedCall)
+        dialing = changed
+        guard state == .open else { return }
+        dialing?.chooseServedCall(after: place, rules)
+        if rules.ringsWithoutHarm, dialing?.servedCall != before { graceEnds = nil }
     }
 
     /// Adds a line for each dial, at the entry that asked for it and with what is known of it by now.

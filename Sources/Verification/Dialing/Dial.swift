@@ -35,18 +35,30 @@ struct Dialing: Sendable {
     /// A dial that no carrier has room for in this time would ring too late to be of use.
     private static let maxQueueSeconds: UInt32 = 120
     /// For the request to the carrier, and for the callback's way back.
-    private static let marginSeconds: UInt32 = 20
+    static let marginSeconds: UInt32 = 20
     static let maxDials = 64
 
     let destination: Destination
     /// At least one, oldest first; only the newest can be pending.
     var dials: [Dial]
-    /// The call of the newest dial; it no longer changes once the attempt is decided.
+    /// The call of the newest dial, or from level 4 on of `current`; it no longer changes once the attempt is decided.
     var servedCall: String?
 
     var newest: Dial {
         get { dials[dials.count - 1] }
         set { dials[dials.count - 1] = newValue }
+    }
+
+    /// The newest dial that is pending or has a call.
+    var current: Dial? { dials.last { $0.status == .pending || $0.status == .placed } }
+
+    /// Call it after the dial at `place` has changed, while the attempt is open.
+    mutating func chooseServedCall(after place: Int, _ rules: Rules) {
+        if rules.ringsWithoutHarm {
+            servedCall = current?.call
+        } else if place == dials.count - 1 {
+            servedCall = newest.call
+        }
     }
 
     mutating func add(
@@ -103,6 +115,8 @@ package struct PendingDial: Sendable {
     package let salt: Salt
     /// The carriers that have refused this call.
     package let tried: [String]
+    /// The carriers that have failed on earlier rings, the latest last.
+    let failed: [String]
     /// The call need not last longer.
     package let expiresAt: LogTime
     package let hangsUpOnMachine: Bool
@@ -112,6 +126,7 @@ package struct PendingDial: Sendable {
     /// The carriers that may take it, best first; `configured` are those that serve its number.
     package func route<Carrier>(among configured: [Carrier], name: (Carrier) -> String) -> [Carrier]
     {
-        configured.filter { !tried.contains(name($0)) }
+        func rank(_ carrier: Carrier) -> Int { failed.lastIndex(of: name(carrier)) ?? -1 }
+        return configured.filter { !tried.contains(name($0)) }.sorted { rank($0) < rank($1) }
     }
 }

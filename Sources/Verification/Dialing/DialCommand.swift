@@ -78,4 +78,6 @@ package enum DialLimit: Hashable, Sendable {
 /// Why an attempt cannot be called again.
 package enum DialConflict: Hashable, Sendable {
     case notDialled, decided, pending, live
+    /// No call could verify it any more.
+    case exhausted
 }

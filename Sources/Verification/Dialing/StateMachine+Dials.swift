@@ -87,7 +87,9 @@ extension StateMachine {
 
     /// Counts the call, unless it is refused.
     private mutating func admitRedial(of position: Int, _ terms: DialTerms) -> Refusal? {
-        if let conflict = attempts[position].redialConflict { return .dialConflict(conflict) }
+        if let conflict = attempts[position].redialConflict(at: time) {
+            return .dialConflict(conflict)
+        }
         guard let dialing = attempts[position].dialing, dialing.dials.count < Dialing.maxDials
         else {
             return .tooManyCalls(limit: Dialing.maxDials)

@@ -1,8 +1,10 @@
 extension Prompt {
-    package var level: FeatureLevel { rawValue >= Prompt.lateFraud.rawValue ? .three : .two }
+    package var level: FeatureLevel {
+        self == .handled ? .four : rawValue >= Prompt.lateFraud.rawValue ? .three : .two
+    }
 
     static func all(at level: FeatureLevel) -> ArraySlice<Prompt> {
-        allCases.prefix { level >= .three || $0.level == .two }
+        allCases.prefix { $0.level <= max(level, .two) }
     }
 }
 
@@ -12,6 +14,11 @@ extension CallSettings {
     package func reduced(to older: FeatureLevel) -> CallSettings? {
         guard older < level else { return self }
         guard older > .one else { return nil }
+        guard older < .three else {
+            var reduced = self
+            reduced.lower(to: older)
+            return reduced
+        }
         var reduced = CallSettings(level: older) {
             Speech(self[$0].text, language: self[$0].language, voice: self[$0].voice)
         }
@@ -36,13 +43,14 @@ extension CallSettings {
         bytes.append(text: fraudKey)
         bytes.append(voices)
         guard level >= .three else { return }
-        bytes.append(speakHasFraudKey ? 1 : 0)
+        bytes.append(offersFraudKey ? 1 : 0)
         bytes.append(text: agentURL)
         bytes.append(text: agentKey)
         bytes.append(text: speechLabel)
         bytes.append(inheritsLanguage ? 1 : 0)
         bytes.append(text: checker)
         bytes.append(minDigits)
+        if level >= .four { bytes += [drawnDigits, hasFullPrompt ? 1 : 0] }
     }
 
     init(level: FeatureLevel, from reader: inout ByteReader) throws(CommandDecodeError) {
@@ -65,12 +73,15 @@ extension CallSettings {
         fraudKey = try reader.text("fraud key")
         voices = try reader.variables()
         guard level >= .three else { return }
-        speakHasFraudKey = try reader.flag("fraud key")
+        offersFraudKey = try reader.flag("fraud key")
         agentURL = try reader.text("agent URL")
         agentKey = try reader.text("agent key")
         speechLabel = try reader.text("speech label")
         inheritsLanguage = try reader.flag("inherits language")
         checker = try reader.text("checker")
         minDigits = try reader.byte()
+        guard level >= .four else { return }
+        drawnDigits = try reader.byte()
+        hasFullPrompt = try reader.flag("full prompt")
     }
 }

@@ -115,7 +115,7 @@ extension Command {
             open.dial = FirstDial(to: try Destination(from: &reader), try DialTerms(from: &reader))
             self = .open(open)
         case .dial: self = .dial(try DialCommand(from: &reader))
-        case .erase: self = .erase(try Erasure(from: &reader))
+        case .erase: self = .erase(try Erasure(from: &reader, liftsProtections: version >= .four))
         case .callback: self = .callback(try Callback(level: version, from: &reader))
         case .defineFlow:
             let digest = FlowDigest(bytes: Array(try reader.counted()))
@@ -176,7 +176,7 @@ extension Command {
 
     /// What an encoded command says about the index records that it may touch, without decoding it.
     ///
-    /// `judgedAttempt` is an attempt whose subject's count it may change.
+    /// `judgedAttempt` is an attempt whose subject's record it may read.
     static func indexedNames(in bytes: [UInt8]) throws(CommandDecodeError) -> (
         subject: ArraySlice<UInt8>?, call: ArraySlice<UInt8>?, judgedAttempt: ArraySlice<UInt8>?
     ) {
@@ -188,7 +188,8 @@ extension Command {
             return (subject.isEmpty ? nil : subject, call, nil)
         case .callback:
             let (attempt, event, call) = try Callback.names(from: &reader)
-            return (nil, call, event == .digits || event == .outcome ? attempt : nil)
+            let needsSubject = event == .digits || event == .outcome || event == .answered
+            return (nil, call, needsSubject ? attempt : nil)
         case .unlock: return (try reader.counted(), nil, nil)
         default: return (nil, nil, nil)
         }
@@ -372,6 +373,7 @@ extension Callback {
         bytes.append(optionalText: requiredFlow)
         bytes.append(optionalText: publicOrigin)
         if level >= .three { bytes += [isNotification ? 1 : 0, dial ?? 0, entry?.rawValue ?? 0] }
+        if level >= .four { bytes.append(drawnLength) }
     }
 
     /// Skips through `encode`'s fields.
@@ -432,6 +434,7 @@ extension Callback {
         let number = try reader.byte()
         dial = number == 0 ? nil : number
         entry = try reader.rawOrZero("entry")
+        if level >= .four { drawnLength = try reader.byte() }
     }
 }
 

@@ -8,6 +8,8 @@ package struct Erasure: Hashable, Sendable {
     /// Only for a subject whose record has outlived its attempts; otherwise the record goes with the newest attempt.
     package var subject: String?
     package var request: RequestID
+    /// It is part of a subject's erasure; needs level 4, and is encoded as that format version.
+    package var liftsProtections = false
 
     package init(_ attempts: [AttemptID], subject: String? = nil, request: RequestID) {
         (self.attempts, self.subject, self.request) = (attempts, subject, request)
@@ -20,7 +22,8 @@ package struct Erasure: Hashable, Sendable {
         bytes.append(request)
     }
 
-    init(from reader: inout ByteReader) throws(CommandDecodeError) {
+    init(from reader: inout ByteReader, liftsProtections: Bool) throws(CommandDecodeError) {
+        self.liftsProtections = liftsProtections
         let count = try reader.count(ofAtLeast: 2)
         guard count <= Self.maxAttempts else { throw .invalid(field: "attempts") }
         attempts = []

@@ -15,7 +15,10 @@ extension StateMachine {
         var count: UInt32 = 0
         for position in positions {
             if !attempts[position].isErased { count += 1 }
-            erase(position)
+            erase(
+                position,
+                keepsProtections: clusterRules.keepsProtections && !erasure.liftsProtections
+            )
         }
         retention.lastErasure = time
         // A checkpoint holds the unhashed block, which quotes calls and targets.
@@ -23,7 +26,7 @@ extension StateMachine {
         return .erased(count: count)
     }
 
-    private mutating func erase(_ position: Int) {
+    private mutating func erase(_ position: Int, keepsProtections: Bool) {
         let record = attempts[position]
         // Older attempts of the subject are found only through this one.
         let link = record.previousOfSubject.flatMap { id in
@@ -42,7 +45,9 @@ extension StateMachine {
             }
         }
         if let number = record.dialing?.destination.digest { eraseIndex(.number(number)) }
-        if link == nil, subjectRecord(record.subject)?.newestAttempt == record.id {
+        if link == nil, let subject = subjectRecord(record.subject, at: time),
+            subject.newestAttempt == record.id, !(keepsProtections && subject.hasCountsOrLocks)
+        {
             eraseIndex(.subject(record.subject))
         }
         willChange(position)

@@ -90,7 +90,10 @@ extension CallbackRecord {
         bytes.append(committed: status.map { UInt64($0.rawValue) })
         bytes.append(committed: outcome.map { UInt64($0.rawValue) })
         // Released verifiers know no such values, and the digits were indeed not compared.
-        bytes.append(orZero: check == .ignored || check == .unchecked ? nil : check)
+        bytes.append(
+            orZero: check == .ignored || check == .unchecked
+                ? nil : check == .wrongDraw ? .wrong : check
+        )
         bytes.append(orZero: answeredBy)
     }
 }

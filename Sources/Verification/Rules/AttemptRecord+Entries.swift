@@ -18,17 +18,33 @@ extension AttemptRecord {
         let isFree =
             switch compared {
             case nil, .duplicate, .keyPress, .ignored, .agentKey: true
-            case .right, .wrong, .incomplete, .locked, .fraud, .unchecked: false
+            case .right, .wrong, .incomplete, .locked, .fraud, .unchecked, .wrongDraw: false
             }
-        let isLocked = isSubjectLocked && !isFree && compared != .fraud
+        let isOutsider = state == .open && isOutsider(callback, compared)
+        // Each of these free callbacks would be given the request or the code.
+        let isSilenced =
+            isSubjectLocked && hidesRequestWhileLocked && !isOutsider && compared != .agentKey
+        let isLocked = isSubjectLocked && (!isFree || isSilenced) && compared != .fraud
         let check = isLocked ? .locked : compared
         return Classification(
             check: check,
             claim: isLocked ? .rejected : claim(of: callback, check),
             isFree: isFree,
-            isOutsider: state == .open && isOutsider(callback, check),
+            isOutsider: isOutsider,
             call: callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil
         )
+    }
+
+    func dependsOnSubject(_ callback: Callback) -> Bool {
+        state == .open && attemptRules.tracksSubjects
+            && (callback.event == .digits
+                || callback.event == .answered && !callback.isNotification
+                    && hidesRequestWhileLocked)
+    }
+
+    /// A prompt that only asks for a code reveals nothing, and lets a locked caller reach the agent.
+    private var hidesRequestWhileLocked: Bool {
+        attemptRules.silencesLockedCalls && (!variables.isEmpty || needsPromptBeforeKey)
     }
 
     private func isOutsider(_ callback: Callback, _ check: DigitsCheck?) -> Bool {
@@ -54,9 +70,29 @@ extension AttemptRecord {
         guard challenge != nil else { return nil }
         if isFraudKey(callback) { return .fraud }
         if isIgnored(callback) { return .ignored }
+        if let length = flow.definition.drawnDigits, isKey(callback) {
+            return check(callback, drawn: length)
+        }
         if isKeyPress(callback) { return .keyPress }
         guard state == .open || mayCompareLate(callback) else { return nil }
         if isRight(callback.digits) { return .right }
+        return check(wrongEntry: callback, expecting: codeShape)
+    }
+
+    private func check(_ callback: Callback, drawn length: UInt8) -> DigitsCheck {
+        let isSpeak = flow.definition.kind == .speak
+        if callback.drawnLength == length || readings(to: callback.call) > 0 {
+            return isSpeak ? .keyPress : .right
+        }
+        // A node that has not learned of the upgrade has not compared them.
+        guard callback.rules.hasEntriesForPeople else { return .ignored }
+        let check = check(wrongEntry: callback, expecting: DigitsShape(rawValue: length))
+        return isSpeak && check != .incomplete ? .wrongDraw : check
+    }
+
+    private func check(wrongEntry callback: Callback, expecting codeShape: DigitsShape?)
+        -> DigitsCheck
+    {
         guard state == .open, position(of: callback.key) == nil else { return .wrong }
         if callbacks.contains(where: { $0.isSameEntry(as: callback) }) { return .duplicate }
         if callback.isFromPlatform, let shape = callback.shape, let codeShape,
@@ -75,6 +111,7 @@ extension AttemptRecord {
         case .wrong: return .wrong
         default: break
         }
+        if isFraudKey(callback) { return .fraud }
         if isIgnored(callback) { return .ignored }
         if callback.entry == .agentKey, callback.call != nil, isEntitled(callback.call) {
             return .agentKey
@@ -117,13 +154,15 @@ extension AttemptRecord {
             return false
         }
         guard flow.definition.kind == .code else { return isKey(callback) && !isIgnored(callback) }
+        if isIgnored(callback) { return false }
         guard let codeShape, let key = flow.definition.agentKey else { return true }
         return DigitsShape(of: key.utf8)?.fits(codeShape) == false
     }
 
     /// A call that was taken for a machine can still report fraud, since detection can be wrong.
     func isFraudKey(_ callback: Callback) -> Bool {
-        guard keys.fraudKey != nil, callback.event == .digits, callback.digits == keys.fraudKey
+        guard keys.fraudKey != nil, callback.event == .digits,
+            callback.digits == keys.fraudKey || callback.entry == .fraudKey
         else {
             return false
         }
@@ -146,17 +185,28 @@ extension AttemptRecord {
         flow.definition.kind == .speak && callback.event == .digits && isFromKeypad(callback)
     }
 
-    /// Whether digits are a key that needs a prompt, as opposed to a code.
-    func isKey(_ callback: Callback) -> Bool {
-        needsPromptBeforeKey && callback.event == .digits
-            && (flow.definition.kind == .approve || isFromKeypad(callback))
+    func mayBeSecret(_ callback: Callback) -> Bool {
+        flow.definition.kind == .code || !isKey(callback)
     }
 
-    /// On the JSON API, only a single key in a call; longer digits, and those of another channel, are the typed code.
+    /// Whether digits count only as the answer to a prompt.
+    func isKey(_ callback: Callback) -> Bool {
+        needsPromptBeforeKey && callback.event == .digits
+            && (flow.definition.kind != .speak || isFromKeypad(callback))
+    }
+
+    /// On the JSON API, only a call's single key or drawn digits; others, and those of another channel, are the typed code.
     private func isFromKeypad(_ callback: Callback) -> Bool {
         if callback.isFromPlatform { return true }
-        guard callback.shape?.length == 1, callback.call != nil else { return false }
-        return callback.channel == "voice" && codeShape?.length != 1
+        guard let length = callback.shape?.length, length <= flow.definition.drawnDigits ?? 1,
+            callback.call != nil
+        else { return false }
+        if length > 1, length == codeShape?.length, callback.drawnLength == 0,
+            readings(to: callback.call) > 0
+        {
+            return false
+        }
+        return callback.channel == "voice" && codeShape?.length != length
             || callbacks.contains {
                 $0.gavePrompt && $0.call == callback.call && $0.channel == callback.channel
                     && $0.provider == callback.provider
@@ -181,7 +231,7 @@ extension AttemptRecord {
 
     /// Late digits use no try, yet the timeline shows how they compared; so only a few are compared.
     private func mayCompareLate(_ callback: Callback) -> Bool {
-        guard attemptRules.limitsFreeGuesses, !isKey(callback) else { return true }
+        guard attemptRules.limitsFreeGuesses, mayBeSecret(callback) else { return true }
         // A subject's PIN may be in many attempts, and no limit counts late entries across them.
         let wasInTime =
             state == .expired && callback.origin.receivedAt.milliseconds < expiresAt.milliseconds
@@ -201,7 +251,8 @@ extension CallbackRecord {
     ///
     /// A key press cost no try, so its duplicate would be a free guess.
     fileprivate func isSameEntry(as other: Callback) -> Bool {
-        guard disposition == .accepted, check != .keyPress, check != .ignored, call != nil,
+        guard disposition == .accepted, check != .keyPress, check != .ignored, check != .wrongDraw,
+            call != nil,
             call == other.call,
             digits != nil,
             digits == other.digits

@@ -49,7 +49,19 @@ extension AttemptRecord {
     }
 
     func hasUsedUpReadings(_ call: String?) -> Bool {
-        needsPromptBeforeKey && readings(to: call) >= Self.maxCodeReadings
+        needsPromptBeforeKey && readings(to: call) >= Self.maxCodeReadings || hasUsedUpDraws
+    }
+
+    var hasUsedUpDraws: Bool {
+        flow.definition.kind == .speak && drawsLeft(after: callbacks.count) == 0
+    }
+
+    /// A `speak` flow counts wrong drawn digits apart, so that a mailbox leaves the person every try for the code.
+    func drawsLeft(after lines: Int) -> UInt8 {
+        let wrong = callbacks[..<lines].count {
+            $0.check == .wrongDraw && $0.disposition == .accepted
+        }
+        return UInt8(clamping: Int(max(maxTries, 1)) - wrong)
     }
 
     func readings(to call: String?) -> Int {

@@ -39,6 +39,7 @@ extension AttemptRecord {
         let call = kind.call
         var move = EventTable.move(callback.event, call: call.map { calls[$0].progress } ?? .unseen)
         if let call, isOvertaken(callback, in: calls[call]) { move = .stale }
+        if kind.check == .locked { move = .judge }
 
         switch move {
         case .advance(let progress):
@@ -123,6 +124,10 @@ extension AttemptRecord {
         switch kind.check {
         case .ignored, .agentKey, .unchecked, .incomplete, .duplicate: break
         case .keyPress: if callback.status == nil { graceEnds = nil }
+        case .wrongDraw:
+            if drawsLeft(after: callbacks.count) == 1, needsCall {
+                decide(.rejected, at: moment, by: callbacks.count)
+            }
         case _ where flow.definition.kind == .confirm: break
         case _ where !canJudgeDigits: holdsUnjudgedDigits = true
         default:
@@ -136,7 +141,10 @@ extension AttemptRecord {
         calls[call].status = callback.status
         note(callback.sequence, of: call)
         lastEnded = call
-        guard !calls.contains(where: { $0.progress.isLive }), !hasSpokenCode, !awaitsAgent else {
+        // An earlier dial's call may never have reported its end.
+        let isOnlyCall = dialing != nil && attemptRules.presumesCallEnds
+        guard isOnlyCall || !calls.contains(where: { $0.progress.isLive }), needsCall
+        else {
             return
         }
         graceEnds = moment.time.advanced(bySeconds: flow.definition.graceSeconds)

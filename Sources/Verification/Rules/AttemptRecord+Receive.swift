@@ -13,28 +13,28 @@ extension AttemptRecord {
         _ callback: Callback,
         at moment: Moment,
         limits: VerificationLimits,
-        isSubjectLocked: Bool = false
+        standing: SubjectStanding = .good
     ) -> Receipt {
         identifyCall(by: callback)
         guard let renamed = identified(callback, limits: limits) else {
-            return receive(identified: callback, at: moment, limits, isSubjectLocked)
+            return receive(identified: callback, at: moment, limits, standing)
         }
-        return receive(identified: renamed, at: moment, limits, isSubjectLocked)
+        return receive(identified: renamed, at: moment, limits, standing)
     }
 
     private mutating func receive(
         identified callback: Callback,
         at moment: Moment,
         _ limits: VerificationLimits,
-        _ isSubjectLocked: Bool
+        _ standing: SubjectStanding
     ) -> Receipt {
         if let first = position(of: callback.key) {
             return receive(again: callback, after: first, at: moment, limits)
         }
-        let kind = classify(callback, isSubjectLocked: isSubjectLocked)
+        let kind = classify(callback, isSubjectLocked: standing == .locked)
         if let refusal = refusal(toAdmit: callback, kind, limits) { return .refused(refusal) }
         let (disposition, effect) = move(on: callback, kind, at: moment, limits)
-        let reply = reply(to: callback, kind.check, after: effect)
+        let reply = reply(to: callback, kind.check, after: effect, standing)
         record(callback, disposition: disposition, check: kind.check, reply: reply, at: moment)
         let answer = answer(toCallback: callbacks.count - 1)
         return .decided(Decision(disposition: disposition, answer: answer), isCounted: true)

@@ -3,7 +3,12 @@ extension AttemptRecord {
     /// The replies in their order of precedence.
     ///
     /// The callback has moved the attempt, but is not recorded yet.
-    func reply(to callback: Callback, _ check: DigitsCheck?, after effect: Effect) -> Reply {
+    func reply(
+        to callback: Callback,
+        _ check: DigitsCheck?,
+        after effect: Effect,
+        _ standing: SubjectStanding = .good
+    ) -> Reply {
         let (call, hasHungUp) = (callback.call, callback.status != nil)
         return switch effect {
         case .keptOut where check == .ignored && call == nil: .gather
@@ -30,7 +35,8 @@ extension AttemptRecord {
         case .judged(let isCallLive) where check == .agentKey:
             hasHungUp || !isCallLive ? .nothing : transfer(callback) ?? step(after: callback)
         case .judged where check == .keyPress: hasHungUp ? .nothing : .speak
-        case .judged where check == .unchecked: reply(toUnchecked: callback)
+        case .judged where check == .wrongDraw && drawsLeft(after: callbacks.count) == 1: .goodbye
+        case .judged where check == .unchecked: reply(toUnchecked: callback, standing)
         case .judged: flow.definition.kind == .confirm || !canJudgeDigits ? .wait : .gather
         }
     }
@@ -80,8 +86,8 @@ extension AttemptRecord {
     }
 
     /// The reply to a failed check, which is not recorded yet.
-    private func reply(toUnchecked callback: Callback) -> Reply {
-        hasUsedUpChecks || failedChecks >= Self.spareChecks
+    private func reply(toUnchecked callback: Callback, _ standing: SubjectStanding) -> Reply {
+        hasUsedUpChecks || failedChecks >= Self.spareChecks || standing == .nearLock
             ? replyWithoutChecks(to: callback) : .gather
     }
 

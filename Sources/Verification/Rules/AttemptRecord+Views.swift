@@ -8,7 +8,7 @@ extension AttemptRecord {
         let prompt: Prompt =
             switch lines[position].check {
             case nil, .right, .locked, .keyPress, .fraud, .ignored, .agentKey: .first
-            case .wrong, .duplicate: .retry
+            case .wrong, .duplicate, .wrongDraw: .retry
             case .incomplete: .incomplete
             case .unchecked: .unchecked
             }
@@ -17,8 +17,19 @@ extension AttemptRecord {
             prompt: prompt,
             index: lines[position].index,
             triesUsed: lines[position].triesUsed,
-            lines: position + 1
+            lines: position + 1,
+            skippedSteps: unansweredEntries(
+                of: lines[position].call,
+                lines: position + 1,
+                before: lines[position].index
+            )
         )
+        // In a `speak` flow, these two follow a typed code.
+        let isTyped =
+            flow.definition.kind == .speak && [.wrong, .duplicate].contains(lines[position].check)
+        if !isTyped {
+            askForDrawnDigits(of: lines[position].call, lines: position + 1, in: &answer)
+        }
         answer.publicOrigin = lines[position].publicOrigin
         return answer
     }
@@ -51,8 +62,10 @@ extension AttemptRecord {
             prompt: flow.definition.kind == .confirm ? .retry : .first,
             index: movedIndex,
             triesUsed: triesUsed,
-            lines: callbacks.count
+            lines: callbacks.count,
+            skippedSteps: unansweredEntries(of: call, lines: callbacks.count, before: nil)
         )
+        askForDrawnDigits(of: call, lines: callbacks.count, in: &answer)
         // A poll is not recorded, so it repeats the fallback that the call was last given.
         answer.publicOrigin =
             callbacks.last { $0.call == call && $0.publicOrigin?.contains(" ") == true }?
@@ -61,13 +74,24 @@ extension AttemptRecord {
         return answer
     }
 
+    private func askForDrawnDigits(of call: String?, lines: Int, in answer: inout Answer) {
+        guard case .gather(_, let triesLeft, let step) = answer.next,
+            let length = flow.definition.drawnDigits,
+            let call, answer.prompt != .code
+        else { return }
+        let left = flow.definition.kind == .speak ? drawsLeft(after: lines) : triesLeft
+        answer.next = .gather(digits: length, triesLeft: left, step: step)
+        answer.drawsForCall = call
+    }
+
     /// The answer of an attempt that was open; `lines` and `triesUsed` are the counts at the time of the answer.
     private func openAnswer(
         _ reply: Reply,
         prompt: Prompt,
         index: EntryIndex,
         triesUsed: UInt8,
-        lines: Int
+        lines: Int,
+        skippedSteps: Int
     ) -> Answer {
         var settings: FlowDefinition { flow.definition }
         var answer = Answer(
@@ -94,7 +118,7 @@ extension AttemptRecord {
             answer.next = .gather(
                 digits: codeShape?.length ?? settings.digits,
                 triesLeft: maxTries > triesUsed ? maxTries - triesUsed : 0,
-                step: UInt32(triesUsed) + UInt32(freeEntries(before: lines)) + 1
+                step: UInt32(triesUsed) + UInt32(freeEntries(before: lines) + skippedSteps) + 1
             )
             answer.minDigits = settings.minDigits
             answer.gathersSymbols = codeShape?.hasSymbols ?? false
@@ -127,7 +151,7 @@ extension AttemptRecord {
             answer.isCallVerified = state == .verified && (reply == .final || reply == .failed)
         }
         switch reply {
-        case .turnedAway: answer.prompt = .otherCall
+        case .turnedAway: answer.prompt = isHandledElsewhere ? .handled : .otherCall
         case .failed: answer.prompt = .error
         case .fraudReceived where state == .verified: answer.prompt = .lateFraud
         default:
@@ -142,6 +166,14 @@ extension AttemptRecord {
             }
         }
         return answer
+    }
+
+    /// Whether a call that is turned away may well be that of the person who has verified the attempt.
+    ///
+    /// The `other_call_prompt` of a `speak` flow is neutral already.
+    private var isHandledElsewhere: Bool {
+        attemptRules.saysAlreadyHandled && state == .verified && flow.definition.kind != .speak
+            && (verifiedCall == nil || dialing != nil)
     }
 
     private func proof(for call: String?, decidedAt: LogTime) -> Proof? {

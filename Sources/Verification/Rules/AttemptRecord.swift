@@ -135,7 +135,7 @@ struct AttemptRecord: Sendable {
     /// The earlier of expiry and the end of grace, or of the wait for a dialled call; `nil` once decided.
     var deadline: LogTime? {
         guard state == .open else { return nil }
-        return (graceEnds ?? dialDeadline).map { min(expiresAt, $0) } ?? expiresAt
+        return min(expiresAt, graceEnds ?? dialDeadline ?? expiresAt, checksDeadline ?? expiresAt)
     }
 
     /// Decides an open attempt whose deadline has passed.
@@ -143,6 +143,9 @@ struct AttemptRecord: Sendable {
     /// Where both deadlines have passed the earlier one decides; on a tie it is the expiry.
     mutating func passDeadline(at moment: Moment) {
         invariant(state == .open, "\(id): a deadline passed in state \(state.name)")
+        if let checksDeadline, checksDeadline == deadline, checksDeadline < expiresAt {
+            return decide(.abandoned, at: moment, by: nil)
+        }
         if graceEnds == nil, let dialDeadline, dialDeadline < expiresAt {
             return giveUpDialing(at: moment)
         }

@@ -30,6 +30,8 @@ package enum Prompt: UInt8, Hashable, Sendable, CaseIterable {
     case agent = 14
     /// Follows an entry that the checker has not judged.
     case unchecked = 15
+    /// The attempt was verified without this call, presumably by the same person.
+    case handled = 16
 }
 
 /// A text and how it is spoken.
@@ -51,6 +53,8 @@ package struct Speech: Hashable, Sendable {
 
 /// What level 2 and later add to a flow definition.
 package struct CallSettings: Hashable, Sendable {
+    package static let drawnLengths = 2...4
+
     package private(set) var level: FeatureLevel
     /// One for each `Prompt` of the level, in the order of its raw values.
     private var speeches: [Speech]
@@ -67,7 +71,7 @@ package struct CallSettings: Hashable, Sendable {
     /// Voices by the name of their platform, sorted; they replace that of a `Speech` in the flow's language.
     package var voices: [Variable] = []
     /// This and the next need level 3; an `approve` flow always has a fraud key.
-    package var speakHasFraudKey = false
+    package var offersFraudKey = false
     /// Where a call goes for help, and the key that asks for it; empty for none.
     package var agentURL = ""
     package var agentKey = ""
@@ -79,6 +83,10 @@ package struct CallSettings: Hashable, Sendable {
     package var checker = ""
     /// The shortest entry; 0 if all have the flow's length.
     package var minDigits: UInt8 = 0
+    /// How many digits each call enters in place of a fixed key; 0 for none, and below level 4.
+    package var drawnDigits: UInt8 = 0
+    /// A `code` flow speaks its prompt to the end before each entry.
+    package var hasFullPrompt = false
 
     package init(level: FeatureLevel = .two, speech: (Prompt) -> Speech) {
         self.level = level
@@ -90,6 +98,12 @@ package struct CallSettings: Hashable, Sendable {
         set { speeches[Int(prompt.rawValue)] = newValue }
     }
 
+    /// Drops what level 4 has added.
+    mutating func lower(to older: FeatureLevel) {
+        (level, drawnDigits, hasFullPrompt) = (older, 0, false)
+        speeches = Array(speeches.prefix(Prompt.all(at: older).count))
+    }
+
     fileprivate func has(_ prompt: Prompt) -> Bool { Int(prompt.rawValue) < speeches.count }
 }
 
@@ -98,10 +112,14 @@ extension FlowDefinition {
 
     /// Whether a call must hear its prompt to the end before a key counts.
     ///
-    /// The keys of these flows are no secrets, so only the dialogue ties them to the caller.
+    /// Only the dialogue ties a key that is no secret to the caller, or a secret to the request.
     package var needsPromptBeforeKey: Bool {
-        (kind == .approve || kind == .speak) && rules.requiresPromptBeforeKey
+        (kind == .approve || kind == .speak) && rules.requiresPromptBeforeKey || hasFullPrompt
     }
+
+    package var hasFullPrompt: Bool { call?.hasFullPrompt == true }
+    /// `nil` if the flow has a fixed key, or none.
+    package var drawnDigits: UInt8? { call.flatMap { $0.drawnDigits == 0 ? nil : $0.drawnDigits } }
 
     /// What a call of this flow hears.
     package func speech(_ occasion: Prompt) -> Speech {
@@ -117,7 +135,8 @@ extension FlowDefinition {
         case .code: Speech("Your code is {code}. Press 1 to hear it again.")
         case .approved: Speech("Thank you. The request is approved.")
         case .fraud: Speech("Thank you. The request is stopped and reported as fraud.")
-        case .lateFraud, .verified, .rejected, .expired, .goodbye, .agent, .unchecked: Speech("")
+        case .lateFraud, .verified, .rejected, .expired, .goodbye, .agent, .unchecked, .handled:
+            Speech("")
         }
     }
 

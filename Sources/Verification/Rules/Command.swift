@@ -34,7 +34,8 @@ package enum Command: Hashable, Sendable {
         case .defineFlow(let flow): flow.level
         case .repeats, .tick, .settings, .readmit, .checkDigest: .one
         case .feedOrigin, .unlock, .webhook, .cosigner: .two
-        case .dial, .erase: .three
+        case .dial: .three
+        case .erase(let erasure): erasure.liftsProtections ? .four : .three
         }
     }
 }
@@ -459,6 +460,10 @@ package struct Callback: Hashable, Sendable {
     package var dial: UInt8?
     /// Stands for `digits` in a flow with a checker; needs level 3.
     package var entry: DigitsEntry?
+    /// The number of digits, if they are the first ones drawn for this call, and else 0; needs level 4.
+    ///
+    /// The receiving node compares them, because the state machine has no key.
+    package var drawnLength: UInt8 = 0
 
     /// The provider of callbacks in Verdict's own form.
     package static let ownProvider = "verdict"

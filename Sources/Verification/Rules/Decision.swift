@@ -70,6 +70,8 @@ package struct Answer: Hashable, Sendable {
     package var variables: [Variable] = []
     /// The call reads this code out.
     package var spokenCode: GeneratedCode?
+    /// Set if the gather asks for the digits that are drawn for this call.
+    package var drawsForCall: String?
     /// That of the callback's first delivery, if its platform needs absolute URLs.
     package var publicOrigin: String?
 

@@ -47,12 +47,14 @@ package enum DigitsCheck: UInt8, Hashable, Sendable, CaseIterable {
     case agentKey = 9
     /// The checker was not asked, or gave no verdict; it used no try.
     case unchecked = 10
+    /// Not the digits that were drawn for a call of a `speak` flow; they are no guess at its code.
+    case wrongDraw = 11
 
     /// The name used in timelines.
     package var name: String {
         switch self {
         case .right: "right"
-        case .wrong: "wrong"
+        case .wrong, .wrongDraw: "wrong"
         case .incomplete: "incomplete"
         case .duplicate: "duplicate"
         case .locked: "locked"
@@ -83,6 +85,7 @@ extension AttemptRecord {
     func freeEntries(before position: Int) -> Int {
         callbacks[..<position].count {
             $0.check == .incomplete || $0.check == .keyPress || $0.check == .unchecked
+                || $0.check == .wrongDraw
                 || $0.check == .agentKey && $0.reply == .agent
                 || $0.check == .ignored && $0.reply == .gather
         }
@@ -98,6 +101,12 @@ extension AttemptRecord {
     ///
     /// - Returns: `nil` if the callback is recorded as it is, as nearly all are.
     func identified(_ callback: Callback, limits: VerificationLimits) -> Callback? {
+        if attemptRules.renumbersChecks, flow.definition.checker != nil {
+            guard let key = renumberedKey(of: callback) else { return nil }
+            var callback = callback
+            callback.key = key
+            return callback
+        }
         guard callback.event == .digits,
             attemptRules.classifiesEntries || callback.rules.classifiesEntries,
             let first = position(of: callback.key), callbacks[first].digits != callback.digits
@@ -116,7 +125,7 @@ extension AttemptRecord {
             return callback
         }
         if isNewEntry { callback.key = CallbackKey(logged: "\(numbered)\(entries.count + 1)") }
-        guard !isReport, !isKey(callback) else { return callback }
+        guard !isReport, mayBeSecret(callback) else { return callback }
         let secret =
             entries.first { $0.disposition == .accepted && mayBeCode($0) }
             ?? entries.last { $0.disposition == .late || $0.disposition == .contradicted }
@@ -132,9 +141,13 @@ extension AttemptRecord {
 
     /// Whether an accepted entry is the code, or was not compared with it.
     private func mayBeCode(_ line: CallbackRecord) -> Bool {
-        if attemptRules.limitsFreeGuesses, line.check == nil || line.check == .locked {
+        if attemptRules.limitsFreeGuesses,
+            line.check == nil || line.check == .locked
+                || line.check == .ignored && attemptRules.hidesIgnoredGuesses
+        {
             return line.digits != nil
         }
-        return line.check != .locked && line.check != .keyPress && isRight(line.digits)
+        return line.check != .locked && line.check != .keyPress && line.check != .wrongDraw
+            && line.check != .incomplete && isRight(line.digits)
     }
 }

@@ -2,7 +2,8 @@
 package enum PromptTemplate {
     /// Placeholders that Verdict fills itself.
     package static let code = "code"
-    fileprivate static let approveKey = "approve_key"
+    package static let drawnDigits = "drawn_digits"
+    package static let approveKey = "approve_key"
     fileprivate static let fraudKey = "fraud_key"
     fileprivate static let agentKey = "agent_key"
 
@@ -27,6 +28,7 @@ package enum PromptTemplate {
         prompts.flatMap { prompt in
             names(in: flow.speech(prompt).text).filter {
                 flow.key(named: $0) == nil && (prompt != .code || $0 != code)
+                    && (flow.drawnDigits == nil || $0 != drawnDigits)
             }
         }
     }
@@ -56,10 +58,16 @@ package enum PromptTemplate {
 }
 
 extension FlowDefinition {
-    /// A prompt as a call hears it; `code` is the text for `{code}`.
-    package func words(_ prompt: Prompt, variables: [Variable], code: String? = nil) -> String {
+    /// A prompt as a call hears it; `code` is the text for `{code}`, and `drawn` for `{drawn_digits}`.
+    package func words(
+        _ prompt: Prompt,
+        variables: [Variable],
+        code: String? = nil,
+        drawn: String? = nil
+    ) -> String {
         let text = speech(prompt).text
-        return rules.hasCallSettings ? fill(text, variables: variables, code: code) : text
+        return rules.hasCallSettings
+            ? fill(text, variables: variables, code: code, drawn: drawn) : text
     }
 
     /// The words before, between and after the places where the code is read out.
@@ -71,16 +79,19 @@ extension FlowDefinition {
         .map { fill(String($0), variables: variables, code: nil) }
     }
 
-    private func fill(_ text: String, variables: [Variable], code: String?) -> String {
+    private func fill(_ text: String, variables: [Variable], code: String?, drawn: String? = nil)
+        -> String
+    {
         PromptTemplate.fill(text) { name in
             if name == PromptTemplate.code, let code { return code }
+            if name == PromptTemplate.drawnDigits, drawnDigits != nil { return drawn }
             return key(named: name) ?? variables.first { $0.name == name }?.value
         }
     }
 
     /// The key that reports fraud, if the flow has one.
     package var fraudKey: String? {
-        kind == .approve || call?.speakHasFraudKey == true ? call?.fraudKey : nil
+        kind == .approve || call?.offersFraudKey == true ? call?.fraudKey : nil
     }
 
     /// The key that a placeholder stands for; `nil` for a variable.

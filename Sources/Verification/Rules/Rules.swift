@@ -71,6 +71,31 @@ package struct Rules: Sendable {
     package var hasUpkeep: Bool { level >= .three }
     /// A member that leaves tells the leader when it is idle, and the leader waits for that.
     package var reportsDeparture: Bool { level >= .three }
+
+    // MARK: Level 4
+
+    /// Flows can draw digits for each call, or speak their prompt in full before a secret.
+    package var hasEntriesForPeople: Bool { level >= .four }
+    /// An entry with one of the tones A to D, which no ordinary phone has, counts as a silence.
+    package var ignoresLetterTones: Bool { level >= .four }
+    /// Repeats under the key of an ignored entry do not tell whether it was the code.
+    package var hidesIgnoredGuesses: Bool { level >= .four }
+    /// Entries that a checker has seen without a verdict count towards a lock.
+    package var limitsFailedChecks: Bool { level >= .four }
+    /// Neither an open with other limits nor the erasure of one attempt ends a subject's protections.
+    package var keepsProtections: Bool { level >= .four }
+    /// A locked subject's call is not given the request or the code.
+    package var silencesLockedCalls: Bool { level >= .four }
+    /// After a hold or a visit to the agent, a PIN gets a step that no earlier PIN has used.
+    package var renumbersChecks: Bool { level >= .four }
+    /// An attempt whose checks are used up ends after the grace period.
+    package var endsUncheckableAttempts: Bool { level >= .four }
+    /// A dialled call that stays silent for too long counts as ended.
+    package var presumesCallEnds: Bool { level >= .four }
+    /// Another ring avoids the carriers that have failed, and takes nothing away unless it leads to a call.
+    package var ringsWithoutHarm: Bool { level >= .four }
+    /// A person who has verified the attempt elsewhere hears that, and not that the call has failed.
+    package var saysAlreadyHandled: Bool { level >= .four }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }

@@ -364,7 +364,9 @@ package struct StateMachine: ~Copyable {
         -> Applied
     {
         let (state, deadline) = attempts.read(position) { ($0.state, $0.deadline) }
-        let (tries, isLocked) = (attempts[position].triesUsed, isLockedOut(callback, at: position))
+        let (tries, standing) = (
+            attempts[position].triesUsed, standing(for: callback, at: position)
+        )
         let dialStatus = attempts[position].dialing?.newest.status
         defer { noteCallback(at: position, afterDial: dialStatus) }
         let wasReported = attempts.read(position) { $0.fraudReportedAt != nil }
@@ -375,9 +377,16 @@ package struct StateMachine: ~Copyable {
             callback,
             at: moment,
             limits: limits,
-            isSubjectLocked: isLocked
+            standing: standing
         ) {
-        case .refused(let refusal): return .refused(refusal)
+        case .refused(let refusal):
+            // It may still have shown a dial's call.
+            if attempts[position].attemptRules.presumesCallEnds,
+                attempts[position].deadline != deadline
+            {
+                deadlines.set(attempts[position].deadline, of: position)
+            }
+            return .refused(refusal)
         case .decided(let decision, let isCounted):
             if isCounted { counters.count(decision.disposition) }
             if attempts[position].state != state { noteDecision(of: position) }
@@ -437,7 +446,7 @@ package struct StateMachine: ~Copyable {
 
     /// The key under which the timeline has a callback: further digits at one step have a numbered one.
     package func recordedKey(of callback: Callback) -> CallbackKey {
-        guard callback.event == .digits else { return callback.key }
+        guard callback.event == .digits || hasCheckers else { return callback.key }
         return look(callback.attempt) {
             $0.identified(callback, limits: limits)?.key ?? callback.key
         }

@@ -52,10 +52,18 @@ struct SubjectRecord: Equatable {
         var opens: [LogTime] = []
         /// When each open check ends; until then it holds one of the guesses that are left.
         var checks: [LogTime] = []
+        /// Requests to the checker that have had no verdict, open ones included; needs level 4.
+        var unjudged: UInt32 = 0
 
-        var lock: SubjectLock? {
-            ownLimit?.lock(.failures(flow: flow), failures: failures, lastAt: lastFailureAt)
+        var tally: Tally {
+            Tally(failures: Int(failures), unjudged: Int(unjudged), openChecks: checks.count)
         }
+        var isInUse: Bool { failures > 0 || unjudged > 0 || !opens.isEmpty || !checks.isEmpty }
+        var lock: SubjectLock? {
+            ownLimit?.lock(.failures(flow: flow), after: tally, lastAt: lastFailureAt)
+        }
+
+        mutating func reset() { (failures, unjudged) = (0, 0) }
     }
 
     var newestAttempt: AttemptID
@@ -77,17 +85,29 @@ struct SubjectRecord: Equatable {
 
     // MARK: Locks
 
-    private var sharedFailures: UInt32 {
-        flows.reduce(oldFailures) { $1.ownLimit == nil ? $0 &+ $1.failures : $0 }
+    private var sharedTally: Tally {
+        flows.reduce(into: Tally(failures: Int(oldFailures))) {
+            if $1.ownLimit == nil { $0.add($1.tally) }
+        }
+    }
+
+    private func limit(of flow: String) -> (GuessLimit, Tally) {
+        if let own = flows.first(where: { $0.flow == flow }), let limit = own.ownLimit {
+            return (limit, own.tally)
+        }
+        return (sharedLimit, sharedTally)
     }
 
     private var sharedLock: SubjectLock? {
-        sharedLimit.lock(.sharedFailures, failures: sharedFailures, lastAt: lastFailureAt)
+        sharedLimit.lock(.sharedFailures, after: sharedTally, lastAt: lastFailureAt)
     }
 
     private var fraudLock: SubjectLock? { fraudLockEnds.map { SubjectLock(.fraud, endsAt: $0) } }
 
     var isFraudLocked: Bool { fraudLockEnds != nil }
+    var hasCountsOrLocks: Bool {
+        isFraudLocked || oldFailures > 0 || flows.contains(where: \.isInUse)
+    }
 
     /// The lock that keeps a flow's attempts from being verified for longest.
     func lock(of flow: String) -> SubjectLock? {
@@ -98,25 +118,28 @@ struct SubjectRecord: Equatable {
 
     /// Whether the limit allows another guess even if all open checks turn out wrong.
     func hasRoomForCheck(in flow: String) -> Bool {
-        if let own = flows.first(where: { $0.flow == flow }), let limit = own.ownLimit {
-            return limit.failures == 0 || Int(own.failures) + own.checks.count < limit.failures
-        }
-        let held = flows.reduce(0) { $1.ownLimit == nil ? $0 + $1.checks.count : $0 }
-        return sharedLimit.failures == 0 || Int(sharedFailures) + held < sharedLimit.failures
+        let (limit, tally) = limit(of: flow)
+        return limit.failures == 0 || tally.failures + tally.openChecks < limit.failures
+    }
+
+    /// How many more entries the checker may see before the subject is locked.
+    func entriesLeft(in flow: String) -> Int {
+        let (limit, tally) = limit(of: flow)
+        return limit.entriesLeft(after: tally)
     }
 
     /// Removes the locks that have ended, with their counts; call it before anything else.
     mutating func advance(to time: LogTime) {
         func hasEnded(_ lock: SubjectLock?) -> Bool { lock?.endsAt.map { $0 <= time } ?? false }
+        for at in flows.indices where !flows[at].checks.isEmpty {
+            flows[at].checks.removeAll { $0 <= time }
+        }
         let isSharedOver = hasEnded(sharedLock)
         if isSharedOver { oldFailures = 0 }
         if hasEnded(fraudLock) { fraudLockEnds = nil }
         for at in flows.indices
         where flows[at].ownLimit == nil ? isSharedOver : hasEnded(flows[at].lock) {
-            flows[at].failures = 0
-        }
-        for at in flows.indices where !flows[at].checks.isEmpty {
-            flows[at].checks.removeAll { $0 <= time }
+            flows[at].reset()
         }
     }
 
@@ -136,15 +159,29 @@ struct SubjectRecord: Equatable {
         var count = known.map { flows[$0] } ?? FlowCount(flow: flow)
         change(&count)
         if let known { flows.remove(at: known) }
-        let isInUse = count.failures > 0 || !count.opens.isEmpty || !count.checks.isEmpty
-        guard count.ownLimit != nil || isInUse else { return }
+        guard count.ownLimit != nil || count.isInUse else { return }
         flows.insert(count, at: known ?? flows.count)
     }
 
     /// Takes over the limits that an open carries.
-    mutating func adoptLimits(of open: OpenAttempt, flow: String, at time: LogTime) {
-        sharedLimit = open.guessLimit
-        if open.rules.limitsPerFlow { update(flow) { $0.ownLimit = open.flowLimits.guessLimit } }
+    ///
+    /// The open's node may have an older configuration. So a running lock keeps its limit, and guesses that were counted
+    /// under a flow's own limit stay there.
+    mutating func adoptLimits(of open: OpenAttempt, flow: String, at time: LogTime, _ rules: Rules)
+    {
+        let (new, isSharedLocked) = (
+            open.flowLimits.guessLimit, rules.keepsProtections && sharedLock != nil
+        )
+        if !isSharedLocked { sharedLimit = open.guessLimit }
+        if open.rules.limitsPerFlow {
+            update(flow) {
+                let hasGuesses = rules.keepsProtections && ($0.failures > 0 || $0.unjudged > 0)
+                let isKept =
+                    hasGuesses
+                    && ($0.ownLimit == nil ? isSharedLocked : new == nil || $0.lock != nil)
+                if !isKept { $0.ownLimit = new }
+            }
+        }
         advance(to: time)
     }
 
@@ -180,6 +217,20 @@ struct SubjectRecord: Equatable {
         }
     }
 
+    /// Counts a request to the checker as a guess, until `countVerdict` takes it back.
+    mutating func countRequest(in flow: String, at time: LogTime) {
+        var isShared = true
+        update(flow) {
+            ($0.unjudged, $0.lastFailureAt) = (min($0.unjudged, .max - 1) + 1, time)
+            isShared = $0.ownLimit == nil
+        }
+        if isShared { lastFailureAt = time }
+    }
+
+    mutating func countVerdict(in flow: String) {
+        update(flow) { $0.unjudged -= min($0.unjudged, 1) }
+    }
+
     /// `flow` is `nil` below level 3.
     mutating func countFailure(in flow: String?, at time: LogTime) {
         var isShared = true
@@ -197,7 +248,7 @@ struct SubjectRecord: Equatable {
     /// A success says nothing about the secrets of other flows (NIST SP 800-63B-4, 3.2.2).
     mutating func countSuccess(in flow: String) {
         if !flows.contains(where: { $0.flow == flow && $0.ownLimit != nil }) { oldFailures = 0 }
-        update(flow) { $0.failures = 0 }
+        update(flow) { $0.reset() }
     }
 
     mutating func lockForFraud(until end: LogTime) {
@@ -206,7 +257,7 @@ struct SubjectRecord: Equatable {
 
     mutating func unlock(by request: RequestID) {
         (oldFailures, fraudLockEnds, lastUnlock) = (0, nil, request)
-        for flow in flows.map(\.flow) { update(flow) { $0.failures = 0 } }
+        for flow in flows.map(\.flow) { update(flow) { $0.reset() } }
     }
 
     // MARK: Coding
@@ -222,7 +273,10 @@ struct SubjectRecord: Equatable {
         bytes.append(optional: fraudLockEnds) { $0.append(varint: $1.milliseconds) }
         for count in flows {
             bytes.append(text: count.flow)
-            bytes.append(optional: count.ownLimit) { $1.encode(into: &$0) }
+            // Bit 1 is set only from level 4 on.
+            bytes.append((count.ownLimit == nil ? 0 : 1) | (count.unjudged == 0 ? 0 : 2))
+            count.ownLimit?.encode(into: &bytes)
+            if count.unjudged > 0 { bytes.append(varint: UInt64(count.unjudged)) }
             bytes.append(varint: UInt64(count.failures))
             bytes.append(varint: count.lastFailureAt.milliseconds)
             for times in [count.opens, count.checks] {
@@ -244,7 +298,10 @@ struct SubjectRecord: Equatable {
         }
         while reader.remaining > 0 {
             var count = FlowCount(flow: try reader.text("flow"))
-            if try reader.flag("guess limit") { count.ownLimit = try GuessLimit(from: &reader) }
+            let present = try reader.byte()
+            guard present <= 3 else { throw .invalid(field: "guess limit") }
+            if present & 1 != 0 { count.ownLimit = try GuessLimit(from: &reader) }
+            if present & 2 != 0 { count.unjudged = try reader.number("unjudged entries") }
             count.failures = try reader.number("failures")
             count.lastFailureAt = LogTime(milliseconds: try reader.varint())
             for _ in 0..<(try reader.count(ofAtLeast: 1)) {
@@ -258,11 +315,34 @@ struct SubjectRecord: Equatable {
     }
 }
 
+/// The guesses that count towards one limit.
+private struct Tally {
+    var failures = 0
+    var unjudged = 0
+    var openChecks = 0
+
+    mutating func add(_ other: Tally) {
+        failures += other.failures
+        unjudged += other.unjudged
+        openChecks += other.openChecks
+    }
+}
+
 extension GuessLimit {
-    fileprivate func lock(_ cause: SubjectLock.Cause, failures count: UInt32, lastAt: LogTime)
+    /// A checker that delays wrong PINs reveals them without a verdict, so those entries need a limit too.
+    private static let entriesPerFailure = 4
+
+    fileprivate func entriesLeft(after tally: Tally) -> Int {
+        failures == 0
+            ? .max : Self.entriesPerFailure * Int(failures) - tally.failures - tally.unjudged
+    }
+
+    fileprivate func lock(_ cause: SubjectLock.Cause, after tally: Tally, lastAt: LogTime)
         -> SubjectLock?
     {
-        guard failures > 0, count >= failures else { return nil }
+        guard failures > 0,
+            tally.failures >= failures || entriesLeft(after: tally) + tally.openChecks <= 0
+        else { return nil }
         return SubjectLock(
             cause,
             endsAt: lockSeconds > 0 ? lastAt.advanced(bySeconds: lockSeconds) : nil

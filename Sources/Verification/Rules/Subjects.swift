@@ -9,6 +9,14 @@ package struct Unlock: Hashable, Sendable {
     }
 }
 
+/// What a subject's record means for a callback of an open attempt.
+enum SubjectStanding {
+    case good
+    /// A failed check ends the call, so that two calls during a checker's outage never lock the subject.
+    case nearLock
+    case locked
+}
+
 extension StateMachine {
     /// A subject's count as of a time, which may be ahead of the log's; its record must be loaded.
     package func subject(_ subject: String, at time: LogTime) -> SubjectView {
@@ -30,9 +38,10 @@ extension StateMachine {
         let known = subjectRecord(attempt.subject, at: time)
         var record = known ?? SubjectRecord(newestAttempt: attempt.id, limit: open.guessLimit)
         let (flow, window) = (attempt.flow.definition.name, open.flowLimits.maxAttempts)
-        record.adoptLimits(of: open, flow: flow, at: time)
+        record.adoptLimits(of: open, flow: flow, at: time, clusterRules)
         var refusal = record.lock(of: flow).map(Refusal.subjectLocked)
         if refusal == nil, open.rules.limitsPerFlow,
+            window != nil || !clusterRules.keepsProtections,
             let end = record.countOpen(of: flow, within: window, at: time), let window
         {
             refusal = .attemptLimit(window, until: end)
@@ -49,10 +58,15 @@ extension StateMachine {
         return refusal
     }
 
-    /// Whether a callback's digits must not be judged.
-    func isLockedOut(_ callback: Callback, at position: Int) -> Bool {
-        callback.event == .digits && attempts[position].state == .open
-            && attempts[position].attemptRules.tracksSubjects && lock(ofAttemptAt: position) != nil
+    func standing(for callback: Callback, at position: Int) -> SubjectStanding {
+        guard attempts.read(position, { $0.dependsOnSubject(callback) }),
+            let record = subjectRecord(attempts[position].subject, at: time)
+        else { return .good }
+        let flow = attempts[position].flow.definition.name
+        if record.lock(of: flow) != nil { return .locked }
+        let isNear =
+            attempts[position].attemptRules.limitsFailedChecks && record.entriesLeft(in: flow) <= 2
+        return isNear ? .nearLock : .good
     }
 
     func lock(ofAttemptAt position: Int) -> SubjectLock? {

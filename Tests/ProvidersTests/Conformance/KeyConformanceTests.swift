@@ -65,7 +65,7 @@ struct KeyConformanceTests {
     )
     func lateReport(platform: Platform) throws {
         let stage = try Stage(platform, kind: .speak) {
-            $0.speakHasFraudKey = true
+            $0.offersFraudKey = true
             $0[.lateFraud] = Speech("Too late.")
         }
         let code = try stage.press("1", at: stage.send(.answer))

@@ -1,0 +1,75 @@
+import HTTP
+import Verification
+
+/// The settings for entries that a recording cannot make.
+extension FlowSettings {
+    /// Reads `drawn_digits`, and `full_prompt` with its fraud key; the agent and the checker have been read.
+    mutating func readEntries(_ fields: FieldReader) {
+        guard var call else { return }
+        call.drawnDigits = UInt8(
+            fields.integer("drawn_digits", CallSettings.drawnLengths, default: 0)
+        )
+        if call.drawnDigits > 0, kind != .approve, kind != .speak {
+            fields.report("drawn_digits", "needs a flow of kind approve or speak")
+            call.drawnDigits = 0
+        }
+        if call.drawnDigits > 0, kind == .approve, fields.has("approve_key") {
+            fields.document.warn(
+                fields.path.appending("approve_key"),
+                "has no effect, since the flow has drawn_digits"
+            )
+        }
+        call.hasFullPrompt = fields.flag("full_prompt", default: false)
+        if call.hasFullPrompt, kind != .code {
+            fields.report("full_prompt", "needs a flow of kind code")
+        }
+        if kind == .code {
+            call.offersFraudKey = fields.has("fraud_key")
+            call.fraudKey = fields.string("fraud_key", default: call.fraudKey) { [call, digits] in
+                guard call.hasFullPrompt else {
+                    return "needs full_prompt: true in a flow of kind code"
+                }
+                guard $0 != call.agentKey else { return "must differ from agent_key" }
+                return Self.keyProblem($0)
+                    ?? (digits == 1 || call.minDigits == 1
+                        ? "needs codes of at least 2 digits, or it could be one" : nil)
+            }
+        }
+        if call.drawnDigits > 0 { newerSettings.append("drawn_digits \(call.drawnDigits)") }
+        if call.hasFullPrompt { newerSettings.append("full_prompt") }
+        self.call = call
+    }
+
+    /// What is wrong with the placeholders of a prompt in a flow with drawn digits.
+    static func drawnDigitsProblem(_ names: [String], in occasion: Prompt) -> String? {
+        let asks = occasion == .first || occasion == .retry || occasion == .incomplete
+        guard names.contains(PromptTemplate.drawnDigits) == asks else {
+            return asks
+                ? "must contain {drawn_digits}, or the caller cannot know what to enter"
+                : "must not contain {drawn_digits}, which only prompt, retry_prompt and incomplete_prompt speak"
+        }
+        return names.contains(PromptTemplate.approveKey)
+            ? "must not contain {approve_key}, since the drawn digits take its place" : nil
+    }
+
+    /// An open must supply every variable, and with `full_prompt` only those that the first prompt speaks.
+    func checkFullPrompt(_ fields: FieldReader) {
+        let flow = definition
+        let spoken = PromptTemplate.variables(of: flow, in: [.first])
+        if flow.hasFullPrompt,
+            let name = PromptTemplate.variables(of: flow).first(where: { !spoken.contains($0) })
+        {
+            fields.report(
+                "prompt",
+                "must contain {\(name)} too: with full_prompt it speaks every variable"
+            )
+        }
+    }
+
+    /// What `check-config` points out, although it may be intended.
+    package var note: String? {
+        guard kind == .approve, definition.drawnDigits == nil else { return nil }
+        return
+            "flows.\(name): one fixed key approves, and a voicemail greeting can play its tone; set drawn_digits"
+    }
+}

@@ -1,0 +1,44 @@
+/// What an attempt's callbacks say about the call of one dial.
+///
+/// Carriers do not repeat a lost status callback, so a call that stays silent for too long is presumed to be over.
+struct DialledCall {
+    /// Silences are not recorded: a call may play four prompts and wait four times between two callbacks.
+    private static let silences: UInt32 = 4
+    private static let promptSeconds: UInt32 = 15
+
+    private let dial: Dial
+    private var lastHeardAt: LogTime?
+    private var end: (at: LogTime, status: EndStatus?)?
+    private var wasAnswered = false
+
+    init(_ dial: Dial, in callbacks: [CallbackRecord]) {
+        self.dial = dial
+        for line in callbacks where dial.call != nil && line.call == dial.call && end == nil {
+            guard line.event.isOfCall, line.disposition != .mismatched else { continue }
+            lastHeardAt = line.at
+            if line.event == .ended || line.status != nil || line.reply == .turnedAway {
+                end = (line.at, line.status)
+            } else if line.event != .initiated, line.event != .ringing {
+                wasAnswered = true
+            }
+        }
+    }
+
+    var mayBeOnTheLine: Bool { wasAnswered && end == nil }
+
+    /// Whether its carrier took the request, or may have, without getting through to the phone.
+    var hasFailed: Bool {
+        dial.status != .refused && !wasAnswered && (lastHeardAt == nil || end?.status == .failed)
+    }
+
+    /// When it has ended, or is presumed to.
+    func endsAt(in flow: FlowDefinition) -> LogTime {
+        if let end { return end.at }
+        let since = lastHeardAt ?? dial.claim?.time ?? dial.asked.time
+        guard dial.status != .refused else { return since }
+        let quiet = Self.silences * (Self.promptSeconds + UInt32(flow.call?.timeoutSeconds ?? 0))
+        return since.advanced(
+            bySeconds: wasAnswered ? quiet : UInt32(dial.terms.ringSeconds) + Dialing.marginSeconds
+        )
+    }
+}
