@@ -363,7 +363,8 @@ paths:
       operationId: eraseAttempt
       summary: Erase a decided attempt
       description: >-
-        Its ID, flow, outcome and time stay. It cannot be undone, and is safe to repeat.
+        Its ID, flow, outcome and time stay, and so do its subject's counts and locks. It cannot be undone, and is
+        safe to repeat.
       security: [{ bearer: [operate] }]
       responses:
         "200":
@@ -1465,8 +1466,8 @@ components:
           schema: { $ref: "#/components/schemas/Problem" }
     DialConflict:
       description: >-
-        The problem dial-conflict (the attempt is decided or was opened without dial, or its newest dial is
-        pending or has a live call) or upgrade-not-finished.
+        The problem dial-conflict (the attempt is decided, was opened without dial or takes no further entry from
+        a call, or a dial is pending or has a live call) or upgrade-not-finished.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
@@ -1733,8 +1734,8 @@ components:
           type: [string, "null"]
           pattern: "^[!-~]{1,256}$"
           description: >-
-            The fixed URL serves this attempt to that call. A speak or approve flow serves no other call. It can
-            be the verified call if the verifying report names none.
+            The fixed URL serves this attempt to that call. A speak, approve or full_prompt flow serves no other
+            call. It can be the verified call if the verifying report names none.
         dial: { oneOf: [{ $ref: "#/components/schemas/DialRequest" }, { type: "null" }] }
         proof:
           $ref: "#/components/schemas/Flag"
@@ -1755,7 +1756,7 @@ components:
         cancelled: { $ref: "#/components/schemas/Url" }
     Challenge:
       type: object
-      description: Not allowed in a flow with a checker.
+      description: Not allowed in a flow with a checker. Any other flow with full_prompt needs digits or generate.
       additionalProperties: false
       properties:
         digits:
@@ -1765,7 +1766,9 @@ components:
         max_tries: { type: [integer, string, "null"], pattern: "^[0-9]+$", minimum: 1, maximum: 10 }
     Variables:
       type: object
-      description: Text for the placeholders in the flow's prompts; at most 256 bytes each. None that is used may be blank.
+      description: >-
+        Text for the placeholders in the flow's prompts; at most 256 bytes each. None that is used may be blank. With
+        full_prompt, they must be exactly those of the first prompt.
       maxProperties: 16
       propertyNames: { pattern: "^[A-Za-z0-9_]{1,32}$" }
       additionalProperties: { type: [string, integer, "null"] }
@@ -2034,6 +2037,10 @@ components:
         tries_left: { type: integer, description: With gather. }
         step: { type: integer, description: With gather; the gather's number. }
         code: { type: string, description: With gather in a speak flow; the code to read out. Needs the scope speak or decide. }
+        drawn_digits:
+          type: string
+          pattern: "^[0-9]{2,4}$"
+          description: With gather in a flow with drawn_digits; speak them, and have the caller enter them.
         seconds: { type: integer, description: With wait. }
     Timeline:
       type: object
