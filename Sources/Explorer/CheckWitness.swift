@@ -8,6 +8,8 @@ struct CheckWitness: Hashable {
         let triesLeft: Int
         let failures: Int
         let isLocked: Bool
+        /// The newest dial that may have a call.
+        let dial: Dial?
 
         init(of attempt: AttemptID, in machine: borrowing StateMachine) {
             let (view, subject) = (
@@ -15,6 +17,7 @@ struct CheckWitness: Hashable {
             )
             (state, triesLeft) = (view?.state, Int(view?.triesLeft ?? 0))
             (failures, isLocked) = (Int(subject.failures), subject.isLocked)
+            dial = view?.dialing?.dials.last { $0.status == .pending || $0.status == .placed }
         }
     }
 
@@ -47,8 +50,9 @@ struct CheckWitness: Hashable {
     mutating func observe(_ commit: Commit, _ scenario: Scenario) -> [Rule] {
         let (callback, before, after) = (commit.callback, commit.before, commit.after)
         let entry = Entry(attempt: callback.attempt, key: callback.key)
+        let isServed = callback.call == nil || before.dial.map { $0.call == callback.call } ?? true
         let isInTime =
-            open.contains(entry) && !before.isLocked
+            open.contains(entry) && !before.isLocked && isServed
             && callback.call.map(dismissed.contains) != true
         var holds = effects(of: commit, isInTime: isInTime)
         switch commit.applied {

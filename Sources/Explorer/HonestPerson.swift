@@ -110,6 +110,8 @@ struct HonestPerson {
     /// Only a used-up limit excuses a failure, and then the backend must learn of it soon.
     private func verdict(_ node: inout Node) -> [Rule] {
         guard node.machine.state(of: id) != .verified else { return [] }
+        // The promise ends with a lock, of which a refused ring tells the backend.
+        guard !node.isLocked else { return [] }
         let lines = node.timeline(attempt)
         if lines.count(where: { $0.check == .wrongDraw }) >= scenario.maxTries {
             // Whoever has heard the code can still type it.
@@ -119,7 +121,7 @@ struct HonestPerson {
         let isNearLock =
             node.log.count(where: { $0.command.asksForCheck }) >= 4 * Scenario.maxFailures - 2
         let isExcused =
-            node.isLocked || isNearLock || lines.count { $0.check == .unchecked } > 3
+            isNearLock || lines.count { $0.check == .unchecked } > 3
             || lines.count { $0.what == .check } >= scenario.maxTries + 3
         guard isExcused else { return [obstacle] }
         node.pass(seconds: Self.patienceSeconds)

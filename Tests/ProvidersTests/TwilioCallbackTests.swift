@@ -112,9 +112,9 @@ import Verification
 
     @Test("digits come with the step that the action URL carried")
     func digits() throws {
-        let callback = try receive("?step=7", Example.document([("Digits", "48*#AD")]))
+        let callback = try receive("?step=7", Example.document([("Digits", "48*#")]))
         #expect(callback.event == .digits && callback.sequence == 7 && callback.wantsDocument)
-        #expect(callback.digits?.bytes == Array("48*#AD".utf8))
+        #expect(callback.digits?.bytes == Array("48*#".utf8))
     }
 
     @Test("a redirect's target is a poll with its number, and silence at a step is one too")

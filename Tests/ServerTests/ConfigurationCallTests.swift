@@ -128,6 +128,7 @@ struct ConfigurationCallTests {
                 == [
                     "retry_prompt", "incomplete_prompt", "other_call_prompt", "error_prompt",
                     "verified_prompt", "rejected_prompt", "expired_prompt", "goodbye_prompt",
+                    "handled_prompt",
                     "proof",
                 ].map { "flows.login.\($0)" }
         )

@@ -152,7 +152,10 @@ struct ConfigurationPlatformTests {
         arguments: [
             (
                 "confirm",
-                ["retry", "hold", "other_call", "error", "verified", "rejected", "expired"]
+                [
+                    "retry", "hold", "other_call", "error", "verified", "rejected", "expired",
+                    "handled",
+                ]
             ),
             (
                 "speak",
@@ -165,7 +168,7 @@ struct ConfigurationPlatformTests {
                 "approve",
                 [
                     "hold", "other_call", "error", "approved", "fraud", "late_fraud", "rejected",
-                    "expired", "goodbye",
+                    "expired", "goodbye", "handled",
                 ]
             ),
         ]

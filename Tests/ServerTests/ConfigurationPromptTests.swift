@@ -17,10 +17,14 @@ struct ConfigurationPromptTests {
     @Test(
         "a flow in a built-in language has no English prompt",
         arguments: ["es-MX", "fr", "de-DE", "pt-BR", "it-IT", "ja-JP", "HI-in"],
-        ["code", "confirm", "speak", "approve"]
+        [
+            "'code'", "'confirm'", "'speak', fraud_key: '9'", "'approve'",
+            "'approve', drawn_digits: 3", "'speak', drawn_digits: 2, fraud_key: '9'",
+            "'code', full_prompt: true, fraud_key: '9'",
+        ]
     )
     func builtIn(language: String, kind: String) throws {
-        let settings = "kind: '\(kind)'" + (kind == "speak" ? ", fraud_key: '9'" : "")
+        let settings = "kind: \(kind)"
         let english = try flow(settings).definition
         let own = try flow("\(settings), language: '\(language)'").definition
         #expect(try flow("\(settings), languages: { '\(language)': {} }").translations == [own])
@@ -29,6 +33,58 @@ struct ConfigurationPromptTests {
             #expect(speech.language == language && !speech.text.isEmpty && speech.text != original)
             #expect(PromptTemplate.names(in: speech.text) == PromptTemplate.names(in: original))
         }
+    }
+
+    @Test(
+        "every built-in prompt that asks for drawn digits speaks them",
+        arguments: ["approve", "speak"]
+    )
+    func drawnPrompts(kind: String) throws {
+        let drawn = try flow("kind: '\(kind)', drawn_digits: 3")
+        for prompt in [Prompt.first, .retry, .incomplete] {
+            #expect(drawn.definition.speech(prompt).text.hasSuffix("{drawn_digits}."))
+        }
+        #expect(drawn.note == nil && PromptTemplate.variables(of: drawn.definition).isEmpty)
+        #expect(try (flow("kind: '\(kind)'").note != nil) == (kind == "approve"))
+    }
+
+    @Test(
+        "a setting that would let a recording pass, or strand a person, is refused",
+        arguments: [
+            ("'approve', drawn_digits: 5", "drawn_digits: must be"),
+            ("'code', drawn_digits: 3", "drawn_digits: needs a flow of kind approve or speak"),
+            (
+                "'approve', drawn_digits: 3, prompt: 'Press 1.'",
+                "prompt: must contain {drawn_digits}"
+            ),
+            (
+                "'speak', drawn_digits: 3, languages: { de: { prompt: 'Eins.' } }",
+                "de.prompt: must contain"
+            ),
+            ("'speak', drawn_digits: 3, retry_prompt: 'No.'", "retry_prompt: must contain"),
+            (
+                "'speak', drawn_digits: 3, hold_prompt: '{drawn_digits}'",
+                "hold_prompt: must not contain"
+            ),
+            (
+                "'approve', drawn_digits: 3, prompt: '{approve_key} {drawn_digits}'",
+                "must not contain {approve_key}"
+            ),
+            ("'approve', full_prompt: true", "full_prompt: needs a flow of kind code"),
+            ("'code', fraud_key: '9'", "fraud_key: needs full_prompt"),
+            (
+                "'code', full_prompt: true, fraud_key: '9', digits: 1",
+                "fraud_key: needs codes of at least 2"
+            ),
+            (
+                "'code', full_prompt: true, verified_prompt: 'Paid {amount}.'",
+                "prompt: must contain {amount}"
+            ),
+        ]
+    )
+    func badEntries(settings: String, finding: String) {
+        let error = #expect(throws: ConfigurationError.self) { try flow("kind: \(settings)") }
+        #expect(error?.description.contains(finding) == true)
     }
 
     @Test("another language asks again with its prompt, and is warned of the English ones")

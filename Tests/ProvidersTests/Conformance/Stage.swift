@@ -201,6 +201,7 @@ final class Stage {
             origin: origin
         )
         callback.level = .newest
+        callback.drawnLength = Example.keys.drawnLength(of: callback)
         return callback
     }
 

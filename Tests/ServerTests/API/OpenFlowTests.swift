@@ -17,6 +17,7 @@ struct OpenFlowTests {
         lines[21] = """
             app: { kind: 'confirm' }, otp: { kind: 'speak', digits: 8 },
             payment: { kind: 'approve', prompt: 'Pay {amount}? Press {approve_key}.' },
+            transfer: { kind: 'code', full_prompt: true, fraud_key: '9', prompt: 'Pay {amount}?', languages: { de: { prompt: 'Zahlen?' } } },
             many: {
               kind: 'code',
               languages: { 'pt-BR': { prompt: 'a' }, 'pt-PT': { prompt: 'b' } },
@@ -50,6 +51,30 @@ struct OpenFlowTests {
         )
         opening.open = IncomingOpen(opening.open, of: opening.flow).command
         return opening
+    }
+
+    @Test(
+        "a full prompt needs a secret, and must speak every variable",
+        arguments: [
+            (#""challenge":{"generate":true}"#, "variables.amount"),
+            (
+                #""challenge":{"generate":true},"variables":{"amount":"5","payee":"x"}"#,
+                "variables.payee"
+            ),
+            (
+                #""challenge":{"generate":true},"variables":{"amount":"5"},"language":"de""#,
+                "variables.amount"
+            ),
+            (#""variables":{"amount":"5"}"#, "challenge"),
+            (#""challenge":{"digits":"9"},"variables":{"amount":"5"}"#, "challenge.digits"),
+        ]
+    )
+    func fullPrompt(members: String, field: String) {
+        let body = #"{"flow":"transfer",\#(members)}"#
+        let problem = #expect(throws: Problem.self) { try open(body, level: .four) }
+        #expect(problem?.status == 400 && problem?.field == field)
+        let early = #expect(throws: Problem.self) { try open(body, level: .three) }
+        #expect(early?.status == 409)
     }
 
     /// The responses to opens of one attempt in one state machine.
