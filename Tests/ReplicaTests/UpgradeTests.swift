@@ -109,8 +109,8 @@ struct UpgradeTests {
         #expect(finish(at: follower, cluster) == [])
         cluster.run(for: .seconds(1))
         #expect(cluster.completions[1000]?.result == .applied(.noted))
-        #expect(levels(cluster) == [.three, .three, .three])
-        #expect(throws: JournalError.unsupportedVersion(file: "IDENTITY", found: 3, supported: 1)) {
+        #expect(levels(cluster) == [.newest, .newest, .newest])
+        #expect(throws: JournalError.unsupportedVersion(file: "IDENTITY", found: 4, supported: 1)) {
             try restart(2, as: .first, releases, cluster)
         }
     }
@@ -136,12 +136,14 @@ struct UpgradeTests {
         try cluster.start(2)
         cluster.heal()
         cluster.run(for: .seconds(3))
-        #expect(levels(cluster) == [.three, .three, .one])
-        #expect(cluster.notices.contains { $0.node == 2 && $0.notice == .levelUnsupported(.three) })
+        #expect(levels(cluster) == [.newest, .newest, .one])
+        #expect(
+            cluster.notices.contains { $0.node == 2 && $0.notice == .levelUnsupported(.newest) }
+        )
 
         try restart(2, as: .current, releases, cluster)
         cluster.run(for: .seconds(5))
-        #expect(levels(cluster) == [.three, .three, .three])
+        #expect(levels(cluster) == [.newest, .newest, .newest])
         #expect(
             cluster.notices.contains { if case .installed = $0.notice { true } else { false } }
                 == needsSnapshot
