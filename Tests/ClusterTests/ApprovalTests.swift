@@ -25,6 +25,28 @@ extension LocalCluster {
         try #require(result.status == 0, "\(result)")
         return result.output
     }
+
+    /// What `verdict evidence verify` says about an attempt's export.
+    func verifiedEvidence(of attempt: String) throws -> String {
+        let (file, keys) = (directory + "/file", directory + "/keys")
+        try Data(verdict("evidence", "export", attempt).utf8).write(to: URL(filePath: file))
+        try Data(verdict("evidence", "keys").utf8).write(to: URL(filePath: keys))
+        let result = try command("evidence", "verify", file, "--keys", keys)
+        try #require(result.status == 0, "\(result)")
+        return result.output
+    }
+}
+
+extension Response {
+    /// Checks the proof in a redirect; `binding` is the text that it hashes.
+    func expectProof(of flow: String, binding: String) throws {
+        let token = try #require(redirect?.firstMatch(of: /verdict_proof=[^.]*\.([^.]*)/))
+        var encoded = String(token.1).replacing("-", with: "+").replacing("_", with: "/")
+        while encoded.count % 4 != 0 { encoded += "=" }
+        let claims = String(decoding: try #require(Data(base64Encoded: encoded)), as: UTF8.self)
+        let hash = Hex.string(SHA256.hash(of: Array(binding.utf8)))
+        #expect(claims.contains(#""flow":"\#(flow)","binding":"\#(hash)""#))
+    }
 }
 
 extension ClusterTests {
@@ -44,7 +66,7 @@ extension ClusterTests {
                 let asked = try Phone(cluster, "", at: 2).post("", ["Digits": "1"])
                 #expect(
                     asked.text.hasPrefix(
-                        #"<Response><Say language="en-US">Press 1 to pay 9000 Euro to Shop."#
+                        #"<Response><Say language="en-US">You are paying 9000 Euro to Shop."#
                     )
                 )
                 #expect(try cluster.attempt("va_1").state == "open")
@@ -54,30 +76,13 @@ extension ClusterTests {
                 )
 
                 let passed = try Phone(cluster, "va_1", at: 3).post("?step=2", ["Digits": "1"])
-                let token = try #require(
-                    passed.redirect?.firstMatch(of: /verdict_proof=[^.]*\.([^.]*)/)
+                try passed.expectProof(
+                    of: "payment",
+                    binding: "4:va_1,3:ann,6:amount,9:9000 Euro,5:payee,4:Shop,3:ref,2:R1,"
                 )
-                var text = String(token.1).replacing("-", with: "+").replacing("_", with: "/")
-                while text.count % 4 != 0 { text += "=" }
-                let claims = String(
-                    decoding: try #require(Data(base64Encoded: text)),
-                    as: UTF8.self
-                )
-                let bound = "4:va_1,3:ann,6:amount,9:9000 Euro,5:payee,4:Shop,3:ref,2:R1,"
-                #expect(
-                    claims.contains(
-                        #""flow":"payment","binding":"\#(Hex.string(SHA256.hash(of: Array(bound.utf8))))""#
-                    )
-                )
-
-                let (file, keys) = (cluster.directory + "/file", cluster.directory + "/keys")
-                try Data(cluster.verdict("evidence", "export", "va_1").utf8).write(
-                    to: URL(filePath: file)
-                )
-                try Data(cluster.verdict("evidence", "keys").utf8).write(to: URL(filePath: keys))
-                let report = try cluster.command("evidence", "verify", file, "--keys", keys).output
+                let report = try cluster.verifiedEvidence(of: "va_1")
                 for line in [
-                    /flow +payment/, /language +en-US/, /prompt +Press 1 to pay 9000 Euro to Shop/,
+                    /flow +payment/, /language +en-US/, /prompt +You are paying 9000 Euro to Shop/,
                     /spoken to +CA1/, /\{ref\} unspoken +R1/,
                 ] {
                     #expect(report.contains(line), "\(report)")

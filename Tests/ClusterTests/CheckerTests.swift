@@ -10,8 +10,8 @@ private let (pin, wrongPIN) = ("48291357", "9081726")
 
 extension LocalCluster {
     /// Adds this checker under the name `bank`.
-    func configure(checker: FakeChecker, timeout: Int = 9000) throws {
-        for node in numbers {
+    func configure(checker: FakeChecker, timeout: Int = 9000, at some: [Int]? = nil) throws {
+        for node in some ?? numbers {
             try edit(configuration(of: node)) {
                 $0.replacingFirst(
                     "flows: {",
@@ -34,11 +34,7 @@ extension LocalCluster {
         try start(flows: "standing: { kind: 'code', checker: 'bank', digits: 8, min_digits: 4 }")
     }
 
-    fileprivate func ask(_ attempt: String, at node: Int = 1) throws {
-        let body =
-            #"{"flow":"standing","subject":"ann","targets":{"verified":"\#(Phone.verifiedTarget)"}}"#
-        try #require(try open(attempt, at: node, body: body).status == 201)
-    }
+    fileprivate func ask(_ attempt: String) throws { try ask(attempt, flow: "standing") }
 
     /// Fails if a file, a log or a response has a PIN or its digest.
     fileprivate func expectNoPIN(of attempts: [String], in responses: [Response]) throws {
@@ -62,10 +58,6 @@ extension LocalCluster {
     }
 }
 
-extension Connection {
-    fileprivate func answer() throws -> Response { try #require(try receive().response) }
-}
-
 extension ClusterTests {
     @Suite("digits checked by the user's service")
     struct Checkers {
@@ -81,11 +73,11 @@ extension ClusterTests {
                 let sent = try phones.map { try $0.send("?step=1", ["Digits": wrongPIN]) }
                 let first = try checker.next()
                 #expect(
-                    first.body.type == "digits.check"
+                    first.body?.type == "digits.check"
                         && first.request.headers.first("webhook-signature") != nil
                 )
                 #expect(
-                    first.body.data == [
+                    first.body?.data == [
                         "attempt": "va_1", "flow": "standing", "subject": "ann", "call": "CA1",
                         "digits": wrongPIN,
                     ]
@@ -155,6 +147,62 @@ extension ClusterTests {
                 }
                 #expect(held.headers.first("verdict-pending") == "hold")
                 try cluster.expectNoPIN(of: ["va_1"], in: [held])
+            }
+        }
+
+        @Test(
+            "a checker that withholds its verdict on wrong PINs sees four entries per allowed failure"
+        )
+        func withheldVerdicts() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let checker = try FakeChecker()
+                try cluster.configure(checker: checker, timeout: 200)
+                try cluster.start(
+                    flows: "standing: { kind: 'code', checker: 'bank', max_failures: 2 }"
+                )
+                for number in 1...9 { try cluster.ask("va_\(number)") }
+                for number in 1...9 {
+                    let phone = Phone(cluster, "va_\(number)")
+                    try phone.post()
+                    for _ in 1...4 where phone.document.text.contains("<Gather") {
+                        try phone.press("000000")
+                    }
+                    if number == 2 {
+                        let subject = try cluster.get("/v1/subjects/ann", at: 1).text
+                        #expect(subject.contains(#""locked":false"#), "two calls in an outage")
+                    }
+                }
+                #expect(
+                    try cluster.hasMetric(
+                        #"verdict_checks_total{checker="bank",result="failed"} 8"#,
+                        at: 1
+                    )
+                )
+                try checker.serve()
+                #expect((1...8).contains(checker.questions.count))
+                #expect(try cluster.attempt("va_9").state == "rejected")
+                #expect(try cluster.get("/v1/alerts", at: 1).text.contains("subject_locked"))
+            }
+        }
+
+        @Test("a caller whom the agent sends back to the fixed URL has the next PIN checked")
+        func backFromAgent() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let (checker, agent) = (try FakeChecker(), "https://bank.example/agent")
+                try cluster.configure(checker: checker)
+                try cluster.start(
+                    flows:
+                        "desk: { kind: 'code', checker: 'bank', agent_key: '0', agent_url: '\(agent)' }"
+                )
+                try cluster.ask("va_1", flow: "desk", #""call":"CA1","#)
+                let (fixed, phone) = (Phone(cluster, ""), Phone(cluster, "va_1"))
+                phone.document = try fixed.post()
+                try phone.press("000000") { try checker.next().answer(right: false) }
+                #expect(try phone.press("0").redirect?.hasPrefix(agent) == true)
+                phone.document = try fixed.post()
+                #expect(try fixed.post().body == phone.document.body)
+                try phone.press("482913") { try checker.next().answer(right: true) }
+                #expect(phone.document.passes)
             }
         }
 
@@ -256,7 +304,7 @@ extension ClusterTests {
                 question.answer(right: true)
                 #expect(
                     try connection.answer().text.contains("verified")
-                        && question.body.data["digits"] == "4829"
+                        && question.body?.data["digits"] == "4829"
                 )
             }
         }
@@ -294,7 +342,7 @@ extension ClusterTests {
                 let entered = try phone.send("?step=1", ["Digits": pin])
                 let question = try checker.next()
                 question.answer(right: true)
-                #expect(try entered.answer().passes && question.body.data["digits"] == pin)
+                #expect(try entered.answer().passes && question.body?.data["digits"] == pin)
             }
         }
     }

@@ -254,6 +254,27 @@ extension ClusterTests {
             }
         }
 
+        @Test("after an unknown dial, further rings start with another carrier")
+        func furtherRings() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let (main, spare) = try (FakeCarrier(503), FakeCarrier(201, #"{"sid":"CA1"}"#))
+                try cluster.configure([main, spare])
+                try cluster.startAll()
+                #expect(try cluster.dial("va_1").status == 201)
+                try cluster.awaitDials(["unknown"], [main, spare])
+                #expect(try cluster.redial("va_1", key: "a").status == 201)
+                try cluster.awaitDials(["unknown", "placed"], [main, spare])
+                try Phone(cluster, "va_1").hangUp()
+                spare.answer(201, #"{"sid":"CA2"}"#)
+                #expect(try cluster.redial("va_1", key: "b").status == 201)
+                let shown = try cluster.awaitDials(["unknown", "placed", "placed"], [main, spare])
+                #expect(shown.dials.map(\.carrier) == ["c0", "c1", "c1"])
+                let phone = Phone(cluster, "va_1", call: "CA2")
+                try phone.post(spare.query(1))
+                #expect(try phone.press("482913").passes)
+            }
+        }
+
         @Test("only a certain refusal leads to the next carrier")
         func failover() throws {
             try withCluster(nodes: 1, starts: false) { cluster in

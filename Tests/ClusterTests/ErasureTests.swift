@@ -140,7 +140,7 @@ extension ClusterTests {
                 #expect(
                     try !verified(cluster.run("evidence export va_1").output).contains("lovelace")
                 )
-                #expect(try phone.post("?step=1", ["Digits": LocalCluster.digits]).isTurnedAway)
+                #expect(try phone.post("?step=1", ["Digits": LocalCluster.digits]).isAlreadyHandled)
                 #expect(try phone.hangUp().status == 200)
                 #expect(try cluster.get("/v1/attempts?call=CA77", at: 1).text == Self.nothing)
                 for target in ["/v1/attempts/va_1", "/v1/attempts/va_1/timeline", "/v1/feed"] {

@@ -67,6 +67,54 @@ extension ClusterTests {
             }
         }
 
+        @Test("a moved webhook and a moved checker get only the credentials of their address")
+        func movedEndpoints() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let (old, new) = try (FakeChecker(), FakeChecker())
+                try cluster.configure(checker: old)
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacingFirst(
+                        "journal:",
+                        with: "webhooks: { hook: { url: '\(old.url)' } }, journal:"
+                    )
+                }
+                let hook =
+                    "webhooks: { hook: { secrets: ['whsec_\(String(repeating: "dcba", count: 8))'] } }"
+                try cluster.edit(cluster.secretsFile) {
+                    $0.replacingFirst("digest_key:", with: "\(hook), digest_key:")
+                        .replacing(
+                            "secrets: ['whsec_",
+                            with: "headers: { Gate: 'old-key' }, secrets: ['whsec_"
+                        )
+                }
+                func expectKey(_ key: String, at service: FakeChecker) throws {
+                    try cluster.ask(key, flow: "pin")
+                    let sent = try Phone(cluster, key).send(
+                        "?step=1",
+                        ["Digits": LocalCluster.digits]
+                    )
+                    // Until it has had a check and a webhook, which may come twice.
+                    while Set(service.questions.map { $0.body == nil }).count < 2 {
+                        try service.next().answer(right: true)
+                    }
+                    withExtendedLifetime(sent) {}
+                    #expect(
+                        service.questions.allSatisfy { $0.request.headers.first("gate") == key }
+                    )
+                }
+                try cluster.start(flows: "pin: { kind: 'code', checker: 'bank' }")
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacing(old.url, with: new.url)
+                }
+                try cluster.edit(cluster.secretsFile) { $0.replacing("old-key", with: "new-key") }
+                #expect(try reload(cluster).status == 0)
+                try expectKey("old-key", at: old)
+                try cluster.start(1)
+                try cluster.awaitReady()
+                try expectKey("new-key", at: new)
+            }
+        }
+
         @Test("a refused reload fails the command and changes nothing")
         func refusals() throws {
             try withCluster(nodes: 1, starts: false) { cluster in

@@ -5,7 +5,7 @@ import Testing
 /// The carriers and the checker under their recorded names, none of which may get a request.
 private struct Services {
     private let carriers: [FakeCarrier]
-    private let checker: FakeChecker
+    let checker: FakeChecker
 
     init(for cluster: LocalCluster) throws {
         carriers = [try FakeCarrier(201), try FakeCarrier(201)]
@@ -37,12 +37,7 @@ extension ClusterTests {
         private func prepare(_ cluster: LocalCluster) throws -> Services {
             try old.adopt(cluster)
             // A refused open is not in the log, so its repeat needs the flow.
-            let flow = "guarded: { kind: 'code', max_failures: 2, lock_seconds: 0 }"
-            for node in cluster.numbers {
-                try cluster.edit(cluster.configuration(of: node)) {
-                    $0.replacingFirst("flows: {", with: "flows: { \(flow),")
-                }
-            }
+            try cluster.add(flows: "guarded: { kind: 'code', max_failures: 2, lock_seconds: 0 }")
             return try Services(for: cluster)
         }
 
@@ -91,6 +86,38 @@ extension ClusterTests {
                     try expectState(cluster, at: node)
                     try services.expectNoRequests()
                 }
+            }
+        }
+
+        @Test("the new settings wait for the upgrade, and a checker does not")
+        func newSettings() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let checker = try prepare(cluster).checker
+                try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
+                let flows = """
+                    drawn: { kind: 'approve', drawn_digits: 3 }, spoken: { kind: 'speak', drawn_digits: 2 },
+                    full: { kind: 'code', checker: 'bank', full_prompt: true },
+                    plain: { kind: 'code', checker: 'bank' }
+                    """
+                try cluster.start(flows: flows)
+                let newer = ["drawn", "spoken", "full"]
+                for flow in newer {
+                    let body = #"{"flow":"\#(flow)","subject":"ann"}"#
+                    let refused = try cluster.open("new_" + flow, at: 1, body: body)
+                    #expect(
+                        refused.status == 409 && refused.problem?.name == "upgrade-not-finished"
+                    )
+                }
+                try cluster.ask("new_plain", flow: "plain")
+                let phone = Phone(cluster, "new_plain", call: "CA900")
+                try phone.post()
+                try phone.press("000000") { try checker.next().answer(right: false) }
+                #expect(phone.document.text.contains("not right"))
+
+                try OldRelease.finishUpgrade(cluster)
+                try phone.press("482913") { try checker.next().answer(right: true) }
+                #expect(phone.document.passes)
+                for flow in newer { try cluster.ask("new_" + flow, flow: flow) }
             }
         }
 

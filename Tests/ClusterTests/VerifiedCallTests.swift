@@ -77,7 +77,9 @@ extension ClusterTests {
                     #expect(outcome?.verified_call == row.passes && outcome?.call == row.report)
                     for call in ["CA1", "CA2"] {
                         let told = try Phone(cluster, id, call: call).post("?poll=1")
-                        #expect(call == row.passes ? told.passes : told.isTurnedAway, "\(row)")
+                        let isRefused =
+                            row.passes == nil ? told.isAlreadyHandled : told.isTurnedAway
+                        #expect(call == row.passes ? told.passes : isRefused, "\(row)")
                     }
                 }
             }

@@ -11,7 +11,8 @@ final class FakeChecker {
             var data: [String: String]
         }
         let request: Request
-        let body: Body
+        /// `nil` if the request is no check, such as a webhook.
+        let body: Body?
         fileprivate unowned let stream: ByteStream
 
         var id: String? { request.headers.first("webhook-id") }
@@ -57,7 +58,7 @@ final class FakeChecker {
             guard case .bytes(let count) = stream.read(into: &buffer) else { continue }
             streams[at].parser.feed(Array(buffer[..<count]))
             guard case .request(let request) = streams[at].parser.next() else { continue }
-            let body = try JSONDecoder().decode(Question.Body.self, from: Data(request.body))
+            let body = try? JSONDecoder().decode(Question.Body.self, from: Data(request.body))
             questions.append(Question(request: request, body: body, stream: stream))
         }
     }

@@ -190,6 +190,13 @@ extension OldRelease {
         try expectProof(path("evidence.txt"), keys: path("keys.txt"), cluster)
     }
 
+    static func finishUpgrade(_ cluster: LocalCluster) throws {
+        // The leader needs every node's announcement, which may be later than readiness.
+        try eventually("the upgrade is finished") {
+            try cluster.command("upgrade", "finish", "--cluster", cluster.clusterFile).status == 0
+        }
+    }
+
     /// Checks at the old level, after the upgrade is finished, and after a restart.
     ///
     /// If the old level is still the newest, finishing changes nothing.
@@ -199,10 +206,7 @@ extension OldRelease {
 
         let view = try cluster.view(of: 1)
         let newest = try #require(view.node(1)?.supported_level)
-        // The leader needs every node's announcement, which may be later than readiness.
-        try eventually("the upgrade is finished") {
-            try cluster.command("upgrade", "finish", "--cluster", cluster.clusterFile).status == 0
-        }
+        try Self.finishUpgrade(cluster)
         try check(newest)
         try expectLevel(newest, cluster)
 

@@ -12,7 +12,7 @@ final class Phone {
     var node: Int
     /// The origin that requests are signed for; by default that node's own.
     var origin: String?
-    private(set) var document = Response(status: 0)
+    var document = Response(status: 0)
 
     /// Without an attempt, it requests the fixed URL.
     init(_ cluster: LocalCluster, _ attempt: String, call: String = "CA1", at node: Int = 1) {
@@ -42,14 +42,17 @@ final class Phone {
         return document
     }
 
-    /// Keys digits into the last document's gather.
+    /// Keys digits into the last document's gather; `meanwhile` runs before the response is read.
     @discardableResult
-    func press(_ digits: String) throws -> Response {
+    func press(_ digits: String, meanwhile: () throws -> Void = {}) throws -> Response {
         let action = try #require(
             document.text.firstMatch(of: /action="([^"]*)"/),
             "\(document.text)"
         )
-        return try post(Phone.query(of: String(action.1)), ["Digits": digits])
+        let sent = try send(Phone.query(of: String(action.1)), ["Digits": digits])
+        try meanwhile()
+        document = try sent.answer()
+        return document
     }
 
     /// Follows the last document's redirect, to another node if it says so.
@@ -78,8 +81,16 @@ final class Phone {
     }
 }
 
+extension Connection {
+    func answer() throws -> Response { try #require(try receive().response) }
+}
+
 extension Response {
     var passes: Bool { redirect == Phone.verifiedTarget }
+    var isAlreadyHandled: Bool {
+        text
+            == #"<Response><Say language="en-US">This request has already been dealt with. Goodbye.</Say><Hangup/></Response>"#
+    }
     var isTurnedAway: Bool {
         text
             == #"<Response><Say language="en-US">This call could not be verified. Goodbye.</Say><Hangup/></Response>"#
@@ -100,6 +111,14 @@ extension LocalCluster {
             "targets":{"verified":"\(Phone.verifiedTarget)","rejected":"https://bank.example/ivr/no"}}
             """
         let response = try open(attempt, at: node, body: body)
+        try #require(response.status == 201, "\(response.text)")
+    }
+
+    /// Opens an attempt of the subject `ann` without a challenge; `members` are added to its body.
+    func ask(_ attempt: String, flow: String, _ members: String = "") throws {
+        let body =
+            #"{"flow":"\#(flow)","subject":"ann",\#(members)"targets":{"verified":"\#(Phone.verifiedTarget)"}}"#
+        let response = try open(attempt, at: 1, body: body)
         try #require(response.status == 201, "\(response.text)")
     }
 
@@ -132,14 +151,18 @@ extension LocalCluster {
         }
     }
 
-    /// Adds flows to the configurations, and starts all nodes.
-    func start(flows: String) throws {
-        for node in numbers {
+    func add(flows: String, at some: [Int]? = nil) throws {
+        for node in some ?? numbers {
             try edit(configuration(of: node)) {
                 $0.replacingFirst("flows: {", with: "flows: { \(flows),")
             }
-            try start(node)
         }
+    }
+
+    /// Adds flows to the configurations, and starts all nodes.
+    func start(flows: String) throws {
+        try add(flows: flows)
+        for node in numbers { try start(node) }
         try awaitReady()
     }
 }
