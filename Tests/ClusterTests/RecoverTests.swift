@@ -5,6 +5,17 @@ import Testing
 extension ClusterTests {
     @Suite("recovery after the loss of a majority")
     struct Recover {
+        @Test("a survivor of an earlier level is told to finish the upgrade")
+        func earlierLevel() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let old = cluster.dataDirectory(of: 1)
+                try OldRelease(level: 3).unpack("directory.txt", into: old)
+                let recover = ["recover", "--from", old, "--data", cluster.directory + "/new"]
+                let run = try cluster.command(recover + ["--cluster-name", "second", "--yes"])
+                #expect(run.output.contains("verdict upgrade finish"), "\(run)")
+            }
+        }
+
         @Test("a survivor founds a new cluster with its outcomes and its queued callbacks")
         func survivor() throws {
             try withCluster(starts: false) { cluster in

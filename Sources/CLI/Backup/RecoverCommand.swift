@@ -6,6 +6,7 @@ import HTTP
 import Journal
 import Raft
 import Reactor
+import Verification
 
 /// Makes a new cluster from a survivor after the permanent loss of a majority.
 package enum RecoverCommand {
@@ -161,7 +162,9 @@ package enum RecoverCommand {
 
     private static func nextSteps(_ survivor: Survivor, data: String, cluster: String) -> String {
         let node = survivor.identity.node.number
-        let upgrade = survivor.identity.level > 1 ? "" : "Run verdict upgrade finish. "
+        let upgrade =
+            survivor.identity.level >= FeatureLevel.newest.number
+            ? "" : "Run verdict upgrade finish. "
         return """
 
             \(data) is the data directory of node \(node) of cluster \(cluster).
