@@ -37,4 +37,16 @@ struct TimelineTests {
         #expect(lines[2].hasSuffix("  transferred to an agent"))
         #expect(lines[3].hasSuffix("  approval key"))
     }
+
+    @Test("drawn digits are called neither a key nor a code", arguments: ["approve", "speak"])
+    func drawnDigits(kind: String) throws {
+        let text = """
+            {"attempt": "va_1", "kind": "\(kind)", "entries": [
+              {"index": 1, "at": "", "event": "digits", "code": "wrong", "answer": {"digits": 3}},
+              {"index": 2, "at": "", "event": "answered", "code": "locked"}]}
+            """
+        let timeline = try JSONDecoder().decode(Timeline.self, from: Data(text.utf8))
+        let lines = timeline.table.split(separator: "\n")
+        #expect(lines[1].hasSuffix("  wrong digits") && lines[2].hasSuffix("  subject locked"))
+    }
 }

@@ -47,7 +47,18 @@ extension Attempt.Dial {
 }
 
 extension Timeline {
+    /// Where the flow's entries are not all codes, what they are called instead.
+    private var wording: [String: String] {
+        switch kind {
+        case "approve" where !entries.contains { $0.answer?.digits ?? 1 > 1 }: Entry.keys
+        case "approve": Entry.digits.merging(["right": "approval digits"]) { $1 }
+        case "speak": Entry.digits
+        default: [:]
+        }
+    }
+
     package var table: String {
+        let wording = wording
         let hasClients = entries.contains { $0.client != nil }
         let rows = entries.map { entry -> [String] in
             let before = entry.state_before ?? "-"
@@ -58,9 +69,9 @@ extension Timeline {
                 entry.provider ?? "-", entry.call ?? "-", entry.event ?? "-",
                 entry.disposition ?? "-", before == after ? after : "\(before) → \(after)",
                 entry.repeats.map { $0 == 0 ? "" : "\($0)" } ?? "",
-            ] + (hasClients ? [entry.client ?? "-"] : []) + [entry.notes(in: kind)]
+            ] + (hasClients ? [entry.client ?? "-"] : []) + [entry.notes(in: wording)]
         }
-        let hasNotes = entries.contains { !$0.notes(in: kind).isEmpty }
+        let hasNotes = entries.contains { !$0.notes(in: wording).isEmpty }
         return Terminal.table(
             [
                 "index", "at", "node", "provider", "call", "event", "disposition", "state",
@@ -80,17 +91,22 @@ extension Timeline.Entry {
     ]
 
     /// An `approve` flow has keys where the others have a code.
-    private static let keys = [
+    fileprivate static let keys = [
         "right": "approval key", "wrong": "wrong key", "duplicate": "same wrong key",
         "incomplete": "not a valid key",
     ]
 
-    fileprivate func notes(in kind: String?) -> String {
-        let keys = kind == "approve" ? Self.keys : [:]
-        return [
+    /// A timeline does not tell wrong drawn digits from a wrong code.
+    fileprivate static let digits = [
+        "wrong": "wrong digits", "duplicate": "same wrong digits",
+        "incomplete": "incomplete digits",
+    ]
+
+    fileprivate func notes(in wording: [String: String]) -> String {
+        [
             asDial.map { "dial \($0.summary)" },
             reason == "not_placed" ? "no call was placed" : nil,
-            code.map { keys[$0] ?? Self.entries[$0] ?? "\($0) code" },
+            code.map { wording[$0] ?? Self.entries[$0] ?? "\($0) code" },
             checker.map { event == "check" ? "asked checker \($0)" : "checker \($0)" },
             transferred == true ? "transferred to an agent" : nil,
             answered_by.map { "answered by \($0)" },

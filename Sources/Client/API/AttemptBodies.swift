@@ -106,6 +106,9 @@ package struct AskedDial: Decodable, Sendable {
 /// A timeline as the API shows it.
 package struct Timeline: Decodable, Sendable {
     package struct Entry: Decodable, Sendable {
+        package struct Answer: Decodable, Sendable {
+            package var digits: Int?
+        }
         package var index: UInt64
         package var at: String
         package var received_at: String?
@@ -131,6 +134,7 @@ package struct Timeline: Decodable, Sendable {
         package var status: String?
         package var detail: String?
         package var reason: String?
+        package var answer: Answer?
 
         /// The dial that the entry asked for.
         package var asDial: Attempt.Dial? {

@@ -53,7 +53,8 @@
  * @property {boolean} [received_in_time]
  * @property {string} [disposition]
  * @property {string[]} [differs]
- * @property {{action: string, url?: string, tries_left?: number}} [answer]
+ * @property {{action: string, url?: string, digits?: number, tries_left?: number}} [answer]
+ * @property {boolean} [takesOneKey] one fixed key approves its attempt; added by the console
  */
 
 /** @typedef {{sequence: number, attempt: string, flow: string, reason?: string}} FeedItem */

@@ -24,7 +24,8 @@ async function load(id, signal, isLocal = false) {
     const attempt = await read(path, query, signal);
     /** @type {{kind?: string, entries: import("./api.js").Entry[]}} */
     const { kind, entries } = await read(`${path}/timeline`, query, signal);
-    return { attempt, kind, entries: entries.map((entry) => ({ ...entry, kind })), isLocal };
+    const takesOneKey = kind === "approve" && !entries.some(({ answer }) => answer && (answer.digits || 1) > 1);
+    return { attempt, kind, entries: entries.map((entry) => ({ ...entry, kind, takesOneKey })), isLocal };
   } catch (error) {
     if (isLocal || statusOf(error) !== 503) throw error;
     return load(id, signal, true).catch(() => Promise.reject(error));

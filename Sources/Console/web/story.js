@@ -91,6 +91,16 @@ function isUncompared({ kind, event, code, disposition }) {
 }
 
 /**
+ * Drawn digits are neither a key nor a code, so an entry that may have them is worded as plain digits.
+ * @param {Entry} entry
+ * @returns {string} the kind of flow whose words suit the entry
+ */
+function wording({ kind = "", takesOneKey, code, call, channel }) {
+  const mayBeDrawn = kind === "approve" ? !takesOneKey : code !== "right" && call && channel === "voice";
+  return mayBeDrawn ? "code" : kind;
+}
+
+/**
  * Why digits got no verdict.
  * @param {Entry} entry
  * @returns {string}
@@ -130,9 +140,10 @@ export function effect(entry) {
 export function title(entry) {
   if (entry.dial) return `Dial ${entry.dial}: ${dials[entry.status || ""].title}`;
   if (entry.reason === "not_placed") return "Call not placed";
-  if (entry.code) return (codesByKind[entry.kind || ""] || {})[entry.code] || codes[entry.code] || entry.code;
+  if (entry.code === "locked" && entry.event === "answered") return "Answered while locked";
+  if (entry.code) return (codesByKind[wording(entry)] || {})[entry.code] || codes[entry.code] || entry.code;
   if (entry.event === "agent" && entry.provider !== "verdict") return "No key pressed";
-  if (entry.event === "digits" && entry.kind === "approve") return "Key pressed";
+  if (entry.event === "digits" && entry.takesOneKey) return "Key pressed";
   if (entry.event === "ended") return endings[entry.status || ""] || "Call cancelled";
   if (entry.event === "outcome") return `Reported ${entry.outcome}`;
   if (entry.answered_by && entry.event === "answered") return `Answered by a ${entry.answered_by}`;
@@ -203,8 +214,8 @@ export function answer(entry) {
   if (entry.code === "ignored") return "Given the prompt";
   if (entry.code === "key_press") return "The code was read out";
   const left = `${count(tries, "try", "tries")} left`;
-  if (entry.kind !== "speak") return `Asked for ${entry.kind === "approve" ? "a key" : "digits"}, ${left}`;
-  return entry.event === "digits" ? `Asked for the code again, ${left}` : "Asked for a key to hear the code";
+  if (entry.kind !== "speak") return `Asked for ${entry.takesOneKey ? "a key" : "digits"}, ${left}`;
+  return entry.event === "digits" ? `Asked again, ${left}` : "Told how to hear the code";
 }
 
 /**
@@ -223,8 +234,8 @@ function sender({ kind, event, call, channel, client, provider }) {
  * @param {Entry} entry
  * @returns {{right: string, wrong: string}} what its flow calls right and wrong digits
  */
-function input({ kind = "" }) {
-  return inputs[kind] || inputs.code;
+function input(entry) {
+  return inputs[wording(entry)] || inputs.code;
 }
 
 /**
@@ -283,6 +294,8 @@ function cause({ state, outcome, erased }, entries) {
   const before = entries.slice(0, entries.indexOf(deciding));
   if (deciding.event === "deadline") {
     const ended = before.filter((entry) => entry.event === "ended" && entry.disposition === "accepted").pop();
+    if (state === "abandoned" && !ended && before.some((entry) => entry.checker))
+      return ": the digits could not be checked, and no check was left";
     if (state === "abandoned")
       return `: the call ended${ended ? ` at ${clock(ended.at)}` : ""}, and no result followed`;
     if (state !== "unreachable") return `: ${expiry(before)}`;

@@ -268,6 +268,18 @@ class Check:
         again = lambda: self.api("GET", "webhooks", role="read")["webhooks"][0]["last_error_at"] != failed_at  # noqa: E731
         wait_until("the dead letters are sent again", again)
 
+    def drawn_digits(self) -> None:
+        call = [self.cluster.binary, "call", "--cluster", self.cluster.directory / "cluster.json"]
+        for attempt in ("va_drawn", "va_locked"):
+            self.api("PUT", f"attempts/{attempt}", {"flow": "drawn", "subject": "drawer"})
+        subprocess.run([*call, "--attempt", "va_drawn", "--keys", "1,9#"], check=False)
+        self.go("attempts/va_drawn")
+        self.page.press("Incomplete digits")
+        self.page.sees("Asked for digits", within=".details")
+        self.report("va_locked", "answered", call="CA-locked")
+        self.go("attempts/va_locked")
+        self.page.sees("Answered while locked", "the subject was locked")
+
     def other_kinds(self):
         page = self.page
         call = [self.cluster.binary, "call", "--cluster", self.cluster.directory / "cluster.json"]
@@ -278,7 +290,7 @@ class Check:
         self.go("attempts/va_otp")
         page.sees("otp (speak)", "Asked to hear the code", "Right code entered", "by client ingest for call")
         page.type("//button[.//strong[. = 'Answered']]", " ")
-        page.sees("Asked for a key to hear the code", within=".details")
+        page.sees("Told how to hear the code", within=".details")
         page.look("attempt-speak")
         self.api("PUT", "attempts/va_8", {"flow": "app"})
         self.report("va_8", "digits", call="CA9", sequence=1, digits="5")
@@ -426,6 +438,7 @@ def main():
         cluster.configure({"allowed_targets:": f"{json.dumps(settings)[1:-1]}, allowed_targets:"})
         cluster.configure({"payment: {": 'pin: {kind: "code", max_failures: 1}, payment: {fraud_lock_seconds: 3600,'})
         cluster.configure({"app: {": f'help: {{kind: "code", agent_key: "*", agent_url: "{AGENT}"}}, app: {{'})
+        cluster.configure({"otp: {": 'drawn: {kind: "approve", drawn_digits: 3, fraud_lock_seconds: 60}, otp: {'})
         cluster.set_webhook_secrets({name: [new_webhook_secret()] for name in webhooks})
         with carriers(cluster), checker(cluster), chromium() as browser:
             cluster.start(*NODES)
@@ -435,7 +448,7 @@ def main():
                 lambda: all(each["registered"] for each in check.api("GET", "webhooks", role="read")["webhooks"]),
             )
             steps = ("sign_in", "timeline", "evidence", "hostile_subject", "outcomes", "late_fraud", "late_digits")
-            steps += ("alerts", "webhooks", "other_kinds", "agent", "dials", "checks")
+            steps += ("alerts", "webhooks", "other_kinds", "agent", "dials", "checks", "drawn_digits")
             steps += ("long_timeline", "paging", "erasure", "failures")
             for step in steps:
                 getattr(check, step)()
