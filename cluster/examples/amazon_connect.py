@@ -39,9 +39,9 @@ class Memo:
     def must_hold(self) -> bool:
         return self.event == "digits" or self.waits
 
-    def output(self, result: str, code: str = "") -> dict[str, str]:
+    def output(self, result: str, code: str = "", drawn: str = "") -> dict[str, str]:
         memo = ("hold " if self.must_hold() else "free ") + json.dumps(asdict(self))
-        return {"result": result, "memo": memo, "code": ", ".join(code)}
+        return {"result": result, "memo": memo, "code": ", ".join(code), "drawn": ", ".join(drawn)}
 
 
 def post(attempt: str, callback: dict[str, object]) -> tuple[int, Any]:
@@ -117,4 +117,6 @@ def follow(answer: dict[str, Any], memo: Memo) -> dict[str, str]:
         return memo.output("hold")
     memo.event, memo.step = "entry", step["step"]
     memo.waits |= "code" in step
-    return memo.output("speak", step["code"]) if "code" in step else memo.output("gather")
+    if "code" in step:
+        return memo.output("speak", step["code"])
+    return memo.output("gather", drawn=step.get("drawn_digits", ""))

@@ -32,7 +32,7 @@ def curl(cluster: Cluster, url: str, body: str, headers: Iterable[str], timeout:
 @dataclass
 class Caller:
     attempt: str
-    # One for each prompt; "" is silence. A prompt beyond the last is an error.
+    # One for each prompt; "" is silence, and "heard" repeats the last digits. A prompt beyond the last is an error.
     entries: list[str]
     patience: int = 30
     before_entry: Callable[[], object] = lambda: None
@@ -44,4 +44,5 @@ class Caller:
     def enter(self) -> str:
         assert self.entries, f"{self.attempt} is prompted too often"
         self.before_entry()
-        return self.entries.pop(0)
+        entry = self.entries.pop(0)
+        return self.heard[-1] if entry == "heard" else entry

@@ -43,8 +43,8 @@ def connect(_cluster: Cluster, caller: Caller) -> str:
             case "again":
                 pass
             case "speak" | "gather":
-                if output["result"] == "speak":
-                    caller.heard.append(output["code"].replace(", ", ""))
+                if spoken := output["code" if output["result"] == "speak" else "drawn"]:
+                    caller.heard.append(spoken.replace(", ", ""))
                 parameters["digits"] = caller.enter() or "Timeout"
             case "hold":
                 caller.holds += 1
@@ -199,7 +199,11 @@ def endings(cluster: Cluster, recipe: Recipe) -> None:
         call("silent", ["", "48291A", ""], "silent", "open"),
         call("agent", ["", "", ""], "agent", "open", "helped"),
         call("agent-key", ["0"], "agent", "open", "helped"),
+        call("full-prompt", ["", "111111", CODE], "verified", "verified", "full"),
+        call("fraud-key", ["9"], "refused", "rejected", "full"),
     ]
+    if recipe is not genesys:
+        calls.append(call("drawn", ["", "1", "heard"], "verified", "verified", "drawn", ""))
     if recipe not in (connect, genesys):
         caller = Caller(f"{recipe.__name__}-opens", [CODE], opens_with=CODE)
         calls.append(Call(cluster, recipe, caller, "verified", "verified"))
@@ -234,7 +238,9 @@ def main() -> None:
         secrets = substitute(cluster.secrets, {"digest_key:": f"clients: {json.dumps(clients)}, digest_key:"})
         (cluster.directory / "secrets.json5").write_text(secrets)
         helped = 'helped: { kind: "code", digits: 6, agent_key: "0", agent_url: "https://bank.example/agent" },'
-        cluster.configure({"login: {": helped + " login: {"})
+        full = 'full: { kind: "code", full_prompt: true, fraud_key: "9" },'
+        drawn = 'drawn: { kind: "approve", drawn_digits: 3 },'
+        cluster.configure({"login: {": helped + full + drawn + " login: {"})
         cluster.start(*NODES)
         os.environ.update(VERDICT_NODES=",".join(origins(cluster)), VERDICT_TOKEN=TOKEN, VERDICT_CA=str(cluster.ca))
         recipes: list[Recipe] = [connect, genesys, dialplan]
