@@ -118,7 +118,7 @@ extension ClusterTests {
                         words + ["--language", "de", "--variable", "payee=\(payee)"]
                     )
                     let prompt =
-                        "Drücken Sie 1, um 12,50 € an \(payee) zu zahlen, oder 9, um Betrug zu melden."
+                        "Sie zahlen 12,50 € an \(payee). Drücken Sie 1, um zuzustimmen, oder 9, um Betrug zu melden."
                     #expect(call.passed && call.heard.contains(prompt), "\(call)")
                     #expect(call.heard.last == "Danke. Die Zahlung ist freigegeben.", "\(call)")
                     #expect(
@@ -136,6 +136,35 @@ extension ClusterTests {
                     #expect(run.output.contains(#"[2J\u009b0m\u202e"#), "\(run)")
                     #expect(!run.output.unicodeScalars.contains { $0.isControl && $0 != "\n" })
                 }
+            }
+        }
+
+        @Test("a transfer and drawn digits pass on all platforms, and one key reports fraud")
+        func entriesForPeople() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let flows = """
+                    flows: {
+                      wire: { kind: "approve", drawn_digits: 3, prompt: "Order 250, {drawn_digits}." },
+                      read: { kind: "speak", digits: 4, drawn_digits: 4, fraud_key: "9" },
+                    """
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacingFirst("flows: {", with: flows)
+                }
+                try cluster.start(1)
+                try cluster.awaitReady()
+                for provider in providerNames {
+                    for (flow, key) in [("transfer", "9#"), ("wire", "9"), ("read", "9#")] {
+                        let call = try cluster.play(provider, ["--flow", flow])
+                        #expect(call.passed, "\(call)")
+                        let fraud = try cluster.play(provider, ["--flow", flow, "--keys", key])
+                        #expect(fraud.reason == "fraud", "\(fraud)")
+                    }
+                }
+                let call = try cluster.play(
+                    "twilio",
+                    ["--dial", "--flow", "wire", "--keys", "1,drawn"]
+                )
+                #expect(call.passed && call.texts(of: "pressed").map(\.count) == [1, 3], "\(call)")
             }
         }
 

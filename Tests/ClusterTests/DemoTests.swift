@@ -73,7 +73,7 @@ extension ClusterTests {
                 try awaitRows("all platforms, flows and regions verify", of: demo) { rows in
                     let verified = rows.filter { $0[5] == "verified" }
                     return (1...3).map { column in Set(verified.map { $0[column] }).count }
-                        == [providerNames.count, 4, 3]
+                        == [providerNames.count, 5, 3]
                 }
                 #expect(demo.output.contains("\(cluster.document.nodes[0].http)/console/"))
                 #expect(!demo.output.contains(cluster.document.tokens.read))

@@ -11,7 +11,7 @@ extension ClusterTests {
         @Test("call --dial passes every flow with one ring, also when requests are repeated")
         func flows() throws {
             try withCluster { cluster in
-                for flow in ["login", "app", "otp", "payment"] {
+                for flow in ["login", "app", "otp", "payment", "transfer"] {
                     for faults in [[], ["--retry", "--late", "--reorder", "--two-regions"]] {
                         let call = try cluster.play("twilio", ["--dial", "--flow", flow] + faults)
                         #expect(call.passed, "\(call)")

@@ -60,8 +60,11 @@ def find(attempt: str) -> Any:
         return db.execute("SELECT * FROM attempts WHERE id = ?", (attempt,)).fetchone()
 
 
-def open_attempt(attempt: str, subject: str, variables: dict[str, str], **members: object) -> None:
-    """Stores the request first, because its outcome can arrive before the response to the open."""
+def open_attempt(attempt: str, subject: str, variables: dict[str, str], **members: object) -> Any:
+    """Returns Verdict's response, or None if the request has its outcome.
+
+    Stores the request first, because its outcome can arrive before the response to the open.
+    """
     wanted = (subject, json.dumps(variables, sort_keys=True))
     with transaction() as db:
         # A refused request opened nothing, so its repeat starts afresh.
@@ -74,11 +77,11 @@ def open_attempt(attempt: str, subject: str, variables: dict[str, str], **member
         raise Refused(409, {"type": "opened-differently", "detail": "this ID was used for another request"})
     # Verdict forgets an ID in the end, and would then take a repeat for a new attempt.
     if stored["state"] not in ("open", "refused"):
-        return
+        return None
     body = {"subject": subject, "variables": variables, "proof": True, **members}
     update = "UPDATE attempts SET state = ?, reason = ? WHERE id = ? AND state IN ('open', 'refused')"
     try:
-        verdict.send("PUT", f"/v1/attempts/{attempt}", body)
+        opened = verdict.send("PUT", f"/v1/attempts/{attempt}", body)
     except Refused as refusal:
         # Otherwise an earlier request or try may have opened the attempt, and its call is live.
         if is_first and not refusal.may_have_applied:
@@ -87,6 +90,7 @@ def open_attempt(attempt: str, subject: str, variables: dict[str, str], **member
         raise
     with transaction() as db:
         db.execute(update, ("open", None, attempt))
+    return opened
 
 
 @app.before_request
@@ -104,7 +108,7 @@ def authenticate() -> None:
         abort(403)
 
 
-# A payment, approved by a dialled call
+# A payment, approved on a dialled call with the code from the screen
 
 
 @app.put("/payments/<payment>")
@@ -116,11 +120,12 @@ def start_payment(payment: str) -> ResponseReturnValue:
     if not (re.fullmatch(r"[A-Za-z0-9_-]{1,64}", payment) and customer in PHONES and amount and payee):
         return {"error": "expected an ID of letters and digits, and the strings customer, amount and payee"}, 400
     try:
-        open_attempt(
+        opened = open_attempt(
             f"pay-{payment}",
             customer,
             {"amount": amount, "payee": payee},
-            flow="payment",
+            flow="transfer",
+            challenge={"generate": True},
             dial={"to": PHONES[customer]},
             targets={"verified": f"{ORIGIN}/ivr/approved"},
         )
@@ -128,11 +133,12 @@ def start_payment(payment: str) -> ResponseReturnValue:
         return {"error": str(refusal)}, refusal.status if refusal.status in (400, 409, 429) else 502
     except Unavailable:
         return {"error": "Verdict is unavailable; repeat this request"}, 503
-    return read_payment(payment)
+    # The payer's screen shows the code. A repeated open returns it again, so it need not be stored.
+    return read_payment(payment) | ({"code": opened["challenge"]["digits"]} if opened else {})
 
 
 @app.get("/payments/<payment>")
-def read_payment(payment: str) -> ResponseReturnValue:
+def read_payment(payment: str) -> dict[str, Any]:
     row = find(f"pay-{payment}") or abort(404)
     return {"payment": payment, "state": row["state"], "reason": row["reason"]}
 
@@ -157,7 +163,7 @@ def cancel_payment(payment: str) -> ResponseReturnValue:
 @app.post("/ivr/approved")
 def approved() -> Response:
     """Only speaks. The feed books the payment, because the caller may hang up before this request."""
-    amount = json.loads(check_proof("payment")["variables"])["amount"]
+    amount = json.loads(check_proof("transfer")["variables"])["amount"]
     return twiml(f"<Say>Thank you. We will pay {escape(amount)}.</Say>")
 
 
@@ -251,14 +257,14 @@ def record_outcome(db: sqlite3.Connection, item: dict[str, Any]) -> None:
     row = db.execute("SELECT * FROM attempts WHERE id = ? AND state = 'open'", (attempt,)).fetchone()
     if not row:
         return
-    flow = "payment" if attempt.startswith("pay-") else "pin"
+    flow = "transfer" if attempt.startswith("pay-") else "pin"
     wanted = {"flow": flow, "subject": row["subject"], "variables": json.loads(row["variables"])}
     # Another client may have opened this ID for something else.
     if state == "verified" and any(item.get(name) != value for name, value in wanted.items()):
         state = "mismatched"
         record_alert(db, {"attempt": attempt, "type": state})
     db.execute("UPDATE attempts SET state = ?, reason = ? WHERE id = ?", (state, item.get("reason"), attempt))
-    if (flow, state) == ("payment", "verified"):
+    if (flow, state) == ("transfer", "verified"):
         db.execute("INSERT INTO ledger VALUES (?, ?, ?)", (attempt, row["subject"], row["variables"]))
 
 

@@ -15,7 +15,9 @@ package enum CallCommand {
             Without --attempt it opens an attempt, and without --keys it also passes it. With --attempt and
             no --keys it reads one entry a line from standard input; the end of the input is silence.
             An empty entry is silence too, and so is every entry after the last: --keys '' presses nothing.
-            An approve flow needs --keys unless the cluster is local, since the API does not tell its keys.
+            In --keys, the entry "drawn" enters the drawn digits that the prompt has spoken.
+
+            A fixed approval key needs --keys unless the cluster is local, since the API does not tell it.
             A flow with a checker needs --subject, and reads standard input unless it has --keys. End an entry
             with # if its length may vary.
 
@@ -246,8 +248,9 @@ extension Arguments {
         guard let keys = value("--keys") else { return nil }
         if keys == "-" { return TerminalCaller() }
         let entries = keys.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
-        guard entries.allSatisfy(ScriptedCaller.isEntry) else {
-            throw failure("each entry of --keys must be \(ScriptedCaller.form)")
+        guard entries.allSatisfy({ $0 == ScriptedCaller.drawn || ScriptedCaller.isEntry($0) })
+        else {
+            throw failure("each entry of --keys must be \(ScriptedCaller.form), or the word drawn")
         }
         return ScriptedCaller(entries)
     }

@@ -39,6 +39,8 @@ package enum CallerAction {
 /// Enters given keys, one entry for each request, and is silent afterwards.
 final class ScriptedCaller: Caller {
     static let form = "at most 32 keys of 0-9 * #"
+    /// Stands for the drawn digits, which nobody knows before the call.
+    static let drawn = "drawn"
 
     private var entries: ArraySlice<String>
 
@@ -48,7 +50,10 @@ final class ScriptedCaller: Caller {
         keys.utf8.count <= 32 && keys.utf8.allSatisfy("0123456789*#".utf8.contains)
     }
 
-    func answer(_ gather: CallDocument.Gather) -> CallerAction { .press(entries.popFirst() ?? "") }
+    func answer(_ gather: CallDocument.Gather) -> CallerAction {
+        let entry = entries.popFirst() ?? ""
+        return .press(entry == Self.drawn ? gather.drawnDigits ?? "" : entry)
+    }
 }
 
 /// Reads each entry from a line of standard input; an empty line or the end of the input is silence.
@@ -87,6 +92,7 @@ package final class PassingCaller: Caller {
 
     package func answer(_ gather: CallDocument.Gather) throws(CommandFailure) -> CallerAction {
         defer { hasActed = true }
+        if !hasActed, let drawn = gather.drawnDigits { return .press(drawn) }
         guard let code else {
             // Any guess could be the key that reports fraud.
             guard let approveKey else {
@@ -100,8 +106,7 @@ package final class PassingCaller: Caller {
         }
         guard hasActed else { return .press(gather.maxDigits < code.count ? "1" : code) }
         // Only a `speak` flow asks again, and has just read the code out.
-        let heard = gather.prompts.flatMap { Self.spelledNumbers(in: $0.text) }
-        if let spoken = heard.first(where: { $0.count == code.count }) {
+        if let spoken = gather.spelledNumbers.first(where: { $0.count == code.count }) {
             try backend.submit(spoken, for: attempt)
         }
         return .hangUp
@@ -112,12 +117,18 @@ package final class PassingCaller: Caller {
         hasActed = true
         try backend.confirm(attempt)
     }
+}
 
-    /// The numbers that a text reads out digit by digit, as in `4, 8, 2`.
-    private static func spelledNumbers(in text: String) -> [String] {
-        text.matches(of: /[0-9]+(?:, [0-9]+)*/).compactMap { match in
-            let digits = match.output.split(separator: ", ")
-            return digits.allSatisfy { $0.count == 1 } ? digits.joined() : nil
+extension CallDocument.Gather {
+    /// The entry that the prompts spell out, if they do; a single digit could be the fraud key.
+    fileprivate var drawnDigits: String? {
+        maxDigits > 1 ? spelledNumbers.last { $0.count == maxDigits } : nil
+    }
+
+    /// The numbers that the prompts read out digit by digit, as in `4, 8, 2`.
+    fileprivate var spelledNumbers: [String] {
+        prompts.flatMap { $0.text.matches(of: /[0-9]+(?:, [0-9]+)*/) }.flatMap { match in
+            match.output.split(separator: ", ").split { $0.count > 1 }.map { $0.joined() }
         }
     }
 }

@@ -157,7 +157,7 @@ extension LocalCluster {
         let trust = file.ca.map { " --cacert \(directory)/\($0)" } ?? ""
         let call =
             file.phone == nil
-            ? "" : "  \(verdict) call --dial --flow payment --cluster \(clusterFile)\n"
+            ? "" : "  \(verdict) call --dial --flow transfer --cluster \(clusterFile)\n"
         let body =
             #"{"flow":"login","challenge":{"digits":"482913"},"#
             + #""targets":{"verified":"https://bank.example/ivr/ok"}}"#

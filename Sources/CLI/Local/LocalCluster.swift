@@ -88,16 +88,25 @@ package struct LocalCluster {
                 otp: { kind: "speak" },\(hasChecker ? "\n    " + pin : "")
                 payment: {
                   kind: "approve",\(fraudLock)
-                  prompt: "Press {approve_key} to pay {amount} to {payee}. Press {fraud_key} if you did not ask for this.",
+                  prompt: "\(SamplePrompts.payment)",
                   languages: {
                     "de-DE": {
-                      prompt: "Drücken Sie {approve_key}, um {amount} an {payee} zu zahlen, oder {fraud_key}, um Betrug zu melden.",
+                      prompt: "Sie zahlen {amount} an {payee}. Drücken Sie {approve_key}, um zuzustimmen, oder {fraud_key}, um Betrug zu melden.",
                       approved_prompt: "Danke. Die Zahlung ist freigegeben.",
                       fraud_prompt: "Danke. Die Zahlung ist gestoppt.",
                       late_fraud_prompt: "Danke für Ihre Meldung. Die Zahlung war schon freigegeben. Bitte rufen Sie uns an.",
                       hold_prompt: "Bitte warten Sie einen Moment.",
                       other_call_prompt: "Dieser Anruf konnte nicht bestätigt werden.",
                       error_prompt: "Bitte versuchen Sie es später noch einmal.",
+                    },
+                  },
+                },
+                transfer: {
+                  kind: "code", full_prompt: true, fraud_key: "9",\(fraudLock)
+                  prompt: "\(SamplePrompts.transfer)",
+                  languages: {
+                    "de-DE": {
+                      prompt: "Sie zahlen {amount} an {payee}. Drücken Sie bei Betrug {fraud_key} und die Rautetaste. Geben Sie zur Freigabe den Code von Ihrem Bildschirm ein.",
                     },
                   },
                 },

@@ -8,7 +8,8 @@ package enum PhoneCommand {
         details: """
             Acts as the carrier "trial" of a local cluster, and as the phone that it calls. It accepts
             Twilio's create-call request on loopback, prints what the caller hears, and reads one entry a line
-            from standard input. An empty line is silence, and so is the end of the input.
+            from standard input. An empty line is silence, and so is the end of the input. In --keys, the entry
+            "drawn" enters the drawn digits that the prompt has spoken.
 
             Calls ring one after another; further requests are accepted meanwhile. The numbers +15005550001
             to +15005550004 are refused as invalid, unreachable, not permitted and blocked.

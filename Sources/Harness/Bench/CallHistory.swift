@@ -34,8 +34,8 @@ struct CallHistory {
         let span = min(UInt64(days) * 86_400_000, now)
         (start, interval) = (now - span, Double(span) / Double(count))
         var definition = Self.flow
-        definition.call = CallSettings(level: .three, speech: Self.flow.speech)
-        machine.activate(.three, at: EntryIndex(1), time: LogTime(milliseconds: start))
+        definition.call = CallSettings(level: .newest, speech: Self.flow.speech)
+        machine.activate(.newest, at: EntryIndex(1), time: LogTime(milliseconds: start))
         _ = machine.apply(.defineFlow(definition), at: EntryIndex(2), time: machine.time)
         index = 2
     }
@@ -93,7 +93,7 @@ struct CallHistory {
             stated: .target(.verified),
             origin: origin
         )
-        open.level = .three
+        open.level = .newest
         open.origin.client = "ingest"
         open.codeShape = DigitsShape(of: BenchCall.digits.utf8)
         open.salt = Salt(high: ~index, low: ~index)
@@ -127,7 +127,7 @@ struct CallHistory {
             digits: kind == .decide ? Self.digest : nil,
             origin: origin
         )
-        callback.level = .three
+        callback.level = .newest
         return callback
     }
 }

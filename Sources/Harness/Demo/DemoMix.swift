@@ -113,7 +113,7 @@ struct DemoMix {
         open.targets = [
             "verified": "https://bank.example/ivr/ok", "rejected": "https://bank.example/ivr/no",
         ]
-        if flow.kind == .approve {
+        if flow.kind == .approve || flow.name == "transfer" {
             open.language = random.chance(percent: 30) ? "de-DE" : nil
             open.variables = [
                 "amount": "\(random.between(2, 90) * 10) EUR", "payee": random.pick(Self.payees),

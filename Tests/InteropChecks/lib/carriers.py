@@ -26,7 +26,7 @@ import vonage_http_client
 import vonage_voice
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
-from platforms import CODE, TARGET, Attempt, Call, has_level_three
+from platforms import CODE, TARGET, Attempt, Call, has_level_four
 from telnyx._utils import maybe_transform
 from telnyx.types.texml.accounts.call_calls_params import BodyWithURL
 from vendors import PLATFORMS, Platform
@@ -283,7 +283,7 @@ def main() -> None:
         api = f"https://127.0.0.1:{cluster.port}"
         numbers = configure(cluster, api)
         cluster.start(*NODES)
-        wait_until("feature level 3 is active", lambda: has_level_three(cluster))
+        wait_until("feature level 4 is active", lambda: has_level_four(cluster))
         for kind in PLATFORMS:
             for detects in (False, True) if kind.name in SDKS else ():
                 check(cluster, api, kind(cluster.file["providers"][kind.name]), numbers[kind.name], detects)

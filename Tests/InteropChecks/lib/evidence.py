@@ -117,7 +117,7 @@ def check(cluster: Cluster) -> None:
     command = [cluster.binary, "call", "--cluster", cluster.directory / "cluster.json"]
     subprocess.run([*command, "--attempt", "va_paid", "--keys", "1"], check=True)
     paid = tlog.verify(api(0, "attempts/va_paid/evidence"), keys).timeline
-    prompt = "Drücken Sie 1, um 5 € an Zoë zu zahlen, oder 9, um Betrug zu melden."
+    prompt = "Sie zahlen 5 € an Zoë. Drücken Sie 1, um zuzustimmen, oder 9, um Betrug zu melden."
     assert paid and paid.variables == variables, paid
     assert paid.wording == ("payment", "de-DE", prompt, ["amount", "payee"], [paid.verified_call]), paid
     print(f"Checked {len(items)} outcomes' tree, every changed byte of a file, and a payment's wording.")

@@ -50,7 +50,9 @@ class Trial:
 
     def start(self, name: str, port: int, *command: str) -> None:
         with (self.directory / f"{name}.log").open("wb") as log:
-            self.processes[name] = subprocess.Popen(command, stdout=log, stderr=log, env=self.environment)
+            self.processes[name] = subprocess.Popen(
+                command, stdin=subprocess.PIPE, stdout=log, stderr=log, bufsize=0, env=self.environment
+            )
         wait_until(f"{name} listens", lambda: socket.create_connection(("127.0.0.1", port)).close() or True)
 
     def flask(self, name: str, example: str, port: int) -> None:
@@ -65,6 +67,9 @@ class Trial:
         if "phone" in self.processes:
             self.stop("phone")
         self.start("phone", self.base, VERDICT, "phone", "--keys", keys, "--cluster", self.file)
+
+    def enter(self, keys: str) -> None:
+        self.processes["phone"].stdin.write(f"{keys}\n".encode())
 
     def heard(self, text: str) -> str:
         log = self.directory / "phone.log"
@@ -131,12 +136,13 @@ def kill_during_call(trial: Trial) -> None:
 
 
 def payments(trial: Trial) -> None:
-    trial.phone("1")
+    trial.phone("-")
     assert send(trial.backend, "PUT", "/payments/p1", json.dumps(PAYMENT), {})[0] == 403
     for bad in (["1001"], PAYMENT | {"customer": "9"}, PAYMENT | {"amount": 120}):
         assert trial.payment("PUT", "p1", bad)[0] == 400
-    for _ in range(2):
-        assert trial.payment("PUT", "p1", PAYMENT)[0] == 200
+    (code,) = {trial.payment("PUT", "p1", PAYMENT)[1]["code"] for _ in range(2)}
+    trial.heard("You are paying 120 euros to Müller & Söhne.")
+    trial.enter(code)
     assert "We will pay 120 euros." in trial.heard("the call has ended")
     wait_until("p1 is booked", lambda: trial.payment("GET", "p1")[1]["state"] == "verified")
 
@@ -147,7 +153,7 @@ def payments(trial: Trial) -> None:
     trial.flask("twin", "backend", free_base_port())
     assert trial.payment("PUT", "p1", PAYMENT)[1]["state"] == "verified"
     assert trial.payment("PUT", "p1", PAYMENT | {"amount": "999 euros"})[0] == 409
-    wait_until("p2 is opened", lambda: trial.payment("PUT", "p2", PAYMENT)[0] == 200)
+    trial.enter(wait_until("p2 is opened", lambda: trial.payment("PUT", "p2", PAYMENT)[1].get("code")))
     assert trial.heard("timeline pay-p2").count("rings:") == 2
     assert len(trial.attempt("pay-p1")["dials"]) == 1
 
@@ -156,7 +162,7 @@ def payments(trial: Trial) -> None:
     assert trial.payment("DELETE", "p3")[1]["state"] == "cancelled"
     assert trial.payment("DELETE", "p2")[1]["state"] == "verified"
 
-    trial.phone("9")
+    trial.phone("9#")
     trial.payment("PUT", "p4", PAYMENT | {"customer": "1002"})
     wait_until("p4 is fraud", lambda: trial.payment("GET", "p4")[1]["reason"] == "fraud")
     assert trial.payment("PUT", "p5", PAYMENT | {"customer": "1002"})[0] == 429

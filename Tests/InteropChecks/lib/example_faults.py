@@ -27,7 +27,7 @@ class Node(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         url = urlsplit(self.path)
-        document = documents.get(url.path, {})
+        document = {"challenge": {"digits": "482913"}} if self.command == "PUT" else documents.get(url.path, {})
         if url.path in streams:
             time.sleep(0.02)
             items = [item | {"sequence": number} for number, item in enumerate(streams[url.path])]
@@ -65,7 +65,7 @@ def consumed() -> None:
 
 
 def verify(name: str, **changes: object) -> str:
-    attempt = {"flow": "payment", "subject": "1001", "variables": VARIABLES} | changes
+    attempt = {"flow": "transfer", "subject": "1001", "variables": VARIABLES} | changes
     documents[f"/v1/attempts/pay-{name}"] = attempt
     streams["/v1/feed"].append({"attempt": f"pay-{name}", "flow": attempt["flow"], "state": "verified"})
     consumed()

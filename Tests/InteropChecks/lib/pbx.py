@@ -13,7 +13,7 @@ from softphone import Softphone
 
 from cluster import Cluster, wait_until
 
-PROMPT = "Press 1 to pay {amount} to {payee}. Press 9 if you did not ask for this."
+PROMPT = "You are paying {amount} to {payee}. Press 1 to approve, or 9 if you did not ask for this."
 APPROVED = "Thank you. The request is approved."
 
 

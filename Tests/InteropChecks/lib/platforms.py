@@ -30,7 +30,7 @@ PROMPT = "{payee}" + "{amount}" * 9 + "{approve_key} oder {fraud_key}?"
 class Attempt:
     def __init__(self, cluster: Cluster, platform: Platform, flow: str, **members: object) -> None:
         self.cluster, self.platform, self.id = cluster, platform, f"va_{uuid.uuid4().hex}"
-        self.needs_whole_prompt = flow in ("otp", "guarded_otp", "transfer")
+        self.needs_whole_prompt = flow in ("otp", "guarded_otp", "approval", "transfer", "drawn")
         self.opened = self.api("PUT", "", {"flow": flow} | members)
 
     def api(self, method: str, path: str, body: object = None, role: str = "ingest") -> dict[str, Any]:
@@ -132,8 +132,8 @@ def open_code(cluster: Cluster, platform: Platform, code: str = CODE, **members:
     return Attempt(cluster, platform, "login", challenge={"digits": code}, targets={"verified": TARGET}, **members)
 
 
-def open_transfer(cluster: Cluster, platform: Platform, **members: object) -> Attempt:
-    return Attempt(cluster, platform, "transfer", variables={"payee": "Ann", "amount": "5"}, **members)
+def open_approval(cluster: Cluster, platform: Platform, **members: object) -> Attempt:
+    return Attempt(cluster, platform, "approval", variables={"payee": "Ann", "amount": "5"}, **members)
 
 
 def check_code(cluster: Cluster, platform: Platform) -> None:
@@ -201,7 +201,7 @@ def check_speak(cluster: Cluster, platform: Platform) -> None:
 
 def check_approve(cluster: Cluster, platform: Platform) -> None:
     for which, state, speech in ((0, "verified", "Freigegeben."), (1, "rejected", "Gestoppt.")):
-        attempt = Attempt(cluster, platform, "transfer", variables={"payee": PAYEE, "amount": AMOUNT})
+        attempt = Attempt(cluster, platform, "approval", variables={"payee": PAYEE, "amount": AMOUNT})
         call = Call(attempt)
         first = call.start()
         assert first.speech.removeprefix(". ") == PAYEE + AMOUNT * 9 + "1 oder 7?", first
@@ -210,8 +210,22 @@ def check_approve(cluster: Cluster, platform: Platform) -> None:
         attempt.assert_state(state)
 
 
+def check_transfer_and_drawn_digits(cluster: Cluster, platform: Platform) -> None:
+    variables = {"amount": "5", "payee": "Ann"}
+    attempt = Attempt(cluster, platform, "transfer", challenge={"digits": CODE}, variables=variables)
+    call = Call(attempt)
+    assert "5 to Ann" in call.start().speech and "5 to Ann" in call.press("000000").speech, call.document
+    assert_ends(call.press(CODE), "verified")
+    attempt.assert_state("verified")
+
+    attempt = Attempt(cluster, platform, "drawn")
+    call = Call(attempt)
+    assert_ends(call.press("".join(re.findall(r"\d", call.start().speech)[-3:])), "verified")
+    attempt.assert_state("verified")
+
+
 def check_stray_keys(cluster: Cluster, platform: Platform) -> None:
-    attempt = open_transfer(cluster, platform, targets={"verified": TARGET})
+    attempt = open_approval(cluster, platform, targets={"verified": TARGET})
     call = Call(attempt)
     # Before the prompt and after it.
     for key in "171":
@@ -228,7 +242,7 @@ def check_stray_keys(cluster: Cluster, platform: Platform) -> None:
 
 def check_other_call(cluster: Cluster, platform: Platform) -> None:
     named = str(uuid.uuid4())
-    attempt = open_transfer(cluster, platform, call=named, targets={"verified": TARGET})
+    attempt = open_approval(cluster, platform, call=named, targets={"verified": TARGET})
     assert_ends(Call(attempt).start(), "turned_away", "Anruf")
     assert_ends(Call(attempt).arrive_with("1"), "turned_away", "Anruf")
     attempt.assert_state("open")
@@ -245,7 +259,7 @@ def check_fraud(cluster: Cluster, platform: Platform) -> None:
 
     targets = {"verified": TARGET, "rejected": FRAUD_TARGET}
     for attempt, words in (
-        (open_transfer(cluster, platform, targets=targets), "Gestoppt."),
+        (open_approval(cluster, platform, targets=targets), "Gestoppt."),
         (Attempt(cluster, platform, "guarded_otp", challenge={"generate": True}, targets=targets), "fraud"),
     ):
         call = Call(attempt)
@@ -254,7 +268,7 @@ def check_fraud(cluster: Cluster, platform: Platform) -> None:
         assert words in thanks.speech and thanks.next == FRAUD_TARGET, thanks
         assert_reported(attempt, thanks, "rejected")
 
-    attempt = open_transfer(cluster, platform, targets=targets)
+    attempt = open_approval(cluster, platform, targets=targets)
     call = Call(attempt)
     call.start()
     attempt.api("POST", "/callbacks", {"event": "outcome", "outcome": "verified", "call": call.id})
@@ -263,7 +277,7 @@ def check_fraud(cluster: Cluster, platform: Platform) -> None:
 
 
 def check_silence(cluster: Cluster, platform: Platform) -> None:
-    for attempt in (open_code(cluster, platform), open_transfer(cluster, platform)):
+    for attempt in (open_code(cluster, platform), open_approval(cluster, platform)):
         call, counts = Call(attempt), []
         call.start()
         # A document without a next step hangs up after its gather.
@@ -334,9 +348,9 @@ def check_holds(cluster: Cluster, platforms: list[Platform]) -> None:
         attempt.assert_state("verified")
 
 
-def has_level_three(cluster: Cluster) -> bool:
+def has_level_four(cluster: Cluster) -> bool:
     metrics = cluster.request(1, "GET", "/metrics", role="read")[1]
-    return any(int(level) >= 3 for level in re.findall(rb"(?m)^verdict_feature_level(?:{.*})? (\d+)", metrics))
+    return any(int(level) >= 4 for level in re.findall(rb"(?m)^verdict_feature_level(?:{.*})? (\d+)", metrics))
 
 
 def main() -> None:
@@ -344,11 +358,11 @@ def main() -> None:
     VoiceXML.validate(page.encode())
     with local_cluster() as cluster:
         platforms = [kind(cluster.file["providers"].get(kind.name, {})) for kind in PLATFORMS]
-        transfer = {"kind": "approve", "language": "de-DE", "approve_key": "1", "fraud_key": "7", "prompt": PROMPT}
-        transfer |= {"approved_prompt": "Freigegeben.", "fraud_prompt": "Gestoppt.", "late_fraud_prompt": "Zu spät."}
-        transfer |= {"voice": {platform.name: platform.voice for platform in platforms}}
-        flows = f'transfer: {json.dumps(transfer)}, hasty: {{kind: "code", grace: 0}},'
-        flows += 'guarded_otp: {kind: "speak", fraud_key: "7"},'
+        approval = {"kind": "approve", "language": "de-DE", "approve_key": "1", "fraud_key": "7", "prompt": PROMPT}
+        approval |= {"approved_prompt": "Freigegeben.", "fraud_prompt": "Gestoppt.", "late_fraud_prompt": "Zu spät."}
+        approval |= {"voice": {platform.name: platform.voice for platform in platforms}}
+        flows = f'approval: {json.dumps(approval)}, hasty: {{kind: "code", grace: 0}},'
+        flows += 'guarded_otp: {kind: "speak", fraud_key: "7"}, drawn: {kind: "approve", drawn_digits: 3},'
         recording = {"audio": RECORDING, "text": "Recorded."}
         recorded = {"kind": "code", "prompt": recording, "verified_prompt": recording}
         recorded |= {"rejected_prompt": "No.", "expired_prompt": "Too late."}
@@ -356,7 +370,7 @@ def main() -> None:
         flows += f"recorded: {json.dumps(recorded)}, assisted: {json.dumps(assisted)},"
         cluster.configure({"flows: {": "flows: {" + flows})
         cluster.start(1, 2, 3)
-        wait_until("feature level 3 is active", lambda: has_level_three(cluster))
+        wait_until("feature level 4 is active", lambda: has_level_four(cluster))
         expiring = [Attempt(cluster, each, "recorded", challenge={"digits": CODE}, expires_in=10) for each in platforms]
         for platform in platforms:
             for check in (
@@ -367,6 +381,7 @@ def main() -> None:
                 check_confirm,
                 check_speak,
                 check_approve,
+                check_transfer_and_drawn_digits,
                 check_stray_keys,
                 check_other_call,
                 check_fraud,

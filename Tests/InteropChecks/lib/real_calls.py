@@ -16,7 +16,8 @@ from types import SimpleNamespace
 from urllib.parse import parse_qs
 
 import trial_checker
-from pbx import APPROVED, PROMPT, contact, local_pbx
+from pbx import APPROVED, PBX, PROMPT, contact, local_pbx
+from softphone import Softphone
 
 from cluster import NODES, substitute, wait_until
 
@@ -28,7 +29,13 @@ OK, AGENT = "https://bank.example/ivr/ok", "https://bank.example/ivr/agent"
 FAILING_OVER, DECLINING = "+12025550151", "+12025550141"
 TEXT_FILES = (".conf", ".json5", ".log")
 WORDY = 6 * "Welcome to the bank, and thank you for calling, " + "now enter your code."
+DRAW = "To approve, enter {drawn_digits}."
+TRANSFER = (
+    "You are paying 250 euros to Example Shop. If you did not ask for this, press 9 and then the pound key. "
+    "To approve, enter the code on your screen."
+)
 FLOWS = f"""flows: {{
+    drawn: {{kind: "approve", drawn_digits: 3, tries: 1, prompt: "{DRAW}", rejected_prompt: "Not approved."}},
     wordy: {{kind: "code", prompt: "{WORDY}"}},
     help: {{kind: "code", digits: 4, agent_key: "*", agent_url: "{AGENT}", timeout: 2,
            prompt: {{audio: "https://bank.example/code.mp3", text: "Your code, please."}}}},"""
@@ -106,12 +113,67 @@ def early_key_and_fraud_in_german(pbx, phone):
     phone.answer()
     phone.await_sound()
     phone.press("1")
-    phone.hear("Drücken Sie 1, um 250 euros an Example Shop zu zahlen, oder 9, um Betrug zu melden.", "de-DE")
+    prompt = "Sie zahlen 250 euros an Example Shop. Drücken Sie 1, um zuzustimmen, oder 9, um Betrug zu melden."
+    phone.hear(prompt, "de-DE")
     assert not pbx.events("german", "digits"), "a key before the end of the request approves nothing"
     phone.press("9")
     phone.hear("Danke. Die Zahlung ist gestoppt.", "de-DE")
     phone.await_end()
     assert pbx.state("german") == "rejected"
+
+
+def answer_draw(pbx: PBX, phone: Softphone, attempt: str) -> str:
+    """Returns the digits that the phone hears. A poll, which changes nothing, tells which ones to listen for."""
+    phone.answer()
+    phone.await_sound()
+    poll = {"event": "poll", "call": pbx.events(attempt, "answered")[-1]["call"]}
+    digits = pbx.request("POST", f"{attempt}/callbacks", poll)["next"]["drawn_digits"]
+    phone.hear(DRAW.format(drawn_digits=", ".join(digits)))
+    return digits
+
+
+def mailbox_with_tones(pbx: PBX, phone: Softphone) -> None:
+    """Its owner has listened to the first call, and prepared the greeting for the second."""
+    for attempt in (f"mailbox-{number}" for number in range(4)):
+        pbx.open(attempt, "drawn", phone)
+        previous = answer_draw(pbx, phone, attempt)
+        phone.hang_up()
+        pbx.end_of(attempt)
+        again = ["attempt", "dial", attempt, "--cluster", pbx.cluster.directory / "cluster.json"]
+        subprocess.run([pbx.cluster.binary, *again], check=True, env=pbx.cluster.environment)
+        # One pair of calls in 1,000 draws the same digits.
+        if (digits := answer_draw(pbx, phone, attempt)) != previous:
+            break
+        phone.hang_up()
+    assert digits != previous, "the calls of an attempt share their digits"
+    for tone in "1D":
+        phone.press(tone)
+        phone.hear(DRAW.format(drawn_digits=", ".join(digits)))
+    phone.press(previous)
+    phone.hear("Not approved.")
+    phone.await_end()
+    entries = [entry["code"] for entry in pbx.events(attempt, "digits")]
+    assert (entries, pbx.state(attempt)) == (["incomplete", "wrong"], "rejected"), entries
+
+
+def person_with_drawn_digits(pbx: PBX, phone: Softphone) -> None:
+    pbx.open("person", "drawn", phone)
+    phone.press(answer_draw(pbx, phone, "person"))
+    phone.hear(APPROVED)
+    phone.await_end()
+    assert pbx.state("person") == "verified"
+
+
+def transfer_and_its_fraud_key(pbx: PBX, phone: Softphone) -> None:
+    variables = {"amount": "250 euros", "payee": "Example Shop"}
+    for attempt, keys, expected in (("transfer", "", ("verified", None)), ("unasked", "9#", ("rejected", "fraud"))):
+        opened = pbx.open(attempt, "transfer", phone, challenge={"generate": True}, variables=variables)
+        phone.answer()
+        phone.hear(TRANSFER)
+        phone.press(keys or opened["challenge"]["digits"])
+        phone.await_end()
+        outcome = pbx.request("GET", attempt, role="read")["outcome"]
+        assert (outcome["state"], outcome.get("reason")) == expected, outcome
 
 
 def hostile_payee(pbx, phone):
@@ -364,6 +426,7 @@ def run(case, *arguments):
 def main():
     together = [code_with_a_key_during_the_prompt, spoken_code, confirmation, early_key_and_fraud_in_german]
     together += [long_target, hostile_payee, silence_and_agent, inbound_pin, unanswered_calls]
+    together += [mailbox_with_tones, person_with_drawn_digits, transfer_and_its_fraud_key]
     together.append(repeated_open_and_failover)
     with local_pbx() as pbx, trial_checker.checker(pbx.cluster), backend(pbx) as backend_url:
         pbx.cluster.configure({"flows: {": FLOWS})
