@@ -30,10 +30,10 @@ struct DialOracle {
         received[id] = earlier + [Received(dial: number, carrier: carrier, outcome: outcome)]
         if earlier.contains(where: { $0.dial == number }) { return "it is sent again" }
         // The model has only the dials that the limits allow.
-        guard let dials = model.attempts[id]?.dials, number <= dials.count else {
+        guard let attempt = model.attempts[id], number <= attempt.dials.count else {
             return "it is not in the log, or exceeds a limit"
         }
-        let dial = dials[Int(number) - 1]
+        let (dials, dial) = (attempt.dials, attempt.dials[Int(number) - 1])
         guard let claim = dial.claim, claim.carrier == carrier,
             claim.request.node == host.id.number, claim.request.incarnation == host.run
         else { return "its sender has no committed claim" }
@@ -49,20 +49,44 @@ struct DialOracle {
                 return "it goes to a carrier that has declined the call"
             }
         }
+        if attempt.open.level >= .four, returnsToSilentCarrier(order, of: attempt) {
+            return "it goes to a carrier whose call never reported, though another is untried"
+        }
         let rings = received[id]?.count { $0.outcome != .declined && $0.outcome != .blocked } ?? 0
         let asked = dials.count { !$0.isFailover }
         return rings > asked ? "the phone may ring \(rings) times, asked for \(asked)" : nil
     }
 
+    private func returnsToSilentCarrier(
+        _ order: DialDispatcher.Order,
+        of attempt: DomainModel.Attempt
+    ) -> Bool {
+        func earlier(at carrier: Int) -> [DomainModel.PlacedDial] {
+            attempt.dials.prefix(Int(order.pending.dial.number) - 1).filter {
+                $0.claim?.carrier == DialPlan.carriers[carrier].name
+            }
+        }
+        let route = DialPlan.routes[Int(order.pending.destination.digest[0])]
+        return route.contains { earlier(at: $0).isEmpty }
+            && earlier(at: order.carrier).contains {
+                $0.status != .refused && attempt.reports(of: $0.call).isEmpty
+            }
+    }
+
     /// Only the call of the dial that was the newest at the time is prompted or verified.
+    ///
+    /// From level 4 on, dials that are refused or unknown do not count.
     func check(_ answer: Answer, to callback: Callback, _ model: DomainModel) -> String? {
-        guard let call = callback.call, let dials = model.attempts[callback.attempt]?.dials else {
+        guard let call = callback.call, let attempt = model.attempts[callback.attempt] else {
             return nil
         }
         if answer.next == .hangup || answer.next == .none, answer.isCallVerified != true {
             return nil
         }
-        let newest = dials.count { $0.askedIndex <= answer.index.number }
+        let dials = attempt.snapshot(at: answer.index.number)?.dials ?? []
+        let newest = dials.reversed().drop {
+            attempt.open.level >= .four && ($0 == .refused || $0 == .unknown)
+        }.count
         return callback.dial == UInt8(newest)
             ? nil : "\(call) is not the call of dial \(newest), and is told \(answer)"
     }

@@ -17,6 +17,7 @@ struct PINOracle {
     private var saidRight: Set<Entry> = []
     private var answers: [Entry: Answer] = [:]
     private var disclosed: [String: Int] = [:]
+    private var guesses: [String: Int] = [:]
 
     /// The checker gets a request, whose result the node will take as `result`.
     mutating func check(request callback: Callback, result: DigitsEntry, _ model: DomainModel)
@@ -37,6 +38,21 @@ struct PINOracle {
         return attempt.snapshot(at: reserved.index)?.state != .open
             || subject?.status(at: reserved.time).isLocked == true
             ? "the checker is asked though the attempt was decided or its subject locked" : nil
+    }
+
+    /// From level 4 on, the checker sees only so many guesses of a subject, even if it judges none.
+    mutating func checkGuesses(
+        after result: DigitsEntry,
+        siblings: [PINPlan.Attempt],
+        _ model: DomainModel
+    ) -> String? {
+        guard result != .right, let allowed = allowedFailures(siblings, model),
+            siblings.allSatisfy({ model.attempts[$0.id]?.open.level != .three })
+        else { return nil }
+        let count = guesses[siblings[0].subject, default: 0] + 1
+        guesses[siblings[0].subject] = count
+        return count > 4 * allowed
+            ? "the checker sees \(count) guesses, \(4 * allowed) allowed" : nil
     }
 
     /// A callback goes to the log or to the intake.
@@ -77,12 +93,18 @@ struct PINOracle {
         else { return nil }
         let count = disclosed[attempt.open.subject, default: 0] + 1
         disclosed[attempt.open.subject] = count
-        // A success resets the count. So do the end of a lock and of the retention time, which only the model follows.
-        let (limit, opened) = (siblings[0].limit, siblings.compactMap { model.attempts[$0.id] })
-        guard limit.failures > 0, limit.lockSeconds == 0,
+        guard let allowed = allowedFailures(siblings, model), count > allowed else { return nil }
+        return "\(count) wrong PINs are disclosed, \(allowed) allowed"
+    }
+
+    /// A success resets the count.
+    ///
+    /// - Returns: `nil` if the end of a lock or of the retention time may have too, which only the model follows.
+    private func allowedFailures(_ siblings: [PINPlan.Attempt], _ model: DomainModel) -> Int? {
+        let opened = siblings.compactMap { model.attempts[$0.id] }
+        guard let limit = siblings.first?.limit, limit.failures > 0, limit.lockSeconds == 0,
             opened.allSatisfy({ $0.expiresAt >= model.kept.marks.details })
         else { return nil }
-        let allowed = Int(limit.failures) * (1 + opened.count { $0.state == .verified })
-        return count > allowed ? "\(count) wrong PINs are disclosed, \(allowed) allowed" : nil
+        return Int(limit.failures) * (1 + opened.count { $0.state == .verified })
     }
 }

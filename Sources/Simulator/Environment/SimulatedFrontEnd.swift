@@ -105,7 +105,8 @@ extension World {
         let maxHold = sender == .service ? nil : SimulatedFrontEnd.platformHold
         switch plan.posts[request.post].post {
         case .open(let changes):
-            let flow = Flows.versions(of: plan.kind, at: level)[now >= host.newFlowsFrom ? 1 : 0]
+            let versions = Flows.versions(of: plan.kind, at: level, needsPerson: plan.needsPerson)
+            let flow = versions[now >= host.newFlowsFrom ? 1 : 0]
             var open = OpenAttempt(
                 attempt: plan.id,
                 flow: flow.digest,
@@ -120,6 +121,8 @@ extension World {
             open.salt = Salt(high: plan.seed, low: now)
             open.guessLimit = self.plan.outcomes.guessLimits[host.number]
             open.flowLimits = self.plan.outcomes.flowLimits[Int(plan.kind.rawValue) - 1]
+            // As at a node whose configuration lacks the flow's limits.
+            if plan.seed.isMultiple(of: 11) { open.flowLimits = FlowLimits() }
             open.codeShape = plan.challenge == nil ? nil : Flows.codeShape
             open.proofKey = plan.hasProof ? "key" : nil
             if flow.fraudKey != nil { open.fraudKey = plan.fraudKey }
@@ -146,6 +149,13 @@ extension World {
                 (callback.shape, callback.answeredBy, callback.isFallback) = (nil, nil, false)
             } else if callback.isFromPlatform {
                 callback.publicOrigin = "https://\(host.region).example"
+            }
+            if plan.needsPerson, plan.kind != .code {
+                // The right digits stand for the drawn ones as well.
+                if callback.digits == plan.challenge { callback.drawnLength = Flows.drawnLength }
+                if level >= .four, callback.shape == Flows.codeShape {
+                    callback.shape = DigitsShape(rawValue: Flows.drawnLength)
+                }
             }
             // A platform's request is read by the rules of its attempt.
             if process.replica.machine.flow(of: plan.id)?.level == .one {

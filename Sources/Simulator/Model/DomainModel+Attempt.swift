@@ -15,6 +15,9 @@ extension DomainModel.Attempt {
     }
 
     var stateAtDeadline: AttemptState {
+        if let checksDeadline, checksDeadline == deadline, checksDeadline < expiresAt {
+            return .abandoned
+        }
         if graceEnds == nil, dialDeadline ?? .max < expiresAt { return .unreachable }
         guard let graceEnds, graceEnds < expiresAt else { return .expired }
         let call = calls[lastEnded]
@@ -49,14 +52,16 @@ extension DomainModel.Attempt {
 
     /// What a call on the line does next.
     var step: NextStep {
-        flow.kind == .confirm || holdsDigits ? .wait(seconds: flow.waitSeconds) : gather
+        if drawsLeft == 0 { return .hangup }
+        return flow.kind == .confirm || holdsDigits ? .wait(seconds: flow.waitSeconds) : gather
     }
 
     private var gather: NextStep {
         .gather(
             digits: flow.digits,
             triesLeft: triesLeft,
-            step: UInt32(tries + incomplete + keyPresses + askedAgain + failedChecks) + 1
+            step: UInt32(tries + incomplete + keyPresses + askedAgain + failedChecks + wrongDraws)
+                + 1
         )
     }
 
@@ -72,7 +77,7 @@ extension DomainModel.Attempt {
 
     mutating func receive(
         _ callback: Callback,
-        isLocked: Bool,
+        of subject: DomainModel.Subject?,
         _ index: UInt64,
         _ time: UInt64
     )
@@ -91,7 +96,7 @@ extension DomainModel.Attempt {
             }
             if !isKnown {
                 if state != .open { _ = lateClaim(of: callback) }
-                record(callback, .mismatched, first.answer, isIgnored: false, index)
+                record(callback, .mismatched, first.answer, isIgnored: false, index, time)
             }
             return Decision(disposition: .mismatched, answer: first.answer, differs: differs)
         }
@@ -100,27 +105,35 @@ extension DomainModel.Attempt {
             let claim = lateClaim(of: callback)
             let disposition: Disposition =
                 claim == nil || claim == state ? .late : .contradicted
-            record(callback, disposition, terminalAnswer(to: callback), isIgnored: isIgnored, index)
+            record(
+                callback,
+                disposition,
+                terminalAnswer(to: callback),
+                isIgnored: isIgnored,
+                index,
+                time
+            )
             return Decision(disposition: disposition, answer: terminalAnswer(to: callback))
         }
         if let answer = answerToOutsider(callback, index) {
-            record(callback, .accepted, answer, isIgnored: isIgnored, index)
+            record(callback, .accepted, answer, isIgnored: isIgnored, index, time)
             return Decision(disposition: .accepted, answer: answer)
         }
         let isReport = isFraudKey(callback)
         let isBarred =
-            isLocked && (isChecked(callback) || isGuess(callback) && !isRelayed(callback))
+            subject?.lock(of: flow.name) != nil && isBarredByLock(callback)
         let claim: AttemptState? = isBarred ? .rejected : claim(of: callback)
         wasLocked = isBarred
         if claim == .verified { passedCall = callToPass(callback) }
         isFraud = isReport
         if isReport { reporters.append(callback.call) }
-        let (before, failedBefore) = (incomplete, failedChecks)
+        let before = (incomplete: incomplete, failedChecks: failedChecks, keyPresses: keyPresses)
         var (disposition, next) = move(callback, claim, index, time)
-        if callback.event == .answered || isIgnored, next != NextStep.none, hangsUp(after: callback)
-        {
-            next = .hangup
-        }
+        let isUnchecked = failedChecks > before.failedChecks
+        let dropsMachine = (callback.event == .answered || isIgnored) && hangsUp(after: callback)
+        let avoidsLock =
+            isUnchecked && open.level >= .four && subject?.entriesLeft(in: flow.name) ?? .max <= 2
+        if dropsMachine || avoidsLock, state == .open, next != NextStep.none { next = .hangup }
         switch next {
         case .gather where isIgnored:
             askedAgain += 1
@@ -130,27 +143,32 @@ extension DomainModel.Attempt {
             prompts.append(callback)
         default: break
         }
-        var answer = next.map { self.answer($0, index) } ?? terminalAnswer(to: callback)
+        var answer =
+            next.map { self.answer($0, index) }
+            ?? terminalAnswer(to: callback.call, at: callback.level)
         if open.level > .one {
             answer.variables = open.variables
             if state == .open { answer.publicOrigin = callback.publicOrigin }
             if case .gather = answer.next { answer.minDigits = flow.minDigits }
-            answer.isUnchecked = failedChecks > failedBefore
+            answer.isUnchecked = isUnchecked
             switch answer.next {
-            case .gather where failedChecks > failedBefore: answer.prompt = .unchecked
-            case .hangup where failedChecks > failedBefore: answer.prompt = .error
+            case .gather where isUnchecked: answer.prompt = .unchecked
+            case .hangup where isUnchecked: answer.prompt = .error
+            case .hangup where state == .open && !dropsMachine: answer.prompt = .goodbye
             case .gather where isIgnored: answer.prompt = .first
-            case .gather where isKeyPress(callback):
+            case .gather where keyPresses > before.keyPresses:
                 answer.prompt = .code
                 answer.spokenCode = GeneratedCode(salt: open.salt, length: flow.digits)
             case .gather where callback.event == .digits:
-                answer.prompt = incomplete > before ? .incomplete : .retry
+                answer.prompt = incomplete > before.incomplete ? .incomplete : .retry
             case .gather: answer.prompt = .first
             case .wait: answer.prompt = flow.kind == .code ? .hold : .first
             case .redirect, .hangup, .none: break
             }
         }
-        record(callback, disposition, answer, isIgnored: isIgnored, index)
+        skipOpenSteps(after: callback, in: &answer)
+        askForDraw(after: callback, in: &answer)
+        record(callback, disposition, answer, isIgnored: isIgnored, index, time)
         return Decision(disposition: disposition, answer: answer)
     }
 
@@ -176,6 +194,14 @@ extension DomainModel.Attempt {
         return answer
     }
 
+    /// A lock bars guesses, and from level 4 on whatever would be told the request or the code.
+    private func isBarredByLock(_ callback: Callback) -> Bool {
+        if isChecked(callback) || isGuess(callback) && !isRelayed(callback) { return true }
+        guard open.level >= .four, needsPrompt || !open.variables.isEmpty else { return false }
+        return callback.event == .digits && !isFraudKey(callback)
+            || callback.event == .answered && !callback.isNotification
+    }
+
     private func isGuess(_ callback: Callback) -> Bool {
         callback.event == .digits && flow.kind != .confirm && open.challenge != nil
             && !isKeyPress(callback) && !isIgnored(callback) && !isFraudKey(callback)
@@ -184,7 +210,7 @@ extension DomainModel.Attempt {
     /// What a callback claims after the decision; notes a fraud report, and counts a comparison.
     private mutating func lateClaim(of callback: Callback) -> AttemptState? {
         if isFraudKey(callback) { reporters.append(callback.call) }
-        guard open.level >= .three, isGuess(callback), !isKey(callback) else {
+        guard open.level >= .three, isGuess(callback), flow.kind != .approve else {
             return claim(of: callback)
         }
         let isKnown = lateEntries.contains(callback.digits)
@@ -202,14 +228,16 @@ extension DomainModel.Attempt {
         _ disposition: Disposition,
         _ answer: Answer,
         isIgnored: Bool,
-        _ index: UInt64
+        _ index: UInt64,
+        _ time: UInt64
     ) {
         lines.append(
             .init(
                 callback: callback,
                 disposition: disposition,
                 answer: answer,
-                isIgnored: isIgnored
+                isIgnored: isIgnored,
+                time: time
             )
         )
         note(index)
@@ -227,7 +255,8 @@ extension DomainModel.Attempt {
     }
 
     private func isRight(_ callback: Callback) -> Bool {
-        flow.kind != .confirm && callback.digits != nil && callback.digits == open.challenge
+        if answersDraw(callback) { return hasPassedDraw(callback) }
+        return flow.kind != .confirm && callback.digits != nil && callback.digits == open.challenge
     }
 
     /// - Returns: the disposition and the next step; `nil` stands for the terminal answer.
@@ -237,12 +266,13 @@ extension DomainModel.Attempt {
         _ index: UInt64,
         _ time: UInt64
     ) -> (Disposition, NextStep?) {
-        let known = calls.firstIndex { $0.id == callback.call }
-        switch callback.event {
-        case .outcome, .cancel:
-            guard let claim else { return (.accepted, NextStep.none) }
+        if let claim {
             decide(claim, index, time)
             return (.accepted, nil)
+        }
+        let known = calls.firstIndex { $0.id == callback.call }
+        switch callback.event {
+        case .outcome, .cancel: return (.accepted, NextStep.none)
         case .initiated, .ringing, .answered:
             return progress(callback, known)
         case .digits:
@@ -252,14 +282,15 @@ extension DomainModel.Attempt {
                 calls[call].rank = 3
                 graceEnds = nil
             }
-            return judge(callback, claim, index, time)
+            return judge(callback, index, time)
         case .ended:
             let call = known ?? addCall(callback)
             guard calls[call].rank != 4 else { return (.stale, NextStep.none) }
             calls[call].rank = 4
             calls[call].status = callback.status
             lastEnded = call
-            if !calls.contains(where: \.isLive), keyPresses == 0 {
+            let isOnlyCall = open.level >= .four && !dials.isEmpty
+            if isOnlyCall || !calls.contains(where: \.isLive), keyPresses == 0 {
                 graceEnds = time + UInt64(flow.graceSeconds) * 1000
             }
             return (.accepted, NextStep.none)
@@ -301,19 +332,13 @@ extension DomainModel.Attempt {
         return (.accepted, asks ? step : NextStep.none)
     }
 
-    private mutating func judge(
-        _ callback: Callback,
-        _ claim: AttemptState?,
-        _ index: UInt64,
-        _ time: UInt64
-    )
+    private mutating func judge(_ callback: Callback, _ index: UInt64, _ time: UInt64)
         -> (Disposition, NextStep?)
     {
-        if let claim {
-            decide(claim, index, time)
-            return (.accepted, nil)
+        if isIgnored(callback) { return (.accepted, step) }
+        if isKeyPress(callback), answersDraw(callback), !hasPassedDraw(callback) {
+            return (.accepted, stepAfterMissedDraw(callback, index, time))
         }
-        if isIgnored(callback) { return (.accepted, gather) }
         if isKeyPress(callback) {
             keyPresses += 1
             readings.append(callback)

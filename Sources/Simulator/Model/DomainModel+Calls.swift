@@ -1,6 +1,6 @@
 internal import Verification
 
-/// The rules of levels 2 and 3, as `docs/internals/state-machine.md` has them: which call gets through, and which digits are a guess.
+/// The rules from level 2 on, as `docs/internals/state-machine.md` has them: which call gets through, and which digits are a guess.
 extension DomainModel.Attempt {
     /// The answer of the decided attempt to a request that a node at `level` has received.
     func terminalAnswer(
@@ -30,7 +30,10 @@ extension DomainModel.Attempt {
         } else if !isCompact && isOtherCall(call)
             || state == .verified && call != nil && call != passed && (isNew || level > .one)
         {
-            (answer.isCallVerified, answer.prompt) = (false, .otherCall)
+            let isHandled =
+                open.level >= .four && state == .verified && flow.kind != .speak
+                && (passed == nil || !isCompact && !dials.isEmpty)
+            (answer.isCallVerified, answer.prompt) = (false, isHandled ? .handled : .otherCall)
         } else if isFallback {
             answer.prompt = .error
         } else if let target = open.targets.first(where: { $0.state == state }) {
@@ -77,7 +80,9 @@ extension DomainModel.Attempt {
     func callToPass(_ callback: Callback) -> String? {
         // A dialled call must be on the line, unless it verifies the attempt itself.
         guard dials.isEmpty else {
-            return callback.call != nil || servedProgress?.rank == 3 ? servedCall : nil
+            let events = reports(of: servedCall).map(\.callback.event)
+            return callback.call != nil || !events.isEmpty && !events.contains(.ended)
+                ? servedCall : nil
         }
         var live = calls.filter { $0.isLive && !hangsUp($0.id) }.compactMap(\.id)
         guard needsPrompt else {
@@ -96,7 +101,9 @@ extension DomainModel.Attempt {
     }
 
     /// Whether a key counts only after a prompt.
-    var needsPrompt: Bool { open.level >= .three && (flow.kind == .approve || flow.kind == .speak) }
+    var needsPrompt: Bool {
+        open.level >= .three && (flow.kind == .approve || flow.kind == .speak || flow.hasFullPrompt)
+    }
 
     func isOtherCall(_ call: String?) -> Bool {
         guard dials.isEmpty else { return call != nil && call != servedCall }
@@ -105,7 +112,7 @@ extension DomainModel.Attempt {
 
     func isKey(_ callback: Callback) -> Bool {
         needsPrompt && callback.event == .digits
-            && (flow.kind == .approve || callback.isFromPlatform)
+            && (flow.kind != .speak || callback.isFromPlatform)
     }
 
     private func wasAsked(_ callback: Callback) -> Bool {
@@ -116,7 +123,8 @@ extension DomainModel.Attempt {
     func isIgnored(_ callback: Callback) -> Bool {
         if !dials.isEmpty, callback.isFromPlatform, isOtherCall(callback.call) { return true }
         return isKey(callback) && !isFraudKey(callback)
-            && (!wasAsked(callback) || hangsUp(after: callback))
+            && (!wasAsked(callback) || hangsUp(after: callback) || drawsLeft == 0
+                || isUncomparedDraw(callback))
     }
 
     private func isDetected(_ call: String?) -> Bool {
@@ -178,8 +186,9 @@ extension DomainModel.Attempt {
     }
 
     func isIncomplete(_ callback: Callback) -> Bool {
-        open.level > .one && incomplete < 3 && callback.shape != nil
-            && callback.shape != open.codeShape
+        let expected = answersDraw(callback) ? flow.drawnDigits : open.codeShape?.length
+        return open.level > .one && incomplete < 3 && callback.shape != nil
+            && callback.shape?.length != expected
     }
 }
 

@@ -5,6 +5,7 @@ extension DomainModel {
     /// Allows one request to the checker.
     struct Reservation {
         let key: CallbackKey
+        let call: String?
         let request: RequestID
         let index: UInt64
         let time: UInt64
@@ -24,7 +25,8 @@ extension DomainModel {
         guard attempt.isChecked(callback), attempt.first(callback.key) == nil else { return nil }
         let held = attempt.reservation(of: callback.key, at: time)
         var subject = current(attempt.open.subject)?.settled(at: time)
-        let isLocked = subject?.lock(of: attempt.flow.name) != nil
+        let flow = attempt.flow.name
+        let isLocked = subject?.lock(of: flow) != nil
         var new: Reservation?
         switch callback.entry {
         case .complete, .completeAgain:
@@ -35,10 +37,12 @@ extension DomainModel {
                 return .beingChecked
             }
             guard attempt.mayCheck(callback.key, at: time),
-                held != nil || subject?.hasFreeGuess(in: attempt.flow.name, at: time) != false
+                held != nil || subject?.hasFreeGuess(in: flow) != false,
+                subject?.entriesLeft(in: flow) ?? .max > 0
             else { break }
             new = Reservation(
                 key: callback.key,
+                call: callback.call,
                 request: callback.origin.request,
                 index: index,
                 time: time
@@ -52,26 +56,59 @@ extension DomainModel {
             }
         default: break
         }
-        if let at = subject?.heldUntil.firstIndex(where: { $0 == held?.endsAt }) {
-            subject?.heldUntil.remove(at: at)
+        if let held {
+            subject?.release(
+                held,
+                in: flow,
+                isJudged: callback.entry == .right || callback.entry == .wrong
+            )
         }
         if let new {
             attempt.reservations.append(new)
-            subject?.heldUntil.append(new.endsAt)
+            subject?.hold(new, in: flow, isCounted: level >= .four)
         }
         if let subject, held != nil || new != nil {
             store(subject, as: attempt.open.subject, index, time)
+            if !isLocked, subject.settled(at: time).lock(of: flow) != nil {
+                raise(.subjectLocked, attempt, index, time)
+            }
         }
         return new == nil ? nil : .reserved
     }
 }
 
+/// The workload uses such a subject in one flow only; it must be settled.
 extension DomainModel.Subject {
-    /// The workload uses such a subject in one flow only.
-    fileprivate func hasFreeGuess(in flow: String, at time: UInt64) -> Bool {
-        let allowed = (counts[flow]?.ownLimit ?? limit).failures
-        return allowed == 0
-            || Int(counts[flow]?.failures ?? 0) + heldUntil.count { $0 > time } < allowed
+    fileprivate func hasFreeGuess(in flow: String) -> Bool {
+        let count = counts[flow] ?? Count()
+        let allowed = (count.ownLimit ?? limit).failures
+        return allowed == 0 || Int(count.failures) + count.heldUntil.count < allowed
+    }
+
+    /// How many more entries the checker may see.
+    func entriesLeft(in flow: String) -> Int {
+        let count = counts[flow] ?? Count()
+        let allowed = Int((count.ownLimit ?? limit).failures)
+        return allowed == 0 ? .max : 4 * allowed - count.guesses
+    }
+
+    fileprivate mutating func hold(_ new: DomainModel.Reservation, in flow: String, isCounted: Bool)
+    {
+        counts[flow, default: .init()].heldUntil.append(new.endsAt)
+        guard isCounted else { return }
+        counts[flow]?.unjudged += 1
+        noteGuess(in: flow, at: new.time)
+    }
+
+    fileprivate mutating func release(
+        _ held: DomainModel.Reservation,
+        in flow: String,
+        isJudged: Bool
+    ) {
+        guard var count = counts[flow] else { return }
+        if let at = count.heldUntil.firstIndex(of: held.endsAt) { count.heldUntil.remove(at: at) }
+        if isJudged, count.unjudged > 0 { count.unjudged -= 1 }
+        counts[flow] = count
     }
 }
 
@@ -86,6 +123,29 @@ extension DomainModel.Attempt {
 
     private var hasUsedUpChecks: Bool {
         failedChecks > 3 || reservations.count >= Int(open.maxTries) + 3
+            || open.level >= .four && dismissedAt != nil
+    }
+
+    /// When a caller was first told to try again later.
+    private var dismissedAt: UInt64? {
+        lines.first { $0.answer.isUnchecked && $0.answer.next == .hangup }?.time
+    }
+
+    /// When it ends because no entry will be checked any more.
+    var checksDeadline: UInt64? {
+        guard open.level >= .four, flow.checker != nil, hasUsedUpChecks else { return nil }
+        return max(dismissedAt ?? 0, reservations.last?.endsAt ?? 0) + UInt64(flow.graceSeconds)
+            * 1000
+    }
+
+    /// A gather leaves out one step for each other entry of its call whose result may still come.
+    func skipOpenSteps(after callback: Callback, in answer: inout Answer) {
+        guard open.level >= .four, case .gather(let digits, let left, let step) = answer.next else {
+            return
+        }
+        let keys = Set(reservations.filter { $0.call == callback.call }.map(\.key))
+        let skipped = keys.count { $0 != callback.key && first($0) == nil }
+        answer.next = .gather(digits: digits, triesLeft: left, step: step + UInt32(skipped))
     }
 
     fileprivate func mayCheck(_ key: CallbackKey, at time: UInt64) -> Bool {

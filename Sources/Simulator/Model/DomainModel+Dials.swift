@@ -10,6 +10,7 @@ extension DomainModel {
         var isFailover = false
         var claim: (request: RequestID, carrier: String, time: UInt64)?
         var status = Dial.Status.pending
+        var call: String?
     }
 
     /// Why the limits refuse another call, if they do.
@@ -40,7 +41,9 @@ extension DomainModel {
             if !isCompact, let known = attempt.dials.firstIndex(where: { $0.key == key }) {
                 return .dialled(isNew: false, dial: UInt8(known + 1))
             }
-            if let conflict = attempt.dialConflict { return .refused(.dialConflict(conflict)) }
+            if let conflict = attempt.dialConflict(at: time) {
+                return .refused(.dialConflict(conflict))
+            }
             guard let number = attempt.open.dial?.destination else { return .noted }
             if let refusal = refusal(ofCallTo: number, terms, at: time) { return .refused(refusal) }
             askedCalls.append((number.digest, time))
@@ -57,22 +60,55 @@ extension DomainModel {
 }
 
 extension DomainModel.Attempt {
-    var servedProgress: DomainModel.Call? {
+    private var servedProgress: DomainModel.Call? {
         calls.first { $0.id != nil && $0.id == servedCall }
     }
 
-    /// When it ends for want of any callback.
+    /// The dial whose call is served from level 4 on.
+    private var servedDial: Int? {
+        dials.lastIndex { $0.status == .pending || $0.status == .placed }
+    }
+
+    /// The first report of a simulated call is its answer or its end.
+    func reports(of call: String?) -> [DomainModel.Line] {
+        lines.filter { call != nil && $0.callback.call == call }
+    }
+
+    /// When a dial's call has ended, or is presumed to.
+    private func end(of dial: DomainModel.PlacedDial) -> (time: UInt64, mayBeLive: Bool) {
+        let reports = reports(of: dial.call)
+        if let last = reports.first(where: {
+            $0.callback.event == .ended || $0.answer.prompt == .otherCall
+        }) {
+            return (last.time, false)
+        }
+        if let newest = reports.last {
+            return (newest.time + 4 * (15 + UInt64(flow.call?.timeoutSeconds ?? 0)) * 1000, true)
+        }
+        let ringing = dial.status == .refused ? 0 : UInt64(dial.terms.ringSeconds) + 20
+        return ((dial.claim?.time ?? dial.askedAt) + ringing * 1000, false)
+    }
+
+    /// When it ends for want of a call.
     var dialDeadline: UInt64? {
-        guard let dial = dials.last, servedProgress == nil else { return nil }
+        guard let dial = dials.last else { return nil }
+        if open.level >= .four, dial.claim != nil || dial.status == .refused || servedCall != nil {
+            let ends = dials[(servedDial ?? 0)...].map(end)
+            guard !ends.contains(where: \.mayBeLive) else { return nil }
+            return ends.map { $0.time + UInt64(flow.graceSeconds) * 1000 }.max()
+        }
+        guard servedProgress == nil else { return nil }
         guard let claim = dial.claim else { return dial.askedAt + 120_000 }
         return claim.time + (UInt64(dial.terms.ringSeconds) + UInt64(flow.graceSeconds) + 20) * 1000
     }
 
-    fileprivate var dialConflict: DialConflict? {
+    fileprivate func dialConflict(at time: UInt64) -> DialConflict? {
         guard state == .open else { return .decided }
         return switch dials.last?.status {
         case nil: .notDialled
         case .pending: .pending
+        case _ where open.level >= .four:
+            servedDial.flatMap { time < end(of: dials[$0]).time ? .live : nil }
         case .placed: servedProgress?.rank == 4 ? nil : .live
         case .refused, .unknown: nil
         }
@@ -107,10 +143,13 @@ extension DomainModel.Attempt {
             )
         case (.pending, .refused):
             dials[at].status = .refused
-            decide(.unreachable, index, time)
+            if open.level < .four || dials.allSatisfy({ $0.status == .refused }) {
+                decide(.unreachable, index, time)
+            }
         case (.unknown, .refused) where claim != nil: dials[at].status = .refused
         default: break
         }
+        chooseServedCall()
     }
 
     /// A callback proves its dial's call; no simulated carrier places two calls for one request.
@@ -119,11 +158,16 @@ extension DomainModel.Attempt {
             return
         }
         place(at, as: callback.call)
+        chooseServedCall()
     }
 
     private mutating func place(_ at: Int, as call: String?) {
-        dials[at].status = .placed
-        if state == .open, at == dials.count - 1 { servedCall = call }
+        (dials[at].status, dials[at].call) = (.placed, call)
+    }
+
+    private mutating func chooseServedCall() {
+        let call = open.level >= .four ? servedDial.flatMap { dials[$0].call } : dials.last?.call
+        if state == .open, call != servedCall { (servedCall, graceEnds) = (call, nil) }
     }
 
     /// Call it once the attempt is decided.

@@ -16,7 +16,9 @@ extension DomainModel {
             guard var attempt = attempts[id] else { continue }
             if !isInChain(id) || !isInChain(attempt.previous) { attempt.previous = nil }
             let name = attempt.open.subject
-            if standing(of: id) == .whole, attempt.previous == nil, current(name)?.newest == id {
+            if standing(of: id) == .whole, attempt.previous == nil, current(name)?.newest == id,
+                level < .four || erasure.liftsProtections || !isProtected(name, at: time)
+            {
                 eraseSubject(name, index)
             }
             if attempt.erasedIndex == .max { count += 1 }
@@ -25,6 +27,11 @@ extension DomainModel {
             attempts[id] = attempt
         }
         return .erased(count: count)
+    }
+
+    private func isProtected(_ name: String, at time: UInt64) -> Bool {
+        guard let subject = current(name)?.settled(at: time) else { return false }
+        return subject.fraudEnds > 0 || !subject.counts.values.allSatisfy(\.isEmpty)
     }
 
     /// Whether a search by subject finds this attempt, or passes through it.

@@ -18,6 +18,15 @@ extension DomainModel {
             var failedAt: UInt64 = 0
             var ownLimit: GuessLimit?
             var opens: [UInt64] = []
+            /// When the reservations end that hold one of its guesses each.
+            var heldUntil: [UInt64] = []
+            /// Requests to the checker without a verdict, from level 4 on.
+            var unjudged = 0
+
+            var guesses: Int { Int(failures) + unjudged }
+            var isEmpty: Bool { guesses == 0 && opens.isEmpty && heldUntil.isEmpty }
+
+            mutating func reset() { (failures, unjudged) = (0, 0) }
         }
 
         /// The entry that made this version.
@@ -29,8 +38,6 @@ extension DomainModel {
         var failedAt: UInt64 = 0
         var fraudEnds: UInt64 = 0
         var lastUnlock: RequestID?
-        /// When the reservations end that hold one of its guesses each.
-        var heldUntil: [UInt64] = []
         /// It is kept as long as the details of an attempt that was decided then.
         var time: UInt64 = 0
         var newest: AttemptID?
@@ -38,9 +45,13 @@ extension DomainModel {
 
         private func guessLock(of flow: String) -> SubjectLock? {
             let own = counts[flow].flatMap { $0.ownLimit == nil ? nil : $0 }
-            let shared = counts.values.filter { $0.ownLimit == nil }.reduce(0) { $0 + $1.failures }
+            let counted = own.map { [$0] } ?? counts.values.filter { $0.ownLimit == nil }
+            let failures = counted.reduce(0) { $0 + $1.failures }
+            let finished = counted.reduce(0) { $0 + $1.guesses - $1.heldUntil.count }
             let limit = own?.ownLimit ?? limit
-            guard limit.failures > 0, own?.failures ?? shared >= limit.failures else { return nil }
+            guard limit.failures > 0,
+                failures >= limit.failures || finished >= 4 * Int(limit.failures)
+            else { return nil }
             let end = (own?.failedAt ?? failedAt) + UInt64(limit.lockSeconds) * 1000
             return SubjectLock(
                 own == nil ? .sharedFailures : .failures(flow: flow),
@@ -61,11 +72,33 @@ extension DomainModel {
         func settled(at time: UInt64) -> Subject {
             var settled = self
             if fraudEnds <= time { settled.fraudEnds = 0 }
-            for flow in counts.keys where guessLock(of: flow)?.endsAt?.milliseconds ?? .max <= time
-            {
-                settled.counts[flow]?.failures = 0
+            for flow in counts.keys { settled.counts[flow]?.heldUntil.removeAll { $0 <= time } }
+            let ended = counts.keys.filter {
+                settled.guessLock(of: $0)?.endsAt?.milliseconds ?? .max <= time
             }
+            for flow in ended { settled.counts[flow]?.reset() }
             return settled
+        }
+
+        /// A lock runs from the newest guess.
+        mutating func noteGuess(in flow: String, at time: UInt64) {
+            counts[flow]?.failedAt = time
+            if counts[flow]?.ownLimit == nil { failedAt = time }
+        }
+
+        /// From level 4 on, an open changes no limit that holds a lock, and removes none that has guesses.
+        fileprivate mutating func takeLimits(
+            of open: OpenAttempt,
+            in flow: String,
+            at level: FeatureLevel
+        ) {
+            let own = open.flowLimits.guessLimit
+            let keepsShared = level >= .four && guessLock(of: "") != nil
+            let keepsOwn =
+                level >= .four && counts[flow]?.guesses ?? 0 > 0
+                && (own == nil || guessLock(of: flow) != nil)
+            if !keepsShared { limit = open.guessLimit }
+            if !keepsOwn, open.level >= .three { counts[flow, default: .init()].ownLimit = own }
         }
 
         func status(at time: UInt64) -> (failures: UInt32, isLocked: Bool) {
@@ -79,9 +112,7 @@ extension DomainModel {
         /// Whether the replicas' record is the same as the other's.
         func hasState(of other: Subject?) -> Bool {
             func used(_ subject: Subject?) -> [String: Count]? {
-                subject?.counts.filter {
-                    $1.failures > 0 || $1.ownLimit != nil || !$1.opens.isEmpty
-                }
+                subject?.counts.filter { !$1.isEmpty || $1.ownLimit != nil }
             }
             return limit == other?.limit && fraudEnds == other?.fraudEnds
                 && used(self) == used(other)
@@ -117,14 +148,11 @@ extension DomainModel {
         guard open.level > .one else { return nil }
         let known = current(open.subject)?.settled(at: now)
         var subject = known ?? Subject(limit: open.guessLimit)
-        subject.limit = open.guessLimit
-        if open.level >= .three {
-            subject.counts[flow, default: .init()].ownLimit = open.flowLimits.guessLimit
-        }
+        subject.takeLimits(of: open, in: flow, at: level)
         subject = subject.settled(at: now)
         var refusal = subject.lock(of: flow).map(Refusal.subjectLocked)
         let span = UInt64(open.flowLimits.maxAttempts?.seconds ?? 0) * 1000
-        if refusal == nil, open.level >= .three {
+        if refusal == nil, open.level >= .three, span > 0 || level < .four {
             let recent = (subject.counts[flow]?.opens ?? []).filter { $0 + span > now }
             if let window = open.flowLimits.maxAttempts, recent.count >= window.count {
                 let end = recent[recent.count - Int(window.count)] + span
@@ -140,9 +168,10 @@ extension DomainModel {
         return refusal
     }
 
-    func isLockedOut(_ attempt: Attempt, at time: UInt64) -> Bool {
+    /// The settled subject, if its locks apply to the attempt.
+    func limitingSubject(of attempt: Attempt, at time: UInt64) -> Subject? {
         attempt.state == .open && attempt.open.level > .one
-            && current(attempt.open.subject)?.settled(at: time).lock(of: attempt.flow.name) != nil
+            ? current(attempt.open.subject)?.settled(at: time) : nil
     }
 
     /// Notes what a callback has made of an attempt.
@@ -176,10 +205,9 @@ extension DomainModel {
         let isShared = subject.counts[flow]?.ownLimit == nil
         if isWrong {
             subject.counts[flow, default: .init()].failures += 1
-            subject.counts[flow]?.failedAt = time
-            if isShared { subject.failedAt = time }
+            subject.noteGuess(in: flow, at: time)
         } else {
-            for name in isShared ? [flow, ""] : [flow] { subject.counts[name]?.failures = 0 }
+            for name in isShared ? [flow, ""] : [flow] { subject.counts[name]?.reset() }
         }
         guard !subject.hasState(of: stored) else { return }
         store(subject, as: attempt.open.subject, index, time)
@@ -190,7 +218,7 @@ extension DomainModel {
         guard var subject = current(unlock.subject), subject.lastUnlock != unlock.request else {
             return
         }
-        for flow in subject.counts.keys { subject.counts[flow]?.failures = 0 }
+        for flow in subject.counts.keys { subject.counts[flow]?.reset() }
         (subject.fraudEnds, subject.lastUnlock) = (0, unlock.request)
         store(subject, as: unlock.subject, index, time)
     }
@@ -211,7 +239,7 @@ extension DomainModel {
         )
     }
 
-    private mutating func raise(
+    mutating func raise(
         _ alert: AlertType,
         isFraud: Bool = false,
         _ attempt: Attempt,

@@ -28,6 +28,7 @@ struct DomainModel {
         let disposition: Disposition
         let answer: Answer
         let isIgnored: Bool
+        let time: UInt64
     }
 
     struct Attempt {
@@ -50,7 +51,7 @@ struct DomainModel {
         var incomplete = 0
         var keyPresses = 0
         var isFraud = false
-        // From here to `wasLocked`, only level 3 uses them.
+        // From here to `wasLocked`, only level 3 and later use them.
         /// Callbacks whose response had the prompt, and those whose response had the code.
         var prompts: [Callback] = []
         var readings: [Callback] = []
@@ -58,6 +59,8 @@ struct DomainModel {
         var askedAgain = 0
         var lateEntries: [[UInt8]?] = []
         var wasLocked = false
+        /// Only in a `speak` flow; in `approve` they cost tries.
+        var wrongDraws = 0
         /// Both are for flows with a checker.
         var reservations: [Reservation] = []
         var failedChecks = 0
@@ -77,7 +80,8 @@ struct DomainModel {
         var history: [Snapshot] = []
 
         var deadline: UInt64? {
-            state == .open ? min(expiresAt, graceEnds ?? dialDeadline ?? .max) : nil
+            state == .open
+                ? min(expiresAt, graceEnds ?? dialDeadline ?? .max, checksDeadline ?? .max) : nil
         }
         var triesLeft: UInt8 {
             Int(open.maxTries) > tries ? open.maxTries - UInt8(tries) : 0
@@ -275,10 +279,11 @@ struct DomainModel {
         var callback = callback
         if let expectation = reserve(for: &callback, in: &attempt, index, time) {
             attempts[id] = attempt
+            soonest = min(soonest, attempt.deadline ?? .max)
             return expectation
         }
-        let isLocked = isLockedOut(attempt, at: time)
-        guard let decision = attempts[id]?.receive(callback, isLocked: isLocked, index, time) else {
+        let subject = limitingSubject(of: attempt, at: time)
+        guard let decision = attempts[id]?.receive(callback, of: subject, index, time) else {
             return .refused(.unknownAttempt)
         }
         noteChange(from: attempt, index, time)

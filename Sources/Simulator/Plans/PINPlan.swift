@@ -23,14 +23,14 @@ struct PINPlan: Sendable {
     static let wrong = Array("081500".utf8)
     static let incomplete = Array("47".utf8)
 
-    static let flow = {
-        var flow = Flows.versions(of: .code, at: .three)[0]
+    static func flow(at level: FeatureLevel) -> FlowDefinition {
+        var flow = Flows.versions(of: .code, at: level)[0]
         flow.name = "pin"
         flow.call?.checker = "bank"
         flow.call?.minDigits = 4
         flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
         return flow
-    }()
+    }
 
     private(set) var attempts: [Attempt] = []
 

@@ -25,8 +25,12 @@ struct UpgradePlan: Sendable {
         var random = SeededRandom(seed: seed, stream: "upgrade")
         // A new cluster needs an operator too, if its founders restart before they have activated the level.
         finishAt = end
-        guard random.chance(percent: 45) else { return }
-        first = seed.isMultiple(of: 2) ? .first : Release(level: .two, major: 0, minor: 2, patch: 0)
+        switch random.below(100) as UInt64 {
+        case ..<45 where seed.isMultiple(of: 2): first = .first
+        case ..<45: first = Release(level: .two, major: 0, minor: 2, patch: 0)
+        case ..<60: first = Release(level: .three, major: 0, minor: 3, patch: 0)
+        default: return
+        }
         guard mayRestart, random.chance(percent: 85) else {
             finishAt = nil
             return

@@ -48,6 +48,9 @@ struct AttemptPlan: Sendable {
     let variables: [Variable]
     var posts: [PlannedPost] = []
     let seed: UInt64
+
+    /// From level 4 on, its flow has drawn digits or a full prompt.
+    var needsPerson: Bool { challenge != nil && seed % 7 < (kind == .code ? 2 : 4) }
 }
 
 /// The flows that nodes are configured with.
@@ -60,9 +63,9 @@ enum Flows {
         define("app", .confirm, "Please confirm."), define("app", .confirm, "Confirm in the app."),
     ]
 
-    /// By the kind's raw value, from 1.
-    private static let levelTwo = all(at: .two)
-    private static let levelThree = all(at: .three)
+    /// By the level, from 2, and by the kind's raw value, from 1.
+    private static let plain = [all(at: .two), all(at: .three), all(at: .four)]
+    private static let forPeople = all(at: .four).map { $0.map(needingPerson) }
 
     private static func all(at level: FeatureLevel) -> [[FlowDefinition]] {
         [FlowKind.code, .confirm, .speak, .approve].map {
@@ -71,10 +74,27 @@ enum Flows {
     }
 
     static let codeShape = DigitsShape(rawValue: 6)
+    static let drawnLength: UInt8 = 4
 
-    static func versions(of kind: FlowKind, at level: FeatureLevel) -> [FlowDefinition] {
+    static func versions(of kind: FlowKind, at level: FeatureLevel, needsPerson: Bool = false)
+        -> [FlowDefinition]
+    {
         guard level > .one else { return kind == .confirm ? confirm : code }
-        return (level == .two ? levelTwo : levelThree)[Int(kind.rawValue) - 1]
+        let flows = needsPerson && level >= .four ? forPeople : plain[Int(level.number) - 2]
+        return flows[Int(kind.rawValue) - 1]
+    }
+
+    private static func needingPerson(_ plain: FlowDefinition) -> FlowDefinition {
+        var flow = plain
+        switch flow.kind {
+        case .code:
+            flow.call?.hasFullPrompt = true
+            flow.call?.offersFraudKey = true
+        case .speak, .approve: flow.call?.drawnDigits = drawnLength
+        case .confirm: break
+        }
+        flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
+        return flow
     }
 
     /// The newer version hangs up on machines.

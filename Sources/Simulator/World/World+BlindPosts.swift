@@ -21,14 +21,15 @@ extension World {
     func start(_ request: BlindRequest, _ context: UInt64, _ process: Process) {
         var (request, host) = (request, host(of: process))
         let feedOrigin = process.replica.machine.feed.origin
-        guard process.replica.machine.level >= .three else { return }
+        let level = process.replica.machine.level
+        guard level >= .three else { return }
         if case .dial = request.post, feedOrigin == nil { return }
         var step = request.handler.admit(&process.replica, at: instant)
         if case .admitted = step {
             let operation =
                 switch request.post {
-                case .dial(let post, _): parse(post, feedOrigin: feedOrigin ?? 0, host)
-                case .pin(let post): parse(post, host)
+                case .dial(let post, _): parse(post, feedOrigin: feedOrigin ?? 0, at: level, host)
+                case .pin(let post): parse(post, at: level, host)
                 }
             step = request.handler.start(operation, &process.replica, at: instant)
             switch (operation, step, request.post) {

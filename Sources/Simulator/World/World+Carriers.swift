@@ -94,6 +94,8 @@ extension World {
         let events: [EventKind] =
             (isAnswered ? [.answered] : []) + repeatElement(.digits, count: entries) + [.ended]
         for (step, event) in events.enumerated() {
+            // Carriers do not repeat a status callback that is lost.
+            if event == .ended, telephony.random.chance(percent: 20) { break }
             let sequence = event == .digits ? UInt64(step) : nil
             let key = CallbackKey(provider: "twilio", call: call, event: event, sequence: sequence)
             var callback = Callback(key, event, of: id, from: "twilio", origin(at: hosts[0]))

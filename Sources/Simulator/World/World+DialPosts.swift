@@ -18,7 +18,9 @@ extension World {
             schedule(.open(attempt), of: id, at: start)
             var at = start
             for key in 0..<telephony.random.below(4) {
-                at += telephony.random.below(15 * WorldPlan.second)
+                // Some come after a silent call is presumed to have ended.
+                let longest: UInt64 = telephony.random.pick([15, 15, 15, 120])
+                at += telephony.random.below(longest * WorldPlan.second)
                 schedule(.again(key: "again-\(key)"), of: id, at: at)
             }
             // A call that Verdict has not placed.
@@ -62,14 +64,14 @@ extension World {
         start(request, telephony.lastContext, process)
     }
 
-    func parse(_ post: DialPost, feedOrigin: UInt64, _ host: Host)
+    func parse(_ post: DialPost, feedOrigin: UInt64, at level: FeatureLevel, _ host: Host)
         -> RequestHandler.Operation
     {
         var terms = plan.dials.terms
         terms.feedOrigin = feedOrigin
         switch post {
         case .open(let attempt):
-            let flow = Flows.versions(of: attempt.kind, at: .three)[0]
+            let flow = Flows.versions(of: attempt.kind, at: level)[0]
             var open = OpenAttempt(
                 attempt: attempt.id,
                 flow: flow.digest,

@@ -95,12 +95,12 @@ extension World {
         start(BlindRequest(post: .pin(post), handler: handler), pins.lastContext, process)
     }
 
-    func parse(_ post: PINPost, _ host: Host) -> RequestHandler.Operation {
+    func parse(_ post: PINPost, at level: FeatureLevel, _ host: Host) -> RequestHandler.Operation {
         guard var callback = post.callback else {
-            let attempt = post.attempt
+            let (attempt, flow) = (post.attempt, PINPlan.flow(at: level))
             var open = OpenAttempt(
                 attempt: attempt.id,
-                flow: PINPlan.flow.digest,
+                flow: flow.digest,
                 subject: attempt.subject,
                 expiresInSeconds: attempt.expiresInSeconds,
                 challenge: nil,
@@ -110,7 +110,7 @@ extension World {
             )
             open.guessLimit = attempt.isLimitOfFlow ? .unlimited : attempt.limit
             open.flowLimits.guessLimit = attempt.isLimitOfFlow ? attempt.limit : nil
-            return .open(IncomingOpen(open, of: PINPlan.flow))
+            return .open(IncomingOpen(open, of: flow))
         }
         callback.origin = origin(at: host)
         // As in the server, the callback has a digest until the handler removes it.
@@ -137,6 +137,9 @@ extension World {
         _ host: Host
     ) -> String? {
         let attempt = post.attempt
+        var siblings: [PINPlan.Attempt] {
+            plan.pins.attempts.filter { $0.subject == attempt.subject }
+        }
         switch (step, callback) {
         case (.waiting(.commit), let callback?):
             return pins.oracle.check(stored: callback, isQueued: false, checker.model)
@@ -151,11 +154,11 @@ extension World {
             let (result, at) = askChecker(order, failureRate: attempt.failureRate)
             queue.schedule(.pinEvent(node: host.number, context: context, .checked(result)), at: at)
             return pins.oracle.check(request: order.callback, result: result, checker.model)
+                ?? pins.oracle.checkGuesses(after: result, siblings: siblings, checker.model)
         case (.reply(.decided(let decision)), let callback?),
             (.reply(.queued(let decision?)), let callback?):
             // An erasure resets the count of wrong PINs.
             guard !host.isCorrupt, attempt.caller == nil else { return nil }
-            let siblings = plan.pins.attempts.filter { $0.subject == attempt.subject }
             return pins.oracle.check(
                 decision.answer,
                 to: callback,

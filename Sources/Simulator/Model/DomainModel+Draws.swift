@@ -1,0 +1,44 @@
+internal import Verification
+
+/// The rules for the digits that are drawn for each call.
+extension DomainModel.Attempt {
+    var drawsLeft: Int { max(1, Int(open.maxTries)) - wrongDraws }
+
+    func answersDraw(_ callback: Callback) -> Bool { flow.drawnDigits != nil && isKey(callback) }
+
+    /// Once a call has heard the code, any key repeats it.
+    func hasPassedDraw(_ callback: Callback) -> Bool {
+        callback.drawnLength == flow.drawnDigits || readings.contains { $0.call == callback.call }
+    }
+
+    /// A node below level 4 does not compare the digits.
+    func isUncomparedDraw(_ callback: Callback) -> Bool {
+        answersDraw(callback) && callback.level < .four && !hasPassedDraw(callback)
+    }
+
+    /// What follows other digits than the drawn ones in a `speak` flow.
+    ///
+    /// - Returns: `nil` if they reject the attempt.
+    mutating func stepAfterMissedDraw(_ callback: Callback, _ index: UInt64, _ time: UInt64)
+        -> NextStep?
+    {
+        if isIncomplete(callback), !isRelayed(callback) {
+            incomplete += 1
+        } else {
+            wrongDraws += 1
+        }
+        guard drawsLeft == 0, readings.isEmpty else { return step }
+        decide(.rejected, index, time)
+        return nil
+    }
+
+    /// Every gather asks for the drawn digits, unless it reads the code out or follows a typed one.
+    func askForDraw(after callback: Callback, in answer: inout Answer) {
+        guard let length = flow.drawnDigits, case .gather(_, _, let step) = answer.next,
+            answer.spokenCode == nil, callback.event != .digits || isKey(callback)
+        else { return }
+        let left = flow.kind == .speak ? UInt8(drawsLeft) : triesLeft
+        answer.next = .gather(digits: length, triesLeft: left, step: step)
+        answer.drawsForCall = callback.call
+    }
+}
