@@ -36,11 +36,24 @@ extension Check {
             "no failover after unknown",
             "the next carrier is never tried after a request that has, or may have, placed a call"
         )
-        let failovers = Dictionary(grouping: dials.requests.filter(\.isFailover), by: \.attempt)
-        for request in dials.requests where request.rang || request.isUnknown {
-            // A failover has the next number. A client's request for another call starts at the first carrier.
-            let next = failovers[request.attempt]?.first { $0.dial == request.dial + 1 }
-            check.note(next.map { "\($0.summary) went to the next carrier without a refusal" })
+        let byAttempt = Dictionary(grouping: dials.requests, by: \.attempt)
+        for attempt in dials.attempts {
+            let requests = byAttempt[attempt.name] ?? []
+            var lostResponses = attempt.lostResponses
+            for request in requests where !request.isRefused {
+                // A further call may start at any carrier, so a failover is a next dial that no client was given.
+                var failover = requests.first {
+                    $0.dial == request.dial + 1 && !attempt.dialNumbers.values.contains($0.dial)
+                }
+                if failover != nil, lostResponses > 0 {
+                    (failover, lostResponses) = (nil, lostResponses - 1)
+                }
+                check.note(
+                    failover.map {
+                        "\($0.summary) follows neither a refusal nor a client's request"
+                    }
+                )
+            }
         }
         return check
     }

@@ -5,10 +5,15 @@ package struct DialledAttempt: Sendable {
     ///
     /// The open has the empty key.
     package var asked: Set<String> = []
+    /// The number that a response gave to each further call, by its idempotency key.
+    package var dialNumbers: [String: Int] = [:]
     /// One of its calls was sent to the target of `verified`.
     package var isVerified = false
 
     package init(name: String) { self.name = name }
+
+    /// Requests for further calls that may have led to a dial whose number the client never learned.
+    var lostResponses: Int { asked.count { !$0.isEmpty && dialNumbers[$0] == nil } }
 }
 
 /// A request for a call that has reached a carrier.
@@ -23,13 +28,10 @@ package struct CarrierRequest: Sendable {
     package let attempt: String
     /// The number in the URL's `verdict_dial`.
     package let dial: Int
-    /// It reached the second carrier, which a node may try only after a refusal.
-    package let isFailover: Bool
     package let handling: Handling
 
-    package init(attempt: String, dial: Int, isFailover: Bool, _ handling: Handling) {
-        (self.attempt, self.dial) = (attempt, dial)
-        (self.isFailover, self.handling) = (isFailover, handling)
+    package init(attempt: String, dial: Int, _ handling: Handling) {
+        (self.attempt, self.dial, self.handling) = (attempt, dial, handling)
     }
 
     package var rang: Bool {
@@ -41,6 +43,7 @@ package struct CarrierRequest: Sendable {
     }
 
     var isUnknown: Bool { if case .unknown = handling { true } else { false } }
+    var isRefused: Bool { !rang && !isUnknown }
     var summary: String { "dial \(dial) of \(attempt)" }
 }
 
@@ -60,7 +63,7 @@ package struct DialHistory: Sendable {
         let again = attempts.count { $0.asked.count > 1 }
         return """
             \(asked) calls were asked for, \(requests.count(where: \.rang)) rung, \
-            \(requests.count(where: \.isFailover)) failed over and \
+            \(requests.count(where: \.isRefused)) refused and \
             \(requests.count(where: \.isUnknown)) unknown; of \(attempts.count) dialled attempts, \
             \(attempts.count(where: \.isVerified)) were verified and \(again) asked for another call
             """

@@ -28,7 +28,9 @@ package enum ToldState: Hashable, Sendable {
             self = state == "open" ? .open : Outcome(rawValue: state).map { .ended($0) } ?? .nothing
         } else if let word = ToldState.word(after: ToldState.targetStart, in: body) {
             self = Outcome(rawValue: word).map { .ended($0) } ?? .nothing
-        } else if ToldState.find("could not be verified", in: body) != nil {
+        } else if ToldState.find("could not be verified", in: body) != nil
+            || ToldState.find("already been dealt with", in: body) != nil
+        {
             // What another call hears.
             self = .ended(.verified)
         } else if ToldState.find("?step=", in: body) != nil

@@ -77,6 +77,7 @@ struct ScheduleTests {
         func told(_ text: String) -> ToldState { ToldState(body: Array(text.utf8)) }
         #expect(told(#"{"attempt":"a","state":"open","terminal":false}"#) == .open)
         #expect(told(#"{"attempt":"a","state":"expired"}"#) == .ended(.expired))
+        #expect(told("<Say>This request has already been dealt with.</Say>") == .ended(.verified))
         #expect(
             told("<Redirect method=\"POST\">\(ToldState.targetStart)verified/3</Redirect>")
                 == .ended(.verified)

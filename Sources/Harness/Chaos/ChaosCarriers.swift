@@ -3,7 +3,7 @@ import Client
 import HTTP
 import Reactor
 
-/// Two carriers with Twilio's API on loopback: the first fails in several ways, the second takes the failovers.
+/// Two carriers with Twilio's API on loopback: the first fails in several ways, the second places every call.
 final class ChaosCarriers {
     /// A call that rings.
     struct Call {
@@ -29,7 +29,7 @@ final class ChaosCarriers {
         servers = [try LoopbackServer(loop), try LoopbackServer(loop)]
         random = ChaosRandom(seed: seed, stream: "carriers")
         for (index, server) in servers.enumerated() {
-            server.handle = { [weak self] in self?.receive($0, isFailover: index > 0, $1) }
+            server.handle = { [weak self] in self?.receive($0, isSpare: index > 0, $1) }
         }
     }
 
@@ -60,7 +60,7 @@ final class ChaosCarriers {
 
     private func receive(
         _ request: Request,
-        isFailover: Bool,
+        isSpare: Bool,
         _ reply: @escaping (LoopbackServer.Reply) -> Void
     ) {
         guard let (url, dial) = Self.dial(in: request),
@@ -76,7 +76,7 @@ final class ChaosCarriers {
             json: #"{"sid":"\#(id)","status":"queued"}"#
         )
         let (handling, response, delay): (CarrierRequest.Handling, LoopbackServer.Reply, Int) =
-            switch isFailover ? 100 : random.below(100) {
+            switch isSpare ? 100 : random.below(100) {
             case ..<20: (.refused, .respond(status: "429 Too Many Requests"), 0)
             case ..<28: (.unknown(rang: true), .respond(status: "500 Internal Server Error"), 0)
             case ..<36: (.unknown(rang: random.chance(percent: 50)), .reset, 0)
@@ -85,7 +85,7 @@ final class ChaosCarriers {
             case ..<60: (.placed, created, random.between(500, 4000))
             default: (.placed, created, 0)
             }
-        let seen = CarrierRequest(attempt: attempt, dial: dial, isFailover: isFailover, handling)
+        let seen = CarrierRequest(attempt: attempt, dial: dial, handling)
         requests.append(seen)
         if seen.rang { placed(Call(id: id, attempt: attempt, url: url)) }
         loop.after(milliseconds: delay) { reply(response) }

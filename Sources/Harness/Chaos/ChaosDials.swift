@@ -125,6 +125,9 @@ final class ChaosDials {
             case .answered(let response):
                 isAnswered = response.status < 500 && response.status != 408
                 hasNoEffect = isAnswered && response.status >= 400
+                if !key.isEmpty, let asked: AskedDial = JSON.decode(response.body) {
+                    attempts[number].dialNumbers[key] = asked.dial
+                }
                 // Only the state of the attempt is a reason to refuse another call.
                 if hasNoEffect, key.isEmpty || response.status != 409 {
                     problems.append("\(endpoint.target): \(response.problemText)")
