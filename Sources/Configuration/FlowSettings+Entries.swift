@@ -19,6 +19,12 @@ extension FlowSettings {
                 "has no effect, since the flow has drawn_digits"
             )
         }
+        if call.drawnDigits > 0, definition.fraudKey ?? "9" != "9" {
+            fields.document.warn(
+                fields.path.appending("fraud_key"),
+                "should be 9 with drawn_digits, which can end in any other digit; a person who types along would report fraud"
+            )
+        }
         call.hasFullPrompt = fields.flag("full_prompt", default: false)
         if call.hasFullPrompt, kind != .code {
             fields.report("full_prompt", "needs a flow of kind code")

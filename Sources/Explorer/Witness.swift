@@ -39,6 +39,7 @@ struct Witness: Hashable {
         visits[attempt][call].hasHeardPrompt
     }
     func hasHeardCode(_ call: Int, of attempt: Int) -> Bool { visits[attempt][call].hasHeardCode }
+    func isLive(_ call: Int, of attempt: Int) -> Bool { visits[attempt][call].isLive }
     func isMachine(_ call: Int, of attempt: Int) -> Bool { visits[attempt][call].isMachine }
     mutating func detectMachine(_ call: Int, of attempt: Int) {
         visits[attempt][call].isMachine = true

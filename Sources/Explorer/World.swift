@@ -290,6 +290,8 @@ struct World {
         send(request, menu.map { Witness.Entry(call: call, key: $0, isAnswer: false) }, &node)
         guard isPickedUp, openAttempts.contains(0) else { return }
         let isServed = calls[call].page?.says(.otherCall) == false
+        // Of two calls that are both picked up, either may be served.
+        guard call == 0 || !witness.isLive(0, of: 0) else { return }
         let isSuperseded = carriers.isSuperseded(call, node)
         witness.require(isServed != isSuperseded, else: isServed ? .unentitledCall : .ringHarms)
     }

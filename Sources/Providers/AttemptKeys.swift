@@ -39,8 +39,10 @@ package struct AttemptKeys: Sendable {
     }
 
     /// They need no salt and no flow, so that a node can compare them before it knows the attempt.
+    ///
+    /// A person who types along may get only the last one into the gather, so that is never 9, the usual fraud key.
     package func drawnDigits(_ length: UInt8, for call: String, of attempt: AttemptID) -> String {
-        digits(length, from: Array("draw of \(attempt.text) \(call)".utf8))
+        digits(length, from: Array("draw of \(attempt.text) \(call)".utf8), lastBelow: 9)
     }
 
     /// The value of `Callback.drawnLength`; a held call has only the digest and the length of its digits.
@@ -52,12 +54,12 @@ package struct AttemptKeys: Sendable {
         return digest(Array(drawn.utf8), of: callback.attempt) == callback.digits ? length : 0
     }
 
-    private func digits(_ length: UInt8, from text: [UInt8]) -> String {
+    private func digits(_ length: UInt8, from text: [UInt8], lastBelow: UInt128 = 10) -> String {
         // 128 bits for at most 16 digits leave no measurable bias.
         var number = key.authenticate(text).prefix(16).reduce(UInt128(0)) { $0 << 8 | UInt128($1) }
         var digits = ""
-        for _ in 0..<length {
-            digits += String(UInt8(number % 10))
+        for place in 0..<length {
+            digits += String(UInt8(number % (place == length - 1 ? lastBelow : 10)))
             number /= 10
         }
         return digits

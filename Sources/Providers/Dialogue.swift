@@ -79,7 +79,9 @@ package struct Dialogue {
             guard digits <= traits.maxDigits else { return apology() }
             let silence =
                 traits.postsSilence || countsSilence && poll > 0 ? [("silent", nextPoll)] : []
-            let mark = flow.checker == nil ? [] : [(StepQuery.pin, "1")]
+            let mark =
+                flow.checker == nil
+                ? [] : [(StepQuery.pin, flow.fraudKey.map { "not\($0)" } ?? "1")]
             let code = answer.spokenCode.map { keys.digits(of: $0, answer.attempt) }
             let prompt = speech(
                 answer.prompt ?? (step > 1 ? .retry : .first),

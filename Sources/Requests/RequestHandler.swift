@@ -34,7 +34,7 @@ package struct RequestHandler {
         case loaded(isReady: Bool)
         case read(isReady: Bool)
         case completed(Completion.Result)
-        /// These two come from the caller; a result is `right`, `wrong` or `failed`.
+        /// These two come from the caller; a result is `right`, `wrong`, `failed` or `notSent`.
         case checked(DigitsEntry)
         case timePassed
     }

@@ -267,7 +267,8 @@ private struct CallbackReader {
             else { throw .malformed(field: "Digits", detail: "not 1 to 32 keys of a telephone") }
             callback.digits = digits
             callback.shape = shape
-            callback.isPIN = query.count(StepQuery.pin) > 0
+            callback.isPIN =
+                query.first(StepQuery.pin)?.elementsEqual("not".utf8 + digits.bytes) == false
             return callback
         }
         callback.event = poll != nil || step != nil ? .poll : .answered

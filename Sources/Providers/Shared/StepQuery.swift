@@ -12,6 +12,8 @@ enum StepQuery {
     /// In the URLs that Verdict gives a carrier; it has a token of its own, and is no step.
     static let dial = "verdict_dial"
     /// The step's digits are a PIN, which even a node that does not know the attempt must not keep.
+    ///
+    /// Its value is `1`, or `not` and the fraud key.
     static let pin = "verdict_pin"
     private static let names = [
         "step", "silent", "poll", "digest", "shape", "held", failed, call, agent, pin,

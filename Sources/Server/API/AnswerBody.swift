@@ -112,6 +112,13 @@ extension Answer {
     )
         -> String?
     {
+        // Another client's digits are guesses at the code.
+        if client?.mayReadOutCodes != true, let flow, flow.kind == .speak,
+            drawsForCall.take() != nil,
+            case .gather(_, let triesLeft, let step) = next
+        {
+            next = .gather(digits: flow.digits, triesLeft: triesLeft, step: step)
+        }
         guard client?.mayReadOutCodes == true, call != nil, let flow, flow.kind == .speak,
             flow.rules.speaksSuppliedCodes, prompt != .retry, drawsForCall == nil,
             case .gather(_, let triesLeft, let step) = next

@@ -38,7 +38,8 @@ enum CheckMessage {
     /// The reason of a failure quotes nothing of the response, which may echo the digits.
     static func read(_ result: OutboundResult) -> (DigitsEntry, reason: String) {
         switch result {
-        case .failed(let failure): return (.failed, failure.reason)
+        case .failed(let failure):
+            return (failure.mayHaveBeenSent ? .failed : .notSent, failure.reason)
         case .response(let response, let isComplete):
             guard response.status == 200 else { return (.failed, "status \(response.status)") }
             guard isComplete, case .object(let members)? = try? JSONBody.parse(response.body),

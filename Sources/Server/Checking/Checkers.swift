@@ -139,9 +139,11 @@ final class Checkers {
 
     private func send(_ check: Check, at now: Instant) {
         let client = clients[check.slot]
-        guard now < check.deadline else { return finish(check, (.failed, "no time was left"), now) }
+        guard now < check.deadline else {
+            return finish(check, (.notSent, "no time was left"), now)
+        }
         guard client.canSend else {
-            return finish(check, (.failed, "\(Self.maxInFlight) checks are in flight"), now)
+            return finish(check, (.notSent, "\(Self.maxInFlight) checks are in flight"), now)
         }
         lastID += 1
         inFlight[lastID] = check
@@ -170,7 +172,12 @@ final class Checkers {
     }
 
     private func finish(_ check: Check, _ result: (DigitsEntry, reason: String), _ now: Instant) {
-        statistics[check.slot].results[result.0, default: 0] += 1
+        var result = result
+        statistics[check.slot].results[result.0 == .notSent ? .failed : result.0, default: 0] += 1
+        // A request that was sent again may have arrived the first time.
+        if result.0 == .notSent, !check.mayResend || !check.callback.rules.limitsFailedChecks {
+            result.0 = .failed
+        }
         statistics[check.slot].time.observe(nanoseconds: now.nanoseconds(since: check.startedAt))
         finish(check.callback, check.context, result, settings[check.slot].name, now)
     }
@@ -185,7 +192,9 @@ final class Checkers {
         var callback = callback
         callback.entry = result.0
         finished.append(Finished(context: context, callback: callback))
-        guard result.0 == .failed, failureLines.allows(at: now) else { return }
+        guard result.0 == .failed || result.0 == .notSent, failureLines.allows(at: now) else {
+            return
+        }
         log.warning(
             "check",
             "the checker gave no verdict",

@@ -11,6 +11,8 @@ import Verification
 extension NodeLoop {
     /// A call that is held for so long goes to its fallback URL, if others may be able to decide.
     private static let fallbackAfterMilliseconds: UInt64 = 8000
+    /// About a minute, after which no node is taken to have the checker.
+    private static let maxHoldsForChecker: UInt32 = 30
 
     // MARK: Polls
 
@@ -74,6 +76,9 @@ extension NodeLoop {
     func holdOn(_ exchange: Exchange, else reason: Unavailability = .undecided) {
         guard let platform = exchange.platform else {
             return answer(exchange, problem(reason).response)
+        }
+        if reason == .noChecker, platform.received.hold?.count ?? 0 >= Self.maxHoldsForChecker {
+            return answer(exchange, dialogue(platform, of: exchange.platformAttempt).apology())
         }
         var destination: PublicOrigin?
         switch reason == .noChecker ? wayToChecker(for: platform) : failover.destination {

@@ -83,11 +83,18 @@ struct DialOracle {
         if answer.next == .hangup || answer.next == .none, answer.isCallVerified != true {
             return nil
         }
-        let dials = attempt.snapshot(at: answer.index.number)?.dials ?? []
-        let newest = dials.reversed().drop {
-            attempt.open.level >= .four && ($0 == .refused || $0 == .unknown)
-        }.count
-        return callback.dial == UInt8(newest)
+        // A call that was picked up after the last request for a ring stays served.
+        let asked = attempt.dials.last { $0.askedIndex <= answer.index.number }?.askedIndex ?? 0
+        let pickUp = attempt.pickUp(of: call).flatMap {
+            attempt.open.level >= .four && $0 > asked ? $0 : nil
+        }
+        let moments = [answer.index.number, pickUp].compactMap(\.self)
+        let newest = moments.map { index in
+            (attempt.snapshot(at: index)?.dials ?? []).reversed().drop {
+                attempt.open.level >= .four && ($0 == .refused || $0 == .unknown)
+            }.count
+        }
+        return newest.contains { callback.dial == UInt8($0) }
             ? nil : "\(call) is not the call of dial \(newest), and is told \(answer)"
     }
 

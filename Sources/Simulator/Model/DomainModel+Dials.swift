@@ -66,7 +66,16 @@ extension DomainModel.Attempt {
 
     /// The dial whose call is served from level 4 on.
     private var servedDial: Int? {
+        servedCall == nil ? newestPossibleDial : dials.lastIndex { $0.call == servedCall }
+    }
+
+    private var newestPossibleDial: Int? {
         dials.lastIndex { $0.status == .pending || $0.status == .placed }
+    }
+
+    /// The entry that has the first answer of a call.
+    func pickUp(of call: String?) -> UInt64? {
+        reports(of: call).first { $0.callback.event == .answered }?.answer.index.number
     }
 
     /// The first report of a simulated call is its answer or its end.
@@ -166,7 +175,13 @@ extension DomainModel.Attempt {
     }
 
     private mutating func chooseServedCall() {
-        let call = open.level >= .four ? servedDial.flatMap { dials[$0].call } : dials.last?.call
+        if open.level >= .four, servedProgress?.rank == 3,
+            pickUp(of: servedCall) ?? 0 > dials.last?.askedIndex ?? 0
+        {
+            return
+        }
+        let call =
+            open.level >= .four ? newestPossibleDial.flatMap { dials[$0].call } : dials.last?.call
         if state == .open, call != servedCall { (servedCall, graceEnds) = (call, nil) }
     }
 

@@ -94,9 +94,12 @@ extension DomainModel {
         ) {
             let own = open.flowLimits.guessLimit
             let keepsShared = level >= .four && guessLock(of: "") != nil
+            let old = counts[flow]?.ownLimit?.failures ?? 0
+            let shared = (keepsShared ? limit : open.guessLimit).failures
             let keepsOwn =
                 level >= .four && counts[flow]?.guesses ?? 0 > 0
-                && (own == nil || guessLock(of: flow) != nil)
+                && (own == nil && old > 0 && (shared == 0 || old < shared)
+                    || guessLock(of: flow) != nil)
             if !keepsShared { limit = open.guessLimit }
             if !keepsOwn, open.level >= .three { counts[flow, default: .init()].ownLimit = own }
         }

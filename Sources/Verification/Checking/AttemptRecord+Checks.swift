@@ -46,27 +46,26 @@ extension AttemptRecord {
 
     /// The key of a request that only looks like a repeat, since the log has no digest of its digits.
     ///
-    /// That is a fraud report under the key of a PIN, or the first request of a call that the agent has sent back: its
-    /// old response would lead to a step whose PIN is judged already.
+    /// That is a fraud report under the key of a PIN, or a call's way back from the agent and there again. The old
+    /// response would lead to a step whose PIN is judged already.
     func renumberedKey(of callback: Callback) -> CallbackKey? {
-        let isArrival =
+        let hasNoStep =
             callback.isFromPlatform && callback.sequence == nil && !callback.isNotification
             && !callback.isFallback
-            && (callback.event == .answered || callback.event == .digits)
-        guard isArrival || isFraudKey(callback) else { return nil }
+            && [.answered, .digits, .agent].contains(callback.event)
+        guard hasNoStep || isFraudKey(callback) else { return nil }
         let numbered = callback.key.text + "."
         let same = callbacks.indices.filter {
             callbacks[$0].disposition != .mismatched
                 && (callbacks[$0].key == callback.key || callbacks[$0].key.text.hasPrefix(numbered))
         }
         guard let newest = same.last else { return nil }
+        let since = callbacks[(newest + 1)...].filter { $0.call == callback.call }
         let isNew =
-            isArrival
-            ? state == .open
-                && callbacks[(newest + 1)...].contains {
-                    $0.reply == .agent && $0.call == callback.call
-                }
+            hasNoStep
+            ? since.contains { callback.event == .agent ? $0.gavePrompt : $0.reply == .agent }
             : callbacks[newest].check != .fraud
+                && callbacks[..<newest].contains { $0.gavePrompt && $0.call == callback.call }
         return isNew ? CallbackKey(logged: "\(numbered)\(same.count + 1)") : callbacks[newest].key
     }
 

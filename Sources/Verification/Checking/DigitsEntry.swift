@@ -11,8 +11,10 @@ package enum DigitsEntry: UInt8, Hashable, Sendable, CaseIterable {
     case right = 5
     case wrong = 6
     case failed = 7
-    /// Needs level 4.
+    /// This and the next need level 4.
     case fraudKey = 8
+    /// A failed check whose digits the checker has certainly not seen.
+    case notSent = 9
 
     var asksForCheck: Bool { self == .complete || self == .completeAgain }
     var isVerdict: Bool { self == .right || self == .wrong }

@@ -34,7 +34,7 @@ extension StateMachine {
         updateChecks(
             of: position,
             ending: open.endsAt,
-            hasVerdict: callback.entry?.isVerdict == true
+            uncounts: callback.entry?.isVerdict == true || callback.entry == .notSent
         )
         if !isLocked, lock(ofAttemptAt: position) != nil {
             raise(.subjectLocked, for: position, at: moment)
@@ -82,7 +82,7 @@ extension StateMachine {
         of position: Int,
         ending: LogTime?,
         starting: LogTime? = nil,
-        hasVerdict: Bool = false
+        uncounts: Bool = false
     ) {
         let (subject, flow) = (attempts[position].subject, attempts[position].flow.definition.name)
         guard var record = subjectRecord(subject, at: time) else { return }
@@ -90,7 +90,7 @@ extension StateMachine {
         if starting != nil, clusterRules.limitsFailedChecks {
             record.countRequest(in: flow, at: time)
         }
-        if hasVerdict { record.countVerdict(in: flow) }
+        if uncounts { record.uncountRequest(in: flow) }
         putIndex(.subject(subject), time: time, record.encode)
     }
 }

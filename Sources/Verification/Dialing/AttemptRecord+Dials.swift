@@ -149,6 +149,13 @@ extension AttemptRecord {
         let (rules, before) = (attemptRules, changed.servedCall)
         dialing = changed
         guard state == .open else { return }
+        // A person who has picked up since the last ring was asked for keeps the call, whatever that ring reports.
+        if rules.ringsWithoutHarm, servedCallRecord?.progress == .answered,
+            let first = callbacks.first(where: { $0.call == before && $0.event == .answered }),
+            first.index > changed.newest.asked.index
+        {
+            return
+        }
         dialing?.chooseServedCall(after: place, rules)
         if rules.ringsWithoutHarm, dialing?.servedCall != before { graceEnds = nil }
     }

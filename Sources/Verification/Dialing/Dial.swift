@@ -49,12 +49,18 @@ struct Dialing: Sendable {
         set { dials[dials.count - 1] = newValue }
     }
 
-    /// The newest dial that is pending or has a call.
-    var current: Dial? { dials.last { $0.status == .pending || $0.status == .placed } }
+    /// The dial of the served call, or else the newest one that is pending or has a call.
+    var current: Dial? {
+        dials.last {
+            servedCall == nil
+                ? $0.status == .pending || $0.status == .placed : $0.call == servedCall
+        }
+    }
 
     /// Call it after the dial at `place` has changed, while the attempt is open.
     mutating func chooseServedCall(after place: Int, _ rules: Rules) {
         if rules.ringsWithoutHarm {
+            servedCall = nil
             servedCall = current?.call
         } else if place == dials.count - 1 {
             servedCall = newest.call

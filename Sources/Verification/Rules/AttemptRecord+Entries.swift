@@ -94,7 +94,13 @@ extension AttemptRecord {
         -> DigitsCheck
     {
         guard state == .open, position(of: callback.key) == nil else { return .wrong }
-        if callbacks.contains(where: { $0.isSameEntry(as: callback) }) { return .duplicate }
+        // In a `speak` flow, an incomplete entry was meant as drawn digits, and not compared with the code.
+        let isSpeak = flow.definition.kind == .speak
+        if callbacks.contains(where: {
+            $0.isSameEntry(as: callback) && !(isSpeak && $0.check == .incomplete)
+        }) {
+            return .duplicate
+        }
         if callback.isFromPlatform, let shape = callback.shape, let codeShape,
             !shape.fits(codeShape),
             incompleteEntries(before: callbacks.count) < Self.maxIncompleteEntries
@@ -175,6 +181,9 @@ extension AttemptRecord {
     func isIgnored(_ callback: Callback) -> Bool {
         // Its digits use no try, so they must not be compared.
         if dialing != nil, callback.isFromPlatform, !isEntitled(callback.call) { return true }
+        if attemptRules.hasEntriesForPeople, isKey(callback), !isEntitled(callback.call) {
+            return true
+        }
         return isKey(callback)
             && (!answersPrompt(callback) || hangsUp(after: callback)
                 || hasUsedUpReadings(callback.call))

@@ -47,6 +47,10 @@ extension AttemptRecord {
         if callback.isFallback, wasTransferred(callback.call) { return .failed }
         if hangsUp(after: callback) { return .hangup }
         let step = currentStep(of: callback.call)
+        // Without checks, a call that the agent has sent back would only go there again.
+        if step == .failed, attemptRules.endsUncheckableAttempts, wasTransferred(callback.call) {
+            return step
+        }
         return step == .failed && !callback.isNotification ? replyWithoutChecks(to: callback) : step
     }
 

@@ -166,7 +166,7 @@ struct SubjectRecord: Equatable {
     /// Takes over the limits that an open carries.
     ///
     /// The open's node may have an older configuration. So a running lock keeps its limit, and guesses that were counted
-    /// under a flow's own limit stay there.
+    /// under a flow's own, stricter limit stay there.
     mutating func adoptLimits(of open: OpenAttempt, flow: String, at time: LogTime, _ rules: Rules)
     {
         let (new, isSharedLocked) = (
@@ -174,11 +174,13 @@ struct SubjectRecord: Equatable {
         )
         if !isSharedLocked { sharedLimit = open.guessLimit }
         if open.rules.limitsPerFlow {
-            update(flow) {
+            update(flow) { [shared = sharedLimit] in
                 let hasGuesses = rules.keepsProtections && ($0.failures > 0 || $0.unjudged > 0)
+                let isStricter = $0.ownLimit?.isStricter(than: shared) == true
                 let isKept =
                     hasGuesses
-                    && ($0.ownLimit == nil ? isSharedLocked : new == nil || $0.lock != nil)
+                    && ($0.ownLimit == nil
+                        ? isSharedLocked : new == nil && isStricter || $0.lock != nil)
                 if !isKept { $0.ownLimit = new }
             }
         }
@@ -217,7 +219,7 @@ struct SubjectRecord: Equatable {
         }
     }
 
-    /// Counts a request to the checker as a guess, until `countVerdict` takes it back.
+    /// Counts a request to the checker as a guess, until `uncountRequest` takes it back.
     mutating func countRequest(in flow: String, at time: LogTime) {
         var isShared = true
         update(flow) {
@@ -227,7 +229,7 @@ struct SubjectRecord: Equatable {
         if isShared { lastFailureAt = time }
     }
 
-    mutating func countVerdict(in flow: String) {
+    mutating func uncountRequest(in flow: String) {
         update(flow) { $0.unjudged -= min($0.unjudged, 1) }
     }
 
@@ -331,6 +333,10 @@ private struct Tally {
 extension GuessLimit {
     /// A checker that delays wrong PINs reveals them without a verdict, so those entries need a limit too.
     private static let entriesPerFailure = 4
+
+    fileprivate func isStricter(than other: GuessLimit) -> Bool {
+        failures > 0 && (other.failures == 0 || failures < other.failures)
+    }
 
     fileprivate func entriesLeft(after tally: Tally) -> Int {
         failures == 0

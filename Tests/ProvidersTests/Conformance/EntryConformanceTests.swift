@@ -64,6 +64,40 @@ struct EntryConformanceTests {
         #expect(stage.view?.state == .rejected)
     }
 
+    @Test("drawn digits never end in the usual fraud key")
+    func lastDigit() throws {
+        let draws = try (0..<300).map {
+            Example.keys.drawnDigits(3, for: "CA\($0)", of: try Example.attempt())
+        }
+        #expect(
+            Set(draws.compactMap(\.last)) == Set("012345678") && Set(draws.map(\.first)).count == 10
+        )
+    }
+
+    @Test(
+        "a node that does not know the attempt tells the fraud key from a PIN",
+        arguments: Platform.allCases,
+        ["9", "4", "9999"]
+    )
+    func mark(platform: Platform, keys: String) throws {
+        let stage = try Stage(platform) {
+            ($0.hasFullPrompt, $0.offersFraudKey, $0.checker) = (true, true, "bank")
+        }
+        let page = try stage.send(.answer)
+        let entry = try stage.receive(
+            stage.request(.keys(keys), to: page.gatherURL, login: page.login)
+        )
+        #expect(entry.isPIN == (keys != "9"))
+    }
+
+    @Test("a guess at the code uses a try, although the same digits were pressed in the call")
+    func pressedThenTyped() throws {
+        let stage = try drawing(.twilio, .speak)
+        try stage.press("000000", at: stage.send(.answer))
+        try stage.report(digits: "000000", call: "CA1")
+        #expect(stage.view?.triesLeft == 2)
+    }
+
     @Test("the tones A to D are no keys", arguments: Platform.allCases)
     func letters(platform: Platform) throws {
         let stage = try Stage(platform, kind: .speak)

@@ -1,21 +1,41 @@
 import Testing
 import Verification
 
+private let terms = DialTerms(ringSeconds: 30, callsPerNumber: .init(count: 9, seconds: 9), callsPerHour: 9, feedOrigin: 1)
+
 extension Script {
+    /// Sends a dial of the first attempt, whose carrier gives no usable response.
+    fileprivate mutating func ring(_ dial: UInt8) {
+        let origin = origin()
+        let actions: [DialCommand.Action] = [
+            .again(key: "\(dial)", flow: "code", terms), .claim(dial: dial, carrier: "main"),
+            .finish(dial: dial, claim: origin.request, .unknown, detail: ""),
+        ]
+        for action in actions { apply(.dial(DialCommand(action, of: Script.id(1), origin: origin))) }
+    }
+
+    @discardableResult
+    fileprivate mutating func report(_ event: EventKind, dial: UInt8, digits: [UInt8]? = nil) -> Answer? {
+        var report = callback(event, attempt: Script.id(1), call: "CA\(dial)", sequence: index, digits: digits)
+        (report.dial, report.level) = (dial, .four)
+        return send(report)?.answer
+    }
+
     /// Opens an attempt of level 4, in a flow with a full prompt and a fraud key.
     @discardableResult
-    fileprivate mutating func pay(_ number: Int, checker: String = "bank", failures: UInt32? = 5)
-        -> Applied
+    fileprivate mutating func pay(_ number: Int, checker: String = "bank", failures: UInt32? = 5, dials: Bool = false) -> Applied
     {
         var flow = Script.flow(.code)
         flow.digest.bytes[0] = 100 + UInt8(checker.count)
         var call = CallSettings(level: .four) { Speech("\($0)") }
         (call.checker, call.hasFullPrompt, call.offersFraudKey) = (checker, true, true)
+        call.agentURL = "https://bank.example/agent"
         flow.call = call
         activate(.four)
         apply(.defineFlow(flow))
         return open(.code, number) {
             ($0.level, $0.flow, $0.maxTries, $0.fraudKey) = (.four, flow.digest, 3, Script.fraud)
+            if dials { $0.dial = FirstDial(to: Destination(digest: [1], sealed: []), terms) }
             $0.challenge = checker.isEmpty ? [7] : nil
             $0.flowLimits.guessLimit = failures.map { GuessLimit(failures: $0, lockSeconds: 900) }
         }
@@ -44,8 +64,8 @@ extension Script {
     }
 }
 
-@Suite("a subject's lock at level 4", .inMemoryAndPaged)
-struct LockTests {
+@Suite("locks, rings and returns in a payment with a secret", .inMemoryAndPaged)
+struct PaymentTests {
     @Test(
         "a checker that gives no verdicts sees four times the limit in each lock period",
         arguments: [1, 2, 5] as [UInt32],
@@ -80,6 +100,63 @@ struct LockTests {
         let isLocked = script.isRefused(3, failures: other)
         let answer = script.call()
         #expect(isLocked && answer?.state == .rejected)
+    }
+
+    @Test("checks that never left the node lock nobody")
+    func notSent() {
+        var script = Script.newest()
+        for number in 1...9 { _ = script.guess(.notSent, in: number, failures: 2) }
+        _ = script.guess(.right, in: 10, failures: 2)
+        #expect(script.machine.state(of: Script.id(10)) == .verified)
+    }
+
+    @Test("the call of an earlier ring gets no free guesses")
+    func earlierCall() {
+        var script = Script.newest()
+        script.pay(1, checker: "", dials: true)
+        script.ring(1)
+        for event in [EventKind.answered, .ended] { script.report(event, dial: 1) }
+        script.ring(2)
+        script.report(.ringing, dial: 2)
+        for guess: UInt8 in [7, 8] { script.report(.digits, dial: 1, digits: [guess]) }
+        #expect(script.machine.timeline(Script.id(1))?.compactMap(\.check) == [.ignored, .ignored])
+    }
+
+    @Test("a ring that reports late does not cut off the person on the line")
+    func lateRing() {
+        var script = Script.newest()
+        script.pay(1, checker: "", dials: true)
+        for dial: UInt8 in [1, 2] { script.ring(dial) }
+        script.report(.answered, dial: 1)
+        script.report(.ended, dial: 2)
+        #expect(script.report(.digits, dial: 1, digits: [7])?.isCallVerified == true)
+    }
+
+    @Test("each return from the agent gets a new step, or the outcome")
+    func returns() {
+        var script = Script.newest()
+        script.pay(1)
+        script.call()
+        var transfer = script.request()
+        (transfer.event, transfer.key) = (.agent, CallbackKey(logged: "plivo/call/CA1/agent/-"))
+        for step: UInt32 in [2, 3] {
+            _ = script.enter(.failed, to: 1)
+            script.send(script.again(transfer))
+            #expect(script.call()?.next == .gather(digits: 6, triesLeft: 3, step: step))
+        }
+        script.send(script.again(transfer))
+        script.send(script.callback(.cancel, attempt: Script.id(1)))
+        #expect(script.call()?.state == .cancelled)
+    }
+
+    @Test("the retry of an unprompted fraud key is no report")
+    func unpromptedReport() {
+        var script = Script.newest()
+        script.pay(1)
+        var key = script.request([1])
+        key.redact(as: .fraudKey)
+        let answers = [script.send(key)?.answer, script.send(script.again(key))?.answer]
+        #expect(answers[0] == answers[1] && script.alerts.isEmpty)
     }
 
     @Test("a fraud report under the key of a judged PIN is kept")
