@@ -69,20 +69,23 @@ package struct AttemptKeys: Sendable {
         AESGCM.seal(Array(code.utf8), oneTimeKey: oneTimeKey(for: "code", of: attempt, salt))
     }
 
-    package func destination(_ number: String, of attempt: AttemptID, _ salt: Salt) -> Destination {
-        Destination(
+    package func destination(_ callee: Callee, of attempt: AttemptID, _ salt: Salt, _ rules: Rules)
+        -> Destination
+    {
+        let number = rules.hasCallees ? callee.phone : callee.number
+        return Destination(
             digest: Array(key.authenticate(Array("phone number \(number)".utf8)).prefix(16)),
             sealed: AESGCM.seal(
-                Array(number.utf8),
+                Array(callee.text.utf8),
                 oneTimeKey: oneTimeKey(for: "number", of: attempt, salt)
             )
         )
     }
 
     /// Returns `nil` if it was encrypted under another `digest_key`.
-    package func number(_ destination: Destination, of attempt: AttemptID, _ salt: Salt) -> String?
+    package func callee(_ destination: Destination, of attempt: AttemptID, _ salt: Salt) -> Callee?
     {
-        open(destination.sealed, as: "number", of: attempt, salt)
+        open(destination.sealed, as: "number", of: attempt, salt).map(Callee.init(text:))
     }
 
     private func open(_ sealed: [UInt8], as use: String, of attempt: AttemptID, _ salt: Salt)

@@ -38,6 +38,8 @@ package struct OutboundCall: Sendable {
     package let url: String
     /// The same at another node; `nil` if there is none.
     package let fallbackURL: String?
+    /// As in `Callee`.
+    package var `extension`: String?
     package var ringSeconds = 30
     /// The longest that the call may last.
     package var maxSeconds = 600

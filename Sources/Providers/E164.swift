@@ -34,6 +34,11 @@ package enum E164 {
             && digits.allSatisfy(\.isDigit) && digits.first != UInt8(ascii: "0")
     }
 
+    /// The one spelling of a number or prefix that limits and blocks go by.
+    package static func canonical(_ text: String) -> String {
+        text.hasPrefix("+521") ? "+52" + text.dropFirst(4) : text
+    }
+
     /// Hides all but the last four digits.
     package static func masked(_ number: String) -> String {
         "+" + String(repeating: "*", count: max(0, number.count - 5)) + number.suffix(4)

@@ -100,9 +100,11 @@ struct DialTests {
         )
         script.claim("spare")
         script.finish(.refused(triesNext: false))
-        #expect(script.first?.state == .unreachable && script.first?.outcome?.isNotPlaced == true)
         #expect(
-            script.items(.outcomes).map(\.isNotPlaced) == [true]
+            script.first?.state == .unreachable && script.first?.outcome?.dialFailure == .notPlaced
+        )
+        #expect(
+            script.items(.outcomes).map(\.dialFailure) == [.notPlaced]
                 && script.machine.pendingDials.isEmpty
         )
         #expect(script.machine.dialLedger.results.map(\.carrier) == ["main", "spare"])
@@ -127,7 +129,7 @@ struct DialTests {
         script.wait(seconds: 1)
         #expect(
             script.first?.state == (reports ? .open : .unreachable)
-                && script.first?.outcome?.isNotPlaced != true
+                && script.first?.outcome?.dialFailure != .notPlaced
         )
     }
 
@@ -212,7 +214,7 @@ struct DialTests {
         script.finish(.notSent)
         #expect(script.machine.pendingDials.map(\.dial.claim) == [nil])
         script.wait(seconds: 120)
-        #expect(script.first?.outcome?.isNotPlaced == true && script.statuses == [.refused])
+        #expect(script.first?.outcome?.dialFailure == .notPlaced && script.statuses == [.refused])
     }
 
     @Test("calls are limited per number and per hour; repeats, refusals and failovers are free")
@@ -263,7 +265,7 @@ struct DialTests {
         if isFailover { script.finish(.refused(triesNext: true)) }
         script.claim("spare")
         #expect(script.statuses.last == .refused && script.dials.last?.claim == nil)
-        #expect(script.first?.outcome?.isNotPlaced == true && !script.machine.hasPendingDials)
+        #expect(script.first?.outcome?.dialFailure == .notPlaced && !script.machine.hasPendingDials)
     }
 
     @Test("a call is served whose dial was claimed only after the backup")

@@ -87,7 +87,7 @@ package enum AttemptBody {
         json.member("index", outcome.index.number)
         json.member("decided_at", milliseconds: outcome.decidedAt.milliseconds)
         if outcome.isFraud { json.member("reason", DigitsCheck.fraud.name) }
-        if outcome.isNotPlaced { json.member("reason", DialBody.notPlaced) }
+        if let failure = outcome.dialFailure { json.member("reason", failure.name) }
         if let channel = outcome.channel { json.member("channel", channel) }
         if let call = outcome.call { json.member("call", call) }
         if let region = outcome.region { json.member("region", region) }

@@ -30,8 +30,8 @@ package struct BodyReader {
         /// With all that the body states; `IncomingOpen` fits it to the flow's level.
         package var open: OpenAttempt
         package var flow: FlowDefinition
-        /// The number to call; the node still has to allow it and add it to `open`.
-        package var dial: String?
+        /// The node still has to allow it and add it to `open`.
+        package var dial: Callee?
     }
 
     /// Reads the body that opens an attempt; an empty one leaves everything to the flow.
@@ -98,6 +98,12 @@ package struct BodyReader {
         if body.dial != nil, !definition.rules.placesCalls {
             throw .upgradeNotFinished(.three, field: "dial")
         }
+        if let callee = body.dial, callee != Callee(callee.number), !definition.rules.hasCallees {
+            throw .upgradeNotFinished(
+                .four,
+                field: callee.extension == nil ? "dial.carrier" : "dial.extension"
+            )
+        }
         if configured.protections.requiresSubject || definition.checker != nil, subject.isBlank {
             throw .invalid(field: "subject", "is required by the flow")
         }
@@ -123,6 +129,7 @@ package struct BodyReader {
         var stated = OpenAttempt.Stated(rawValue: 0)
         if body.proof == true { stated.insert(.proof) }
         if givesSpokenCode { stated.insert(.spokenCode) }
+        if body.dial?.extension != nil { stated.insert(.extension) }
         if generates { stated.insert(.generate) }
         if body.expiresIn != nil { stated.insert(.expiresIn) }
         if body.challenge?.maxTries != nil { stated.insert(.maxTries) }

@@ -6,8 +6,6 @@ import Verification
 
 /// Dials and carriers, as the API shows them.
 enum DialBody {
-    static let notPlaced = "not_placed"
-
     private static func object(_ members: (inout JSONText) -> Void) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
@@ -27,7 +25,12 @@ enum DialBody {
     /// Adds `dial_to` and `dials` to a dialled attempt; an open's answer has its dial as it was then.
     static func write(_ view: AttemptView, keys: AttemptKeys, to json: inout JSONText) {
         guard let dialing = view.dialing else { return }
-        if let number = view.number(keys: keys) { json.member("dial_to", E164.masked(number)) }
+        if let callee = view.callee(keys: keys) {
+            json.member("dial_to", E164.masked(callee.number))
+            if let keys = callee.extension {
+                json.member("dial_extension", String(repeating: "*", count: keys.count))
+            }
+        }
         json.key("dials")
         json.beginArray()
         if dialing.dials.isEmpty {
@@ -80,8 +83,38 @@ enum DialBody {
 }
 
 extension AttemptView {
-    func number(keys: AttemptKeys) -> String? {
-        dialing.flatMap { keys.number($0.destination, of: attempt, $0.salt) }
+    func callee(keys: AttemptKeys) -> Callee? {
+        dialing.flatMap { keys.callee($0.destination, of: attempt, $0.salt) }
+    }
+}
+
+extension DialSettings {
+    /// Why this node refuses to call somebody, if it does.
+    func problem(with callee: Callee) -> Problem? {
+        guard allows(callee.number) else {
+            return .destinationNotAllowed(
+                field: "dial.to",
+                "the number is not under dialing.allowed_prefixes, or is under blocked_prefixes"
+            )
+        }
+        guard callee.extension == nil || allowsExtension(at: callee.number) else {
+            return .destinationNotAllowed(
+                field: "dial.extension",
+                "the number is not under dialing.extension_prefixes"
+            )
+        }
+        guard
+            callee.carrier == nil
+                || carriers.contains(where: {
+                    $0.name == callee.carrier && $0.serves(callee.number)
+                })
+        else {
+            return .notConfigured(
+                field: "dial.carrier",
+                "is not the name of an entry in dialing.carriers that serves the number"
+            )
+        }
+        return nil
     }
 }
 

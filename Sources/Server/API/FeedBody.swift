@@ -12,7 +12,7 @@ extension FeedItem {
         json.member("flow", flow)
         if alert == nil { json.member("state", state.name) }
         if isFraud { json.member("reason", DigitsCheck.fraud.name) }
-        if isNotPlaced { json.member("reason", DialBody.notPlaced) }
+        if let dialFailure { json.member("reason", dialFailure.name) }
         if alert == nil {
             json.member("index", index.number)
             json.member("decided_at", milliseconds: decidedAt.milliseconds)

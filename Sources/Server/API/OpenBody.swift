@@ -14,8 +14,7 @@ struct OpenBody {
     var proof: Bool?
     var language: String?
     var variables: [Variable] = []
-    /// The number to call.
-    var dial: String?
+    var dial: Callee?
 
     static let none = OpenBody()
     private init() {}
@@ -40,12 +39,16 @@ struct OpenBody {
         targets = try object.object("targets", members: Targets.names)
             .map(Targets.init)
         call = try object.string("call")
-        if let dial = try object.object("dial", members: ["to"]) {
+        if let dial = try object.object("dial", members: ["to", "extension", "carrier"]) {
             guard let number = try dial.string("to"), E164.isValid(number) else {
                 throw .invalid(field: "dial.to", "must be \(E164.form)")
             }
             guard call == nil else { throw .invalid(field: "call", "is not allowed with dial") }
-            self.dial = number
+            let (keys, carrier) = (try dial.string("extension"), try dial.string("carrier"))
+            guard keys.map(Callee.isExtension) ?? true else {
+                throw .invalid(field: "dial.extension", "must be \(Callee.extensionForm)")
+            }
+            self.dial = Callee(number, extension: keys, carrier: carrier)
         }
         proof = try object.flag("proof")
         language = try object.string("language")

@@ -42,7 +42,7 @@ package enum TimelineBody {
         if let call = entry.call { json.member("call", call) }
         json.member("event", name(entry.what))
         if case .dial(let dial) = entry.what { DialBody.write(dial, to: &json) }
-        if entry.what == .notPlaced { json.member("reason", DialBody.notPlaced) }
+        if let failure = entry.dialFailure { json.member("reason", failure.name) }
         if let sequence = entry.sequence { json.member("sequence", sequence) }
         if let channel = entry.channel { json.member("channel", channel) }
         if let status = entry.status { json.member("status", status.name) }

@@ -102,10 +102,13 @@ final class Dialer {
         orders += dispatcher.turn(&replica, origin: origin(), at: now, mayClaim: !isStopping) {
             pending in
             // A prefix may have been blocked while the dial waited.
-            guard let number = keys.number(pending.destination, of: pending.attempt, pending.salt),
-                settings.allows(number)
+            guard let callee = keys.callee(pending.destination, of: pending.attempt, pending.salt),
+                settings.problem(with: callee) == nil
             else { return [] }
-            return carriers.indices.filter { carriers[$0].serves(number) }
+            return carriers.indices.filter {
+                carriers[$0].serves(callee.number)
+                    && callee.carrier ?? carriers[$0].name == carriers[$0].name
+            }
         }
     }
 
@@ -124,7 +127,7 @@ final class Dialer {
             let (settings, pending) = (carriers[order.carrier], order.pending)
             guard let carrier = secrets.carriers[settings.name],
                 let provider = secrets.providers[settings.provider],
-                let number = keys.number(pending.destination, of: pending.attempt, pending.salt),
+                let callee = keys.callee(pending.destination, of: pending.attempt, pending.salt),
                 let (origin, fallback) = origins(NodeID(pending.dial.origin.node))
             else {
                 let result = CarrierResult(
@@ -135,7 +138,7 @@ final class Dialer {
                 continue
             }
             var call = OutboundCall(
-                to: number,
+                to: callee.number,
                 dial: pending.dial.number,
                 of: pending.attempt,
                 on: provider,
@@ -143,6 +146,7 @@ final class Dialer {
                 fallback: fallback,
                 keys: keys
             )
+            call.extension = callee.extension
             let secondsLeft =
                 (max(pending.expiresAt.milliseconds, wall.milliseconds) - wall.milliseconds) / 1000
             call.maxSeconds = Int(min(secondsLeft + Self.extraSeconds, Self.maxSeconds))

@@ -133,11 +133,16 @@ extension NodeLoop {
             )
             opening.open.guessLimit = configuration.guessLimit
             opening.open.isClientLimited = exchange.client?.flows != nil
-            if let number = opening.dial {
+            if let callee = opening.dial {
                 try require([.dial], exchange)
-                guard let terms = try dialTerms(for: number, exchange) else { return .catchUp() }
+                guard let terms = try dialTerms(for: callee, exchange) else { return .catchUp() }
                 opening.open.dial = FirstDial(
-                    to: bodies.keys.destination(number, of: attempt, opening.open.salt),
+                    to: bodies.keys.destination(
+                        callee,
+                        of: attempt,
+                        opening.open.salt,
+                        opening.flow.rules
+                    ),
                     terms
                 )
             }
@@ -185,15 +190,15 @@ extension NodeLoop {
         {
             return .dial(key: key.text, DialSettings().terms(feedOrigin: 0), origin)
         }
-        let number = exchange.route.flatMap { replica.machine.attempt($0.attempt) }.flatMap {
-            $0.number(keys: bodies.keys)
+        let callee = exchange.route.flatMap { replica.machine.attempt($0.attempt) }.flatMap {
+            $0.callee(keys: bodies.keys)
         }
-        guard let terms = try dialTerms(for: number, exchange) else { return .catchUp() }
+        guard let terms = try dialTerms(for: callee, exchange) else { return .catchUp() }
         return .dial(key: key.text, terms, origin)
     }
 
     /// - Returns: `nil` if this node has to catch up first.
-    private func dialTerms(for number: String?, _ exchange: Exchange) throws(Problem) -> DialTerms?
+    private func dialTerms(for callee: Callee?, _ exchange: Exchange) throws(Problem) -> DialTerms?
     {
         guard let settings = configuration.dialing else {
             throw .destinationNotAllowed(
@@ -201,12 +206,7 @@ extension NodeLoop {
                 "this node's configuration has no dialing section"
             )
         }
-        guard number.map(settings.allows) ?? true else {
-            throw .destinationNotAllowed(
-                field: "dial.to",
-                "the number is not under dialing.allowed_prefixes, or is under blocked_prefixes"
-            )
-        }
+        if let problem = callee.flatMap(settings.problem) { throw problem }
         if let origin = replica.machine.feed.origin { return settings.terms(feedOrigin: origin) }
         if mustCatchUp(.noFeedOrigin, exchange) { return nil }
         throw replica.machine.clusterRules.placesCalls
@@ -233,10 +233,10 @@ extension NodeLoop {
         )
         guard var opening = try? reader.open(attempt, request, origin: origin, signingKey: "")
         else { return nil }
-        if let number = opening.dial {
+        if let callee = opening.dial {
             try require([.dial], exchange)
             opening.open.dial = FirstDial(
-                to: bodies.keys.destination(number, of: attempt, salts.next()),
+                to: bodies.keys.destination(callee, of: attempt, salts.next(), flow.rules),
                 DialSettings().terms(feedOrigin: 0)
             )
         }

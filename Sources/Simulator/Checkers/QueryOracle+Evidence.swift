@@ -41,7 +41,7 @@ extension QueryOracle {
             var expected = model.decisions.dropFirst(Int(leaf.sequence)).first
             // A leaf has no reason.
             expected?.isFraud = false
-            expected?.isNotPlaced = false
+            expected?.dialFailure = nil
             return proved == expected
                 ? nil : "it proves \(proved), not \(expected, default: "nothing")"
         } catch {

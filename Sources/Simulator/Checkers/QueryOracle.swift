@@ -25,7 +25,7 @@ struct QueryOracle {
             index: item.index.number,
             time: item.decidedAt.milliseconds,
             isFraud: item.isFraud,
-            isNotPlaced: item.isNotPlaced,
+            dialFailure: item.dialFailure,
             alert: item.alert
         )
         let expected = expected.dropFirst(Int(item.sequence)).first

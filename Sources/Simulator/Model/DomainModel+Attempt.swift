@@ -29,8 +29,8 @@ extension DomainModel.Attempt {
         state = terminal
         decidedIndex = index
         decidedAt = time
-        graceEnds = nil
         settleDials()
+        graceEnds = nil
         note(index)
     }
 

@@ -191,6 +191,8 @@ extension DomainModel.Attempt {
         if dial.status == .pending {
             dials[dials.count - 1].status = dial.claim == nil ? .refused : .unknown
         }
-        isNotPlaced = state == .unreachable && dials.last?.status == .refused
+        guard state == .unreachable, graceEnds == nil else { return }
+        let isSilent = open.level >= .four && reports(of: dial.call).isEmpty
+        dialFailure = dials.last?.status == .refused ? .notPlaced : isSilent ? .noCallback : nil
     }
 }

@@ -8,7 +8,7 @@ extension DomainModel {
         var index: UInt64
         var time: UInt64
         var isFraud = false
-        var isNotPlaced = false
+        var dialFailure: DialFailure?
         var alert: AlertType?
     }
 
@@ -237,7 +237,7 @@ extension DomainModel {
                 index: attempt.decidedIndex,
                 time: attempt.decidedAt,
                 isFraud: attempt.isFraud && level >= .three,
-                isNotPlaced: attempt.isNotPlaced
+                dialFailure: attempt.dialFailure
             )
         )
     }

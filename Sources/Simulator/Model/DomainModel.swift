@@ -69,7 +69,7 @@ struct DomainModel {
         /// Empty unless Verdict places its calls.
         var dials: [PlacedDial] = []
         var servedCall: String?
-        var isNotPlaced = false
+        var dialFailure: DialFailure?
         var passedCall: String?
         var holdsDigits = false
         var graceEnds: UInt64?

@@ -36,7 +36,9 @@ extension AttemptRecord {
                 attemptRules.ringsWithoutHarm && DialledCall($0, in: callbacks).hasFailed
             }.compactMap(\.claim?.carrier),
             expiresAt: expiresAt,
+            // A switchboard is a machine.
             hangsUpOnMachine: flow.definition.call?.hangsUpOnMachine == true
+                && !stated.contains(.extension)
         )
     }
 
@@ -117,7 +119,12 @@ extension AttemptRecord {
     /// Ends an attempt whose newest dial has led to no callback.
     mutating func giveUpDialing(at moment: Moment) {
         decide(.unreachable, at: moment, by: nil)
-        verdict?.isNotPlaced = dialing?.newest.status == .refused
+        guard let dial = dialing?.newest else { return }
+        if dial.status == .refused {
+            verdict?.dialFailure = .notPlaced
+        } else if attemptRules.explainsSilentDials, !DialledCall(dial, in: callbacks).hasReported {
+            verdict?.dialFailure = .noCallback
+        }
     }
 
     /// Leaves no dial pending in a decided attempt; a result that is on its way may still correct `unknown`.

@@ -81,3 +81,14 @@ package enum DialConflict: Hashable, Sendable {
     /// No call could verify it any more.
     case exhausted
 }
+
+/// Why an attempt's dials have left it unreachable.
+package enum DialFailure: UInt8, Hashable, Sendable {
+    /// No carrier took the call.
+    case notPlaced = 1
+    /// A carrier took it, or may have, and nothing was heard of it; needs level 4.
+    case noCallback = 2
+
+    /// The outcome's `reason`.
+    package var name: String { self == .notPlaced ? "not_placed" : "no_callback" }
+}

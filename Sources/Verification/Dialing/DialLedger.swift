@@ -7,6 +7,8 @@ package struct DialLedger: Sendable {
         package let detail: String
     }
 
+    /// The detail of a second result for a placed call, whose attempt has ended without hearing of it.
+    package static let noCallback = "placed, but no callback followed"
     private static let maxResults = 100
     /// One more than an hour, because a call counts from the start of its second.
     private static let windowSeconds: UInt64 = 3601

@@ -24,11 +24,12 @@ struct DialledCall {
         }
     }
 
+    var hasReported: Bool { lastHeardAt != nil }
     var mayBeOnTheLine: Bool { wasAnswered && end == nil }
 
     /// Whether its carrier took the request, or may have, without getting through to the phone.
     var hasFailed: Bool {
-        dial.status != .refused && !wasAnswered && (lastHeardAt == nil || end?.status == .failed)
+        dial.status != .refused && !wasAnswered && (!hasReported || end?.status == .failed)
     }
 
     /// When it has ended, or is presumed to.

@@ -58,7 +58,7 @@ extension AttemptRecord {
         bytes.append(varint: UInt64(keys.fraudLockSeconds))
         bytes.append(counted: keys.agentKey ?? [])
         bytes.append(counted: sealedCode ?? [])
-        bytes.append(isNotPlaced ? 1 : 0)
+        bytes.append(orZero: dialFailure)
         bytes.append(optional: dialing) { $1.encode(into: &$0) }
         for at in callbacks.indices { bytes.append(callbacks[at].gavePrompt ? 1 : 0) }
         guard flow.definition.checker != nil else { return }
@@ -183,8 +183,8 @@ extension AttemptRecord {
             keys.fraudLockSeconds = try reader.number("fraud lock")
             keys.agentKey = try reader.bytesOrEmpty()
             sealedCode = try reader.bytesOrEmpty()
-            let isNotPlaced = try reader.flag("not placed")
-            verdict?.isNotPlaced = isNotPlaced
+            let failure: DialFailure? = try reader.rawOrZero("dial failure")
+            verdict?.dialFailure = failure
             if try reader.flag("dials") { dialing = try Dialing(from: &reader) }
             for at in callbacks.indices { callbacks[at].gavePrompt = try reader.flag("prompt") }
             if self.flow.definition.checker != nil {

@@ -12,8 +12,8 @@ package struct FeedItem: Hashable, Sendable {
     package var decidedAt: LogTime
     /// A fraud report caused the outcome or the lock; no part of the leaf.
     package var isFraud = false
-    /// No carrier took the call; no part of the leaf either.
-    package var isNotPlaced = false
+    /// No part of the leaf either.
+    package var dialFailure: DialFailure?
     /// `nil` for an outcome.
     package var alert: AlertType?
     /// The item as a Merkle leaf; docs/internals/formats.md has its bytes.
@@ -130,10 +130,12 @@ struct FeedEntry {
     /// Empty in an alert.
     let commitment: ArraySlice<UInt8>
     let isFraud: Bool
-    let isNotPlaced: Bool
+    let dialFailure: DialFailure?
     let alert: AlertType?
 
-    /// From level 3 on, the state's byte also has `isNotPlaced` in bit 3, the alert's type in bits 4 to 6, and fraud in bit 7.
+    /// From level 3 on, the state's byte also has a dial failure in bit 3, the alert's type in bits 4 to 6, and fraud in bit 7.
+    ///
+    /// Bits 3 and 7 together stand for `noCallback`.
     static func encode(
         _ record: AttemptRecord,
         alert: AlertType? = nil,
@@ -143,7 +145,9 @@ struct FeedEntry {
     ) {
         bytes.append(varint: moment.index.number)
         bytes.append(fixed: moment.time.milliseconds)
-        let reason: UInt8 = isFraud ? 0x80 : record.isNotPlaced && alert == nil ? 0x08 : 0
+        let failure = alert == nil ? record.dialFailure : nil
+        let reason: UInt8 =
+            isFraud ? 0x80 : failure == .notPlaced ? 0x08 : failure == .noCallback ? 0x88 : 0
         bytes.append(record.state.rawValue | (alert?.rawValue ?? 0) << 4 | reason)
         bytes.append(varint: UInt64(record.flow.number))
         bytes.append(text: record.id.text)
@@ -156,8 +160,8 @@ struct FeedEntry {
             time: LogTime(milliseconds: try reader.fixed())
         )
         let byte = try reader.byte()
-        (isFraud, alert) = (byte & 0x80 != 0, AlertType(rawValue: byte >> 4 & 7))
-        isNotPlaced = byte & 0x08 != 0
+        (isFraud, alert) = (byte & 0x88 == 0x80, AlertType(rawValue: byte >> 4 & 7))
+        dialFailure = byte & 0x08 == 0 ? nil : byte & 0x80 == 0 ? .notPlaced : .noCallback
         guard let state = AttemptState(rawValue: byte & 0x07), alert != nil || byte & 0x70 == 0
         else { throw .invalid(field: "state") }
         self.state = state
@@ -309,7 +313,7 @@ extension FeedItem {
             index: entry.moment.index,
             decidedAt: entry.moment.time,
             isFraud: entry.isFraud,
-            isNotPlaced: entry.isNotPlaced,
+            dialFailure: entry.dialFailure,
             alert: entry.alert,
             leaf: leaf
         )

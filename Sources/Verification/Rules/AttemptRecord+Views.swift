@@ -31,6 +31,15 @@ extension AttemptRecord {
             askForDrawnDigits(of: lines[position].call, lines: position + 1, in: &answer)
         }
         answer.publicOrigin = lines[position].publicOrigin
+        if stated.contains(.extension), let dialing, case let call = lines[position].call,
+            callbacks.firstIndex(where: { $0.gavePrompt && $0.call == call }) == position
+        {
+            answer.switchboard = DialingView(
+                destination: dialing.destination,
+                salt: salt,
+                dials: []
+            )
+        }
         return answer
     }
 
@@ -240,7 +249,7 @@ extension AttemptRecord {
         )
         outcome.verifiedCall = verifiedCall
         outcome.isFraud = isFraud
-        outcome.isNotPlaced = isNotPlaced
+        outcome.dialFailure = dialFailure
         return outcome
     }
 
@@ -294,13 +303,15 @@ extension AttemptRecord {
     }
 
     private func deadlineLine(_ moment: Moment) -> TimelineEntry {
-        TimelineEntry(
+        var line = TimelineEntry(
             index: moment.index,
             at: moment.time,
-            what: isNotPlaced ? .notPlaced : .deadline,
+            what: dialFailure == .notPlaced ? .notPlaced : .deadline,
             stateBefore: .open,
             stateAfter: state
         )
+        line.dialFailure = dialFailure
+        return line
     }
 
     private func line(of position: Int) -> TimelineEntry {

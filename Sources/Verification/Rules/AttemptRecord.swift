@@ -29,8 +29,7 @@ struct Verdict: Hashable, Sendable {
     var callback: Int?
     /// The key that reports fraud has rejected it.
     var isFraud = false
-    /// It is unreachable because no carrier took its call.
-    var isNotPlaced = false
+    var dialFailure: DialFailure?
 }
 
 /// An attempt in memory.
@@ -128,7 +127,7 @@ struct AttemptRecord: Sendable {
     }
 
     var isFraud: Bool { verdict?.isFraud == true }
-    var isNotPlaced: Bool { verdict?.isNotPlaced == true }
+    var dialFailure: DialFailure? { verdict?.dialFailure }
     var canJudgeDigits: Bool { challenge != nil || flow.definition.checker != nil }
     var triesLeft: UInt8 { maxTries > triesUsed ? maxTries - triesUsed : 0 }
 

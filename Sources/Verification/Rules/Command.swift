@@ -238,6 +238,8 @@ package struct OpenAttempt: Hashable, Sendable {
         package static let generate = Stated(rawValue: 1 << 3)
         /// The caller gave the code that a `speak` flow reads out.
         package static let spokenCode = Stated(rawValue: 1 << 4)
+        /// The dial has an extension.
+        package static let `extension` = Stated(rawValue: 1 << 5)
         /// The target of one state.
         package static func target(_ state: AttemptState) -> Stated {
             Stated(rawValue: 1 << (8 + UInt16(state.rawValue)))

@@ -72,6 +72,8 @@ package struct Answer: Hashable, Sendable {
     package var spokenCode: GeneratedCode?
     /// Set if the gather asks for the digits that are drawn for this call.
     package var drawsForCall: String?
+    /// Set if the call has just been answered by a switchboard, and has to key this destination's extension.
+    package var switchboard: DialingView?
     /// That of the callback's first delivery, if its platform needs absolute URLs.
     package var publicOrigin: String?
 
@@ -171,8 +173,7 @@ package struct Outcome: Hashable, Sendable {
     package var verifiedCall: String?
     /// The caller reported fraud.
     package var isFraud = false
-    /// No carrier took the call.
-    package var isNotPlaced = false
+    package var dialFailure: DialFailure?
     package init(
         state: AttemptState,
         index: EntryIndex,
@@ -282,6 +283,7 @@ package struct TimelineEntry: Hashable, Sendable {
     /// Set if it was asked about these digits.
     package var checker: String?
     package var answeredBy: AnsweredBy?
+    package var dialFailure: DialFailure?
     /// The attempt is meant or verified for another call.
     package var isTurnedAway = false
     /// The call was sent to the agent.

@@ -96,6 +96,12 @@ package struct Rules: Sendable {
     package var ringsWithoutHarm: Bool { level >= .four }
     /// A person who has verified the attempt elsewhere hears that, and not that the call has failed.
     package var saysAlreadyHandled: Bool { level >= .four }
+    /// A dial can have an extension or name its carrier, and all spellings of a number count as one.
+    package var hasCallees: Bool { level >= .four }
+    /// An outcome says that its dial was never followed by a callback.
+    package var explainsSilentDials: Bool { level >= .four }
+    /// Every platform that detects a machine hangs up on it, if the flow says so.
+    package var endsDetectedMachines: Bool { level >= .four }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }

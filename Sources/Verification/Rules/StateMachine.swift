@@ -257,6 +257,12 @@ package struct StateMachine: ~Copyable {
         for element in due {
             willChange(element.attempt)
             attempts[element.attempt].passDeadline(at: moment)
+            if attempts[element.attempt].dialFailure == .noCallback,
+                var dial = attempts[element.attempt].dialing?.newest, dial.status == .placed
+            {
+                (dial.status, dial.detail) = (.unknown, DialLedger.noCallback)
+                dialLedger.record(dial, at: moment.time)
+            }
             noteDecision(of: element.attempt)
             digest.fold {
                 $0.append(text: attempts[element.attempt].id.text)
