@@ -5,7 +5,7 @@ modules=(
     res_timing_timerfd res_pjproject res_rtp_asterisk res_sorcery_{astdb,config,memory} chan_pjsip res_pjsip
     res_pjsip_{authenticator_digest,caller_id,dtmf_info,endpoint_identifier_user,pubsub,registrar,sdp_rtp,session}
     codec_{alaw,gsm,resample,ulaw} format_{gsm,sln} pbx_config res_{agi,curl,speech}
-    app_{exec,playback,playtones,stack,verbose} func_{callerid,channel,curl,logic,strings,timeout,uri}
+    app_{exec,playback,playtones,senddtmf,stack,verbose} func_{callerid,channel,curl,logic,strings,timeout,uri}
     res_stasis res_stasis_{answer,playback,recording,snoop} res_http_websocket res_websocket_client
     res_ari res_ari_{channels,model}
 )
