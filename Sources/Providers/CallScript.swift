@@ -21,6 +21,8 @@ package struct CallScript: Sendable {
     package enum Verb: Sendable {
         case say(Speech)
         case pause(seconds: UInt8)
+        /// Plays the tones of keys; `w` is a pause of half a second.
+        case sendDigits(String)
         /// The verbs after it run if no key is pressed.
         case gather(Gather)
         /// Requests one of Verdict's URLs.

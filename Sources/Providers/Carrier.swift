@@ -8,6 +8,13 @@ package protocol Carrier: Sendable {
 
     /// Reads a complete response.
     func result(of response: Response) -> CarrierResult
+
+    /// Set if each call needs an `accessToken`.
+    var oauth: OAuthClient? { get }
+}
+
+extension Carrier {
+    package var oauth: OAuthClient? { nil }
 }
 
 /// What a carrier's response says.
@@ -23,7 +30,7 @@ package struct CarrierResult: Hashable, Sendable {
     }
 
     package let kind: Kind
-    /// For the log: the status and a numeric code at most, since a carrier's messages quote the number.
+    /// For the log: the status, the codes and our own words, since a carrier's messages quote the number.
     package let detail: String
 
     package init(_ kind: Kind, detail: String = "") { (self.kind, self.detail) = (kind, detail) }
@@ -44,6 +51,7 @@ package struct OutboundCall: Sendable {
     /// The longest that the call may last.
     package var maxSeconds = 600
     package var detectsMachine = false
+    package var accessToken: Secret?
     /// For credentials that expire.
     package var now = WallTime(milliseconds: 0)
     /// For a platform that takes the credentials for Verdict's URLs from the request.
@@ -67,4 +75,7 @@ package struct OutboundCall: Sendable {
         fallbackURL = fallback.map { "\($0.text)\(target)&fallback=1" }
         password = keys.password(of: attempt)
     }
+
+    /// The extension, with a vendor's spelling of a pause of one second.
+    func digits(pause: String) -> String? { self.extension?.replacing(",", with: pause) }
 }

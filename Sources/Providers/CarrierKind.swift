@@ -17,6 +17,8 @@ package struct CarrierKind: Sendable {
     /// The members that its entry in the secrets file must have.
     package let credentials: [String]
     package var optionalCredentials: [String] = []
+    /// The vendor's OAuth token endpoint, if it has one.
+    package var tokenURL: String?
     package var needsApplication = false
     package var takesSpeech = false
     package var needsEndpoint = false
@@ -55,6 +57,7 @@ package struct CarrierCredentials: Sendable {
     package var username = ""
     package var password = Secret("")
     package var token = Secret("")
+    package var oauth: OAuthClient?
     package var privateKey: RSAPrivateKey?
 
     package init() {}

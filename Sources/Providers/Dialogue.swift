@@ -41,7 +41,11 @@ package struct Dialogue {
 
     /// Renders a decision; `wasHeld` says that a poll has waited at this node, so the call need not pause.
     package func response(to answer: Answer, wasHeld: Bool = false) -> Response {
-        guard received.wantsDocument else { return provider.acknowledgement(at: flow.level) }
+        guard received.wantsDocument else {
+            return interruptsMachine(answer)
+                ? provider.render(CallScript([.hangup], call: received.call))
+                : provider.acknowledgement(at: flow.level)
+        }
         // After a fallback or a hold, the call may have left the first delivery's node for good reason.
         let recorded = received.isLastResort || received.hold != nil ? nil : answer.publicOrigin
         let links = Links(attempt: answer.attempt, origins: recorded ?? received.origins)
@@ -113,11 +117,27 @@ package struct Dialogue {
             default: answer.state.name
             }
         return render(
-            verbs,
+            keyExtension(answer) + verbs,
             links,
             result: result,
             isFraud: answer.isFraud || answer.acknowledgesFraud
         )
+    }
+
+    /// Whether the result of machine detection ends the call; other verbs would restart its prompt.
+    private func interruptsMachine(_ answer: Answer) -> Bool {
+        guard traits.detectionInterrupts, flow.rules.endsDetectedMachines,
+            case .hangup = answer.next
+        else { return false }
+        return received.answeredBy == .machine && flow.call?.hangsUpOnMachine == true
+    }
+
+    private func keyExtension(_ answer: Answer) -> [CallScript.Verb] {
+        guard traits.keysExtensionByVerb, let dialing = answer.switchboard,
+            let digits = keys.callee(dialing.destination, of: answer.attempt, dialing.salt)?
+                .extension
+        else { return [] }
+        return [.sendDigits(digits.replacing(",", with: "ww"))]
     }
 
     /// Whether a gather's URL carries the count of silences, so that empty or unreadable entries cannot reset it.

@@ -57,6 +57,10 @@ package struct ProviderTraits: Sendable {
     package var mayOmitCallID = false
     /// It may run the response to the result of machine detection.
     package var runsDetectionResponse = false
+    /// Any verbs in the response to machine detection replace those that the call is running.
+    package var detectionInterrupts = false
+    /// Its create-call request cannot name an extension, so the call's first document keys it.
+    package var keysExtensionByVerb = false
     /// The longest entry that a gather can collect.
     package var maxDigits: UInt8 = 32
     /// The `WWW-Authenticate` value of a 401 after which the platform sends its credentials.

@@ -153,7 +153,7 @@ extension ClusterTests {
                     ("Url", own, 21205), ("Url", "\(origin)/livez", 21205),
                     ("Url", url + "/../x", 21205), ("Url", url + "?a\r\nb", 21205),
                     ("FallbackUrl", own, 21205), ("StatusCallback", own, 21609),
-                    ("StatusCallbackEvent", "dancing", 21626),
+                    ("StatusCallbackEvent", "dancing", 21626), ("SendDigits", "3x", 21206),
                 ]
                 for (name, value, code) in mistakes {
                     let response = try create([name: value])
@@ -162,8 +162,9 @@ extension ClusterTests {
 
                 // A backend may also place the call itself.
                 #expect(try cluster.open("va_1", at: 1).status == 201)
-                #expect(try create(["StatusCallback": url]).status == 201)
+                #expect(try create(["StatusCallback": url, "SendDigits": "W321"]).status == 201)
                 #expect(try phone.exitStatus() == 0, "\(phone.errors)")
+                #expect(phone.output.contains("extension ,321"))
                 let events = try cluster.timeline("va_1", at: 1).entries.map(\.event)
                 #expect(events == ["opened", "answered", "digits", "ended"])
                 withExtendedLifetime(idle) {}

@@ -167,7 +167,8 @@ struct CarrierTests {
     func failure(platform: Platform) throws {
         let kinds: [(CarrierResult.Kind, [Int])] = [
             (.unknown, [301, 307, 408, 409, 500, 502, 503, 504]),
-            (.declined, [401, 402, 404, 429, 480]), (.blocked, [400, 403, 422]),
+            (.declined, [401, 402, 404, 429, 480]),
+            (platform == .jambonz ? .declined : .blocked, [400, 403, 422]),
         ]
         let digits = Self.number.dropFirst()
         let bodies = [
@@ -177,28 +178,53 @@ struct CarrierTests {
         for (kind, statuses) in kinds {
             for status in statuses {
                 for body in bodies {
+                    let result = try result(platform, status, body)
+                    #expect(result.kind == kind)
                     #expect(
-                        try result(platform, status, body)
-                            == CarrierResult(kind, detail: "status \(status)")
+                        result.detail.wholeMatch(of: /status (\d+)(: [a-z ]+)?/)?.1 == "\(status)"
                     )
                 }
             }
         }
     }
 
-    @Test("only a code about the account lets another carrier try")
-    func codes() throws {
-        for platform in [Platform.twilio, .signalwire] {
-            #expect(
-                try result(platform, 400, #"{"code": 21210}"#)
-                    == CarrierResult(.declined, detail: "status 400, code 21210")
+    @Test(
+        "an extension is in the request if it has a field for it",
+        arguments: [
+            (Platform.twilio, "SendDigits=W321"), (.signalwire, "SendDigits=ww321"),
+            (.vonage, #""dtmfAnswer":"pp321""#), (.plivo, #""send_digits":"W321""#),
+            (.asterisk, #""VERDICT_EXTENSION":"ww321""#),
+        ]
+    )
+    func extensions(platform: Platform, field: String) throws {
+        var call = try call(on: Stage(platform))
+        call.extension = ",321"
+        #expect(
+            String(decoding: try carrier(platform).request(for: call).body, as: UTF8.self).contains(
+                field
             )
-            for code in [21211, 21215, 21216, 99999] {
-                #expect(try result(platform, 400, #"{"code": \#(code)}"#).kind == .blocked)
-            }
-            #expect(try result(platform, 500, #"{"code": 21210}"#).kind == .unknown)
-        }
-        #expect(try result(.telnyx, 403, #"{"errors": [{"code": "20100"}]}"#).kind == .declined)
-        #expect(try result(.telnyx, 403, #"{"errors": [{"code": "10010"}]}"#).kind == .blocked)
+        )
+    }
+
+    @Test("the longest extension fits SendDigits", arguments: [Platform.twilio, .signalwire])
+    func longExtension(platform: Platform) throws {
+        var call = try call(on: Stage(platform))
+        call.extension = String(repeating: ",", count: 19) + "#"
+        #expect(
+            try fields(call, on: platform)["SendDigits"] == String(repeating: "W", count: 19) + "#"
+        )
+    }
+
+    @Test("Plivo hangs up on a machine itself, and Bandwidth decides quickly")
+    func detection() throws {
+        var call = try call(on: Stage(.plivo))
+        call.detectsMachine = true
+        #expect(
+            try fields(call, on: .plivo).filter { $0.key.contains("machine") } == [
+                "machine_detection": "hangup"
+            ]
+        )
+        let settings = try #require(try fields(call, on: .bandwidth)["machineDetection"])
+        #expect(settings.contains("speechEndThreshold") && settings.contains("silenceTimeout"))
     }
 }

@@ -88,6 +88,27 @@ struct DialTests {
         #expect(script.statuses == [.pending])
     }
 
+    @Test(
+        "the next ring avoids a carrier whose placed call has failed",
+        arguments: [EndStatus.failed, .noAnswer]
+    )
+    func brokenTrunk(end: EndStatus) {
+        var script = Script.newest()
+        script.activate(.four)
+        script.open(.code) {
+            $0.level = .four
+            $0.dial = FirstDial(to: Destination(digest: [1], sealed: [1, 0]), terms)
+        }
+        script.claim()
+        script.finish(.placed(call: "CA1"))
+        script.send(script.callback(.ended, attempt: Script.id(1), call: "CA1", status: end))
+        script.redial()
+        let route = script.machine.pendingDial(of: Script.id(1))?.route(among: [0, 1]) {
+            ["main", "spare"][$0]
+        }
+        #expect(route == (end == .failed ? [1, 0] : [0, 1]))
+    }
+
     @Test("a refusal leads to the next carrier, and the last one ends the attempt")
     func failover() {
         var script = Script.dialled()

@@ -27,12 +27,26 @@ struct AGICall {
         let caller = ChannelCaller(channel, speech: speech)
         defer { if !caller.hasLeft { channel.hangUp() } }
         do {
+            try keyExtension()
             if !channel.hasHungUp { try player(onFailure: caller.reassure).play(caller) }
             return .done
         } catch {
             log(error, effect: "is ended")
             caller.apologize()
             return error.status
+        }
+    }
+
+    private func keyExtension() throws(CommandFailure) {
+        let name = AsteriskVariable.extension
+        guard !channel.hasHungUp, !channel.value(of: name).isEmpty else { return }
+        // A later attempt on this channel must not key it again.
+        defer { channel.set(name, to: "") }
+        // Asterisk logs an application's arguments, but not what `Exec` expands them to.
+        if channel.execute("Exec", "SendDTMF(${\(name)})") { return }
+        channel.checkLine()
+        guard channel.hasHungUp else {
+            throw CommandFailure(.no, "the extension could not be keyed; load app_senddtmf")
         }
     }
 

@@ -198,6 +198,7 @@ package struct CallPlayer {
             case .pause(let seconds):
                 note(.pause, "\(seconds)")
                 caller.pause(seconds: seconds)
+            case .sendDigits(let digits): note(.pressed, digits)
             case .gather(var gather):
                 gather.prompts.forEach(hear)
                 // A prompt that no key may interrupt comes before the gather.

@@ -36,6 +36,8 @@ struct PlacedCall: Sendable {
     let id = "CA\(randomHex(bytes: 16))"
     let from: String
     let to: String
+    /// With a comma for each pause.
+    let `extension`: String?
     let attempt: String
     let urls: CallPlayer.URLs
     /// The cluster file as it was when the request came.
@@ -53,6 +55,12 @@ struct PlacedCall: Sendable {
         guard E164.isValid(to) else { throw Refusal(400, 21211, "To must be \(E164.form)") }
         guard E164.isValid(from) else { throw Refusal(400, 21212, "From must be \(E164.form)") }
         if let (code, reason) = Self.failingNumbers[to] { throw Refusal(400, code, "To \(reason)") }
+        let digits = form.firstText("SendDigits")
+        guard digits.map({ $0.count <= 32 && $0.allSatisfy("0123456789ABCD*#wW".contains) }) ?? true
+        else {
+            throw Refusal(400, 21206, "SendDigits must be at most 32 keys and pauses")
+        }
+        self.extension = digits.map { String($0.map { "wW".contains($0) ? "," : $0 }) }
 
         guard let voice = try Self.url("Url", in: form, file),
             let attempt = AttemptID(String(voice.path.dropFirst(Self.callbacks.count + 1)))
@@ -113,7 +121,8 @@ struct PlacedCall: Sendable {
     )
         throws(CommandFailure)
     {
-        transport.note(CallNote(kind: .rings, who: CallNote.phone, text: "\(from) calls \(to)"))
+        let callee = to + (self.extension.map { ", extension \($0)" } ?? "")
+        transport.note(CallNote(kind: .rings, who: CallNote.phone, text: "\(from) calls \(callee)"))
         try CallPlayer(
             platform: TwiMLClient(twilio: try file.twilioSecret(), from: from, to: to),
             attempt: attempt,

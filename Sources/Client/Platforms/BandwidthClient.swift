@@ -76,6 +76,7 @@ struct BandwidthClient: PlatformClient {
             case "SpeakSentence", "PlayAudio": steps.append(.say(speech(verb)))
             case "Pause": steps.append(.pause(seconds: verb.number("duration") ?? 1))
             case "Redirect": steps.append(.redirect(try link(verb, "redirect")))
+            case "SendDtmf": steps.append(.sendDigits(verb.text))
             case "Hangup": steps.append(.hangup)
             case "Gather":
                 let gather = CallDocument.Gather(

@@ -47,6 +47,7 @@ package struct CallDocument: Sendable {
     package enum Step: Hashable, Sendable {
         case say(Speech)
         case pause(seconds: Int)
+        case sendDigits(String)
         case gather(Gather)
         /// To Verdict's next step, or to the target of the outcome.
         case redirect(CallLink)

@@ -40,6 +40,7 @@ struct JambonzClient: PlatformClient {
             case "say", "play": steps.append(.say(speech(verb)))
             case "pause": steps.append(.pause(seconds: verb["length"].number ?? 1))
             case "redirect": steps.append(.redirect(CallLink(try url.absolute(hook))))
+            case "dtmf": steps.append(.sendDigits(verb["dtmf"].text ?? ""))
             case "hangup": steps.append(.hangup)
             case "gather":
                 let gather = CallDocument.Gather(

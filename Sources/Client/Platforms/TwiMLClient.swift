@@ -99,6 +99,7 @@ package struct TwiMLClient: PlatformClient {
         var steps: [CallDocument.Step] = []
         for verb in try XMLElement.parse(body, root: "Response").children {
             switch verb.name {
+            case "Play" where verb["digits"] != nil: steps.append(.sendDigits(verb["digits"] ?? ""))
             case "Say", "Play": steps.append(.say(speech(verb)))
             case "Pause": steps.append(.pause(seconds: verb.number("length") ?? 1))
             case "Redirect": steps.append(.redirect(CallLink(try url.resolve(verb.text))))

@@ -45,6 +45,8 @@ package enum AsteriskVariable {
     package static let attempt = "VERDICT_ATTEMPT"
     /// The query that names the dial of a placed call.
     package static let dial = "VERDICT_DIAL"
+    /// What a placed call keys before its first request, as `SendDTMF` takes it.
+    package static let `extension` = "VERDICT_EXTENSION"
     package static let target = "VERDICT_TARGET"
     /// The target as it is configured, without a proof.
     package static let plainTarget = "VERDICT_PLAIN_TARGET"

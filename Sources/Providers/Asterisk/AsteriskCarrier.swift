@@ -14,6 +14,7 @@ struct AsteriskCarrier: Carrier {
         make: { AsteriskCarrier(options: $0, credentials: $1) }
     )
     private static let context = "verdict-agi"
+    private static let errors = CarrierErrors(statuses: [403: .permission], blocksNumbers: false)
 
     let options: CarrierOptions
     let credentials: CarrierCredentials
@@ -33,6 +34,9 @@ struct AsteriskCarrier: Carrier {
                 $0.member(AsteriskVariable.attempt, call.attempt.text)
                 // `verdict agi` has its own list of nodes, and sends PINs to no others.
                 $0.member(AsteriskVariable.dial, String(call.url.drop { $0 != "?" }.dropFirst()))
+                if let digits = call.digits(pause: "ww") {
+                    $0.member(AsteriskVariable.extension, digits)
+                }
                 $0.member("TIMEOUT(absolute)", "\(call.maxSeconds)")
                 $0.member(
                     "CHANNEL(hangup_handler_push)",
@@ -51,7 +55,6 @@ struct AsteriskCarrier: Carrier {
         {
             return CarrierResult(.declined, detail: "status 500, the endpoint is unavailable")
         }
-        let result = CarrierResult(response, callField: "id")
-        return result.kind == .blocked ? CarrierResult(.declined, detail: result.detail) : result
+        return CarrierResult(response, callField: "id", errors: Self.errors)
     }
 }

@@ -14,6 +14,7 @@ package struct BandwidthProvider: Provider {
         authentication: .credentialsAndToken,
         takesFallbackURLs: true,
         postsSilence: true,
+        keysExtensionByVerb: true,
         challenge: #"Basic realm="verdict""#,
         awaitsChallenge: true
     )
@@ -36,7 +37,11 @@ package struct BandwidthProvider: Provider {
         -> CallReport
     {
         let signer = try authenticate(request, in: context)
-        var report = try report(JSONFields(posted: request), isStep: StepQuery.isHandedOut(request))
+        var report = try report(
+            JSONFields(posted: request),
+            isStep: StepQuery.isHandedOut(request),
+            context.rules
+        )
         report.signer = signer
         return report
     }
@@ -79,7 +84,9 @@ package struct BandwidthProvider: Provider {
     ]
 
     /// A request to a step's URL wants a document, unless the call has ended.
-    private func report(_ fields: JSONFields, isStep: Bool) throws(CallbackError) -> CallReport {
+    private func report(_ fields: JSONFields, isStep: Bool, _ rules: Rules) throws(CallbackError)
+        -> CallReport
+    {
         guard let type = try fields.text("eventType") ?? (isStep ? "redirect" : nil) else {
             throw .malformed(field: "eventType", detail: "missing")
         }
@@ -100,8 +107,11 @@ package struct BandwidthProvider: Provider {
             report.digits = try fields.bytes("digits").map { Secret(bytes: $0) }
         }
         let detected = try fields.object("machineDetectionResult")?.text("value")
-        report.answeredBy =
-            detected == "answering-machine" ? .machine : detected == "human" ? .human : nil
+        // The tone is a mailbox's beep.
+        let isMachine =
+            detected == "answering-machine"
+            || detected == "tone-detected" && rules.endsDetectedMachines
+        report.answeredBy = isMachine ? .machine : detected == "human" ? .human : nil
         return report
     }
 
@@ -153,6 +163,7 @@ package struct BandwidthProvider: Provider {
                 )
             case .leave(let url):
                 xml.empty("Redirect", ["redirectUrl": url, "redirectMethod": "POST"])
+            case .sendDigits(let digits): xml.element("SendDtmf", text: digits)
             case .hangup: xml.empty("Hangup")
             case .gather(let gather):
                 let fallback = script.fallbackURLs[gather.action]

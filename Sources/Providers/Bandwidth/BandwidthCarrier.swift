@@ -1,14 +1,13 @@
 internal import HTTP
 
 /// Places calls through Bandwidth's Voice API, which has no field for a call's length.
-///
-/// It takes an OAuth access token, which the operator renews, or an API user of an account that still has those.
 struct BandwidthCarrier: Carrier {
     static let kind = CarrierKind(
         provider: BandwidthProvider.name,
         origin: "https://voice.bandwidth.com",
-        credentials: ["account", "token or password"],
-        optionalCredentials: ["username"],
+        credentials: ["account", "client_secret or token or password"],
+        optionalCredentials: ["client_id", "username"],
+        tokenURL: "https://api.bandwidth.com/api/v1/oauth2/token",
         needsApplication: true,
         make: { BandwidthCarrier(options: $0, credentials: $1) }
     )
@@ -16,9 +15,13 @@ struct BandwidthCarrier: Carrier {
     let options: CarrierOptions
     let credentials: CarrierCredentials
 
+    var oauth: OAuthClient? { credentials.oauth }
+
     /// Every URL's method is `POST` by default.
     func request(for call: OutboundCall) -> Request {
-        Request(
+        var credentials = credentials
+        if let token = call.accessToken { credentials.token = token }
+        return Request(
             post: "/api/v2/accounts/\(credentials.account)/calls",
             authorization: credentials.token.bytes.isEmpty ? credentials.basic : credentials.bearer
         ) { json in
@@ -36,12 +39,18 @@ struct BandwidthCarrier: Carrier {
                 json.member("fallbackPassword", call.password)
             }
             json.member("callTimeout", call.ringSeconds)
-            // The answer event waits for the result, so a machine hears no prompt.
-            if call.detectsMachine { json.member("machineDetection") { $0.member("mode", "sync") } }
+            guard call.detectsMachine else { return }
+            json.member("machineDetection") {
+                // The answer event waits for the result, so a machine hears no prompt.
+                $0.member("mode", "sync")
+                // The defaults leave a person in silence for 5 and 10 s.
+                $0.member("speechEndThreshold", 2)
+                $0.member("silenceTimeout", 3)
+            }
         }
     }
 
     func result(of response: Response) -> CarrierResult {
-        CarrierResult(response, callField: "callId")
+        CarrierResult(response, callField: "callId", errors: .bandwidth)
     }
 }

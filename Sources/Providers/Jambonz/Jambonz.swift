@@ -12,7 +12,9 @@ package struct JambonzProvider: Provider {
         authentication: .credentialsAndToken,
         needsAbsoluteURLs: true,
         takesConnectionOverrides: true,
-        postsSilence: true
+        postsSilence: true,
+        detectionInterrupts: true,
+        keysExtensionByVerb: true
     )
     private let keys: [SigningKey]
 
@@ -122,6 +124,11 @@ package struct JambonzProvider: Provider {
             case .next(let url), .leave(let url):
                 json.member("verb", "redirect")
                 json.member("actionHook", url)
+            case .sendDigits(let digits):
+                json.member("verb", "dtmf")
+                json.member("dtmf", digits)
+                // jambonz waits 250 ms more than this for each character, which just covers a `w`.
+                json.member("duration", 250)
             case .hangup: json.member("verb", "hangup")
             case .gather(let gather):
                 json.member("verb", "gather")

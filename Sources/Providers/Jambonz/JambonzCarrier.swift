@@ -11,6 +11,11 @@ struct JambonzCarrier: Carrier {
         takesSpeech: true,
         make: { JambonzCarrier(options: $0, credentials: $1) }
     )
+    /// It has no codes, and learns of a bad number only after its response.
+    private static let errors = CarrierErrors(
+        statuses: [403: .permission, 429: .capacity],
+        blocksNumbers: false
+    )
 
     let options: CarrierOptions
     let credentials: CarrierCredentials
@@ -44,6 +49,6 @@ struct JambonzCarrier: Carrier {
     }
 
     func result(of response: Response) -> CarrierResult {
-        CarrierResult(response, callField: "sid")
+        CarrierResult(response, callField: "sid", errors: Self.errors)
     }
 }

@@ -115,6 +115,8 @@ package struct PlivoProvider: Provider {
             case .pause(let seconds): xml.empty("Wait", ["length": "\(seconds)"])
             case .next(let url), .leave(let url):
                 xml.element("Redirect", ["method": "POST"], text: url)
+            // The create-call request has them.
+            case .sendDigits: break
             case .hangup: xml.empty("Hangup")
             case .gather(let gather):
                 let timeout = gather.timeout.map { "\($0)" }

@@ -24,11 +24,12 @@ struct PlivoCarrier: Carrier {
             if let url = call.fallbackURL { json.member("fallback_url", url) }
             json.member("ring_timeout", call.ringSeconds)
             json.member("time_limit", call.maxSeconds)
-            guard call.detectsMachine else { return }
-            json.member("machine_detection", "true")
-            json.member("machine_detection_url", call.url)
+            if let digits = call.digits(pause: "W") { json.member("send_digits", digits) }
+            // With a URL for the result, Plivo would play the prompt while it listens.
+            if call.detectsMachine { json.member("machine_detection", "hangup") }
         }
     }
 
+    /// Plivo's errors have no codes.
     func result(of response: Response) -> CarrierResult { CarrierResult(response, callField: nil) }
 }

@@ -66,8 +66,9 @@ struct JSONFields {
 
     func object(_ name: String) throws(CallbackError) -> JSONFields? { JSONFields(try node(name)) }
 
-    func firstObject(in name: String) throws(CallbackError) -> JSONFields? {
-        if case .array(let items)? = try node(name) { JSONFields(items.first?.value) } else { nil }
+    func objects(in name: String) throws(CallbackError) -> [JSONFields] {
+        guard case .array(let items)? = try node(name) else { return [] }
+        return items.compactMap { JSONFields($0.value) }
     }
 
     /// A string or a whole number.

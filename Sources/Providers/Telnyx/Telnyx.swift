@@ -11,7 +11,8 @@ package struct TelnyxProvider: Provider {
         maxHoldSeconds: 3,
         authentication: .credentialsAndToken,
         needsAbsoluteURLs: true,
-        runsDetectionResponse: true
+        runsDetectionResponse: true,
+        keysExtensionByVerb: true
     )
     private let keys: [(key: Ed25519.PublicKey, name: String)]
 

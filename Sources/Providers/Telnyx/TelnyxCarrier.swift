@@ -9,8 +9,6 @@ struct TelnyxCarrier: Carrier {
         needsApplication: true,
         make: { TelnyxCarrier(options: $0, credentials: $1) }
     )
-    /// An inactive or blocked account, and insufficient funds.
-    private static let accountCodes: Set<UInt64> = [20012, 20013, 20100]
 
     let options: CarrierOptions
     let credentials: CarrierCredentials
@@ -37,8 +35,6 @@ struct TelnyxCarrier: Carrier {
     }
 
     func result(of response: Response) -> CarrierResult {
-        CarrierResult(response, callField: nil, accountCodes: Self.accountCodes) {
-            try $0.firstObject(in: "errors")?.bytes("code")
-        }
+        CarrierResult(response, callField: nil, errors: .telnyx)
     }
 }

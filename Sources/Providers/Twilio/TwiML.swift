@@ -56,6 +56,7 @@ enum TwiML {
             case .pause(let seconds): xml.empty("Pause", ["length": "\(seconds)"])
             case .next(let url), .leave(let url):
                 xml.element("Redirect", ["method": "POST"], text: link(url))
+            case .sendDigits(let digits): xml.empty("Play", ["digits": digits])
             case .hangup: xml.empty("Hangup")
             case .gather(let gather):
                 // Without a minimum, so that the agent key and short entries arrive too.

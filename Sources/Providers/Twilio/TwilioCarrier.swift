@@ -11,10 +11,6 @@ struct TwilioCarrier: Carrier {
     )
     /// Without them only the end of a call is reported.
     static let events = ["initiated", "ringing", "answered", "completed"]
-    /// An inactive or unauthorised account, its limit on live calls, and an unusable URL or caller ID.
-    private static let accountCodes: Set<UInt64> = [
-        10001, 10004, 20003, 20005, 21205, 21210, 21212, 21213,
-    ]
 
     let options: CarrierOptions
     let credentials: CarrierCredentials
@@ -23,11 +19,15 @@ struct TwilioCarrier: Carrier {
         Request(
             post: "/2010-04-01/Accounts/\(credentials.account)/Calls.json",
             authorization: credentials.basic,
-            form: Self.form(for: call, from: options.from) + [("TimeLimit", "\(call.maxSeconds)")]
+            form: Self.form(for: call, from: options.from) + [
+                ("TimeLimit", "\(call.maxSeconds)"), ("SendDigits", call.digits(pause: "W")),
+            ]
         )
     }
 
-    func result(of response: Response) -> CarrierResult { Self.result(of: response) }
+    func result(of response: Response) -> CarrierResult {
+        CarrierResult(response, callField: "sid", errors: .twilio)
+    }
 
     /// The fields that SignalWire shares; every URL's method is `POST` by default.
     static func form(for call: OutboundCall, from: String) -> [(String, String?)] {
@@ -37,11 +37,5 @@ struct TwilioCarrier: Carrier {
             // The first request waits for the result, so a machine hears no prompt.
             ("MachineDetection", call.detectsMachine ? "Enable" : nil),
         ] + events.map { ("StatusCallbackEvent", $0) }
-    }
-
-    static func result(of response: Response) -> CarrierResult {
-        CarrierResult(response, callField: "sid", accountCodes: accountCodes) {
-            try $0.bytes("code")
-        }
     }
 }

@@ -29,7 +29,7 @@ struct VoiceXMLDocument {
             case .gather(let asked): gather = asked
             case .next(let url): next = url
             case .leave(let url): target = url
-            case .hangup: break
+            case .hangup, .sendDigits: break
             }
         }
         // Last words stay queued after the return, where a key for the calling page would cut them short.

@@ -24,6 +24,8 @@ enum NCCO {
                     json.member("payload") { $0.member("call", script.call) }
                     post(to: url, &json)
                 }
+            // The create-call request has them.
+            case .sendDigits: break
             case .hangup: break verbs
             case .gather(let gather):
                 if let prompt = gather.prompt { talk(prompt, bargeIn: true, &json) }

@@ -18,16 +18,17 @@ struct VonageCarrier: Carrier {
     let credentials: CarrierCredentials
 
     func request(for call: OutboundCall) -> Request {
-        func phone(_ number: String, _ json: inout JSONText) {
+        func phone(_ number: String, digits: String? = nil, _ json: inout JSONText) {
             json.beginObject()
             json.member("type", "phone")
             json.member("number", String(number.dropFirst()))
+            if let digits { json.member("dtmfAnswer", digits) }
             json.endObject()
         }
         return Request(post: "/v1/calls", authorization: "Bearer \(token(for: call))") { json in
             json.key("to")
             json.beginArray()
-            phone(call.to, &json)
+            phone(call.to, digits: call.digits(pause: "pp"), &json)
             json.endArray()
             json.key("from")
             phone(options.from, &json)
@@ -42,7 +43,7 @@ struct VonageCarrier: Carrier {
     }
 
     func result(of response: Response) -> CarrierResult {
-        CarrierResult(response, callField: "uuid")
+        CarrierResult(response, callField: "uuid", errors: .vonage)
     }
 
     /// The application's JWT for one request.
