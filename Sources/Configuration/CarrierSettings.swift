@@ -3,6 +3,12 @@ package import Providers
 
 /// One account at a platform, through which calls are placed.
 package struct CarrierSettings: Hashable, Sendable {
+    package struct Endpoint: Hashable, Sendable {
+        package let origin: WebOrigin
+        /// Path and query.
+        package let target: String
+    }
+
     package var name: String
     package var provider: String
     package var options: CarrierOptions
@@ -13,7 +19,10 @@ package struct CarrierSettings: Hashable, Sendable {
     package var origin: WebOrigin
     /// The file of the authorities for an `https` origin; `nil` for the system's.
     package var authority: String?
+    /// Set for a platform with OAuth.
+    package var tokenURL: Endpoint?
 
+    package var usesTLS: Bool { origin.isSecure || tokenURL?.origin.isSecure == true }
     package var from: String { options.from }
 
     package func serves(_ number: String) -> Bool {
@@ -55,9 +64,9 @@ extension CarrierSettings {
             options.endpoint = fields.string("endpoint", problem: Self.endpointProblem)
         }
         let origin = Self.origin(in: fields, of: kind)
+        let tokenURL = Self.tokenURL(in: fields, of: kind, api: origin)
         fields.close()
         guard let origin else { return nil }
-        if fields.has("ca"), !origin.isSecure { fields.report("ca", "needs an https URL in api") }
         self.init(
             name: name,
             provider: kind.provider,
@@ -65,8 +74,37 @@ extension CarrierSettings {
             prefixes: prefixes,
             callsPerSecond: rate,
             origin: origin,
-            authority: authority.isEmpty ? nil : fields.document.file.resolve(authority)
+            authority: authority.isEmpty ? nil : fields.document.file.resolve(authority),
+            tokenURL: tokenURL
         )
+        if fields.has("ca"), !usesTLS { fields.report("ca", "needs an https URL in api") }
+    }
+
+    private static func tokenURL(in fields: FieldReader, of kind: CarrierKind, api: WebOrigin?)
+        -> Endpoint?
+    {
+        guard let usual = kind.tokenURL.flatMap(endpoint) else { return nil }
+        let text = fields.string("token_url", default: "")
+        if fields.has("token_url"), endpoint(text) == nil,
+            !fields.document.hasFinding(at: fields.path.appending("token_url"))
+        {
+            fields.report(
+                "token_url",
+                "must be an https URL with a path, and without user information or a fragment; "
+                    + "http is allowed only for a loopback address"
+            )
+        }
+        // Credentials that are meant for another `api` must not go to the vendor.
+        return endpoint(text)
+            ?? (fields.has("api") ? api.map { Endpoint(origin: $0, target: usual.target) } : usual)
+    }
+
+    private static func endpoint(_ url: String) -> Endpoint? {
+        guard let (origin, rest) = WebOrigin.split(url), origin.isSecure || origin.isLoopback,
+            rest.first == "/", !rest.contains("#"),
+            rest.utf8.allSatisfy({ (0x21...0x7e).contains($0) })
+        else { return nil }
+        return Endpoint(origin: origin, target: String(rest))
     }
 
     /// Without the number, every person's call would go to one phone.

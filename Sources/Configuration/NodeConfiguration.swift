@@ -195,6 +195,7 @@ extension NodeConfiguration {
         }
         return warnings.map(\.description) + (voices + undetected).map { "\(source): \($0)" }
             + (clients + evidence).map { "\(secretsFile): \($0)" }
+            + CarrierWarnings.of(self, secrets)
             + unsigned.map {
                 "\(source): flows.\($0.name).proof: needs signing_keys in \(secretsFile); "
                     + "until then this flow cannot open attempts"

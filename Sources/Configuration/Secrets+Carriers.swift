@@ -11,16 +11,18 @@ struct CarrierEntry: Sendable {
     /// `seen` is only compared with: a platform's secret may serve its callbacks and several carriers.
     init(reading fields: FieldReader, _ seen: SecretUses) {
         (members, line) = (fields.names, fields.document.line(of: fields.path))
-        func text(_ name: String, problem: (String) -> String? = { _ in nil }) -> String {
+        func text(_ name: String, limit: Int = 512, problem: (String) -> String? = { _ in nil })
+            -> String
+        {
             fields.string(name, default: "") {
                 SecretText.characterProblem($0)
-                    ?? ((1...512).contains($0.utf8.count)
-                        ? problem($0) : "must have 1…512 characters")
+                    ?? ((1...limit).contains($0.utf8.count)
+                        ? problem($0) : "must have 1…\(limit) characters")
             }
         }
-        func secret(_ name: String) -> Secret {
+        func secret(_ name: String, limit: Int = 512) -> Secret {
             var seen = seen
-            let text = text(name)
+            let text = text(name, limit: limit)
             seen.note(text, at: fields.path.appending(name))
             return Secret(text)
         }
@@ -30,7 +32,18 @@ struct CarrierEntry: Sendable {
                 ? nil : "must be an account's ID, of A-Z a-z 0-9 _ -"
         }
         credentials.username = text("username") { $0.contains(":") ? "must have no colon" : nil }
-        (credentials.password, credentials.token) = (secret("password"), secret("token"))
+        credentials.password = secret("password")
+        credentials.token = secret("token", limit: OAuthClient.maxTokenBytes)
+        let client = OAuthClient(
+            id: text("client_id") { $0.contains(":") ? "must have no colon" : nil },
+            secret: secret("client_secret")
+        )
+        switch (fields.has("client_id"), fields.has("client_secret")) {
+        case (true, true): credentials.oauth = client
+        case (true, false): fields.report("client_secret", "is missing; client_id needs it")
+        case (false, true): fields.report("client_id", "is missing; client_secret needs it")
+        case (false, false): break
+        }
         var key: RSAPrivateKey?
         _ = fields.string("private_key", default: "") {
             key = RSAPrivateKey(pem: $0)

@@ -28,7 +28,9 @@ extension Secrets {
         }
         let old = (running.dialing?.carriers ?? []).filter { old in
             newer.dialing?.carriers.contains {
-                ($0.name, $0.provider, $0.origin) == (old.name, old.provider, old.origin)
+                ($0.name, $0.provider, $0.origin, $0.tokenURL) == (
+                    old.name, old.provider, old.origin, old.tokenURL
+                )
             } != true
         }
         var current = running

@@ -20,13 +20,17 @@ final class Dialer {
     /// Requests that this node has finished, by carrier and status.
     private(set) var counts: [[Dial.Status: UInt64]]
     private let settings: DialSettings
+    /// One for each carrier's API, followed by those of the token sources.
     private let clients: [OutboundClient]
+    /// By carrier.
+    private let tokenSources: [TokenSource?]
     private let trust: OutboundTrust
     private let log: Log
     private var dispatcher: DialDispatcher
-    private var orders: [DialDispatcher.Order] = []
+    /// Not sent yet; only those that wait for a token outlast an iteration.
+    private var orders: [(order: DialDispatcher.Order, since: Instant)] = []
     /// A reload may replace a carrier while its request is in flight.
-    private var sent: [UInt64: (carrier: any Carrier, attempt: AttemptID)] = [:]
+    private var sent: [UInt64: (carrier: any Carrier, attempt: AttemptID, token: Secret?)] = [:]
     private var failureLines = LineLimit(perSecond: 5)
 
     init(
@@ -46,10 +50,10 @@ final class Dialer {
         limits.timeAfterStatus = .seconds(2)
         // A reset on a reused connection would leave it unknown whether there is a call.
         limits.reusesConnections = false
-        clients = carriers.enumerated().map { slot, carrier in
+        func client(to origin: WebOrigin, slot: Int) -> OutboundClient {
             OutboundClient(
-                carrier.origin,
-                route: ProxyEnvironment.process.route(to: carrier.origin),
+                origin,
+                route: ProxyEnvironment.process.route(to: origin),
                 limits: limits,
                 poller: poller,
                 makeToken: { PollToken.make(.carrier, slot: slot, generation: $0) },
@@ -58,6 +62,14 @@ final class Dialer {
                 }
             )
         }
+        var clients = carriers.enumerated().map { client(to: $1.origin, slot: $0) }
+        tokenSources = carriers.map { carrier in
+            guard let url = carrier.tokenURL else { return nil }
+            let own = client(to: url.origin, slot: clients.count)
+            clients.append(own)
+            return TokenSource(carrier, at: url, client: own, trust: trust)
+        }
+        self.clients = clients
         dispatcher = DialDispatcher(
             carriers: carriers.map { .init(name: $0.name, callsPerSecond: $0.callsPerSecond) },
             context: PollToken.make(.carrier)
@@ -65,7 +77,8 @@ final class Dialer {
     }
 
     static func connectionLimit(_ configuration: NodeConfiguration) -> Int {
-        (configuration.dialing?.carriers.count ?? 0) * DialDispatcher.maxInFlight
+        let carriers = configuration.dialing?.carriers ?? []
+        return carriers.count * DialDispatcher.maxInFlight + carriers.count { $0.tokenURL != nil }
     }
 
     var deadline: Instant { dispatcher.deadline }
@@ -91,15 +104,18 @@ final class Dialer {
         isStopping: Bool,
         at now: Instant
     ) {
-        for (slot, client) in clients.enumerated() where !sent.isEmpty {
+        for (slot, client) in zip(carriers.indices, clients) where !sent.isEmpty {
             client.expire(at: now)
             for (id, result) in client.takeResults() {
-                guard let (carrier, attempt) = sent.removeValue(forKey: id) else { continue }
+                guard let (carrier, attempt, token) = sent.removeValue(forKey: id) else { continue }
+                if let token, case .response(let response, _) = result, response.status == 401 {
+                    tokenSources[slot]?.discard(token)
+                }
                 finish(id, Self.read(result, from: carrier), of: attempt, slot: slot, at: now)
             }
         }
         guard dispatcher.isDue(replica, at: now) else { return }
-        orders += dispatcher.turn(&replica, origin: origin(), at: now, mayClaim: !isStopping) {
+        let new = dispatcher.turn(&replica, origin: origin(), at: now, mayClaim: !isStopping) {
             pending in
             // A prefix may have been blocked while the dial waited.
             guard let callee = keys.callee(pending.destination, of: pending.attempt, pending.salt),
@@ -110,6 +126,7 @@ final class Dialer {
                     && callee.carrier ?? carriers[$0].name == carriers[$0].name
             }
         }
+        orders += new.map { ($0, now) }
     }
 
     /// Call it after clients and peers have been written to.
@@ -122,20 +139,36 @@ final class Dialer {
         wall: WallTime,
         origins: Origins
     ) -> Bool {
+        for source in tokenSources { source?.poll(at: now) }
         guard !orders.isEmpty else { return false }
-        for order in orders {
+        let due = orders
+        orders = []
+        for (order, since) in due {
             let (settings, pending) = (carriers[order.carrier], order.pending)
+            func decline(_ detail: String) {
+                let result = CarrierResult(.declined, detail: detail)
+                finish(order.id, result, of: pending.attempt, slot: order.carrier, at: now)
+            }
             guard let carrier = secrets.carriers[settings.name],
                 let provider = secrets.providers[settings.provider],
                 let callee = keys.callee(pending.destination, of: pending.attempt, pending.salt),
                 let (origin, fallback) = origins(NodeID(pending.dial.origin.node))
             else {
-                let result = CarrierResult(
-                    .declined,
-                    detail: "the node lacks the carrier's secrets"
-                )
-                finish(order.id, result, of: pending.attempt, slot: order.carrier, at: now)
+                decline("the node lacks the carrier's secrets")
                 continue
+            }
+            var token: Secret?
+            if let oauth = carrier.oauth, let source = tokenSources[order.carrier] {
+                let isLate = now >= since.advanced(by: TokenSource.timeout)
+                switch isLate ? .failed("timed out") : source.grant(for: oauth, at: now) {
+                case .token(let granted, _)?: token = granted
+                case .failed(let reason)?:
+                    decline("no OAuth token: \(reason)")
+                    continue
+                case nil:
+                    orders.append((order, since))
+                    continue
+                }
             }
             var call = OutboundCall(
                 to: callee.number,
@@ -146,29 +179,23 @@ final class Dialer {
                 fallback: fallback,
                 keys: keys
             )
-            call.extension = callee.extension
+            (call.extension, call.accessToken) = (callee.extension, token)
             let secondsLeft =
                 (max(pending.expiresAt.milliseconds, wall.milliseconds) - wall.milliseconds) / 1000
             call.maxSeconds = Int(min(secondsLeft + Self.extraSeconds, Self.maxSeconds))
             (call.ringSeconds, call.detectsMachine, call.now) = (
                 Int(pending.dial.terms.ringSeconds), pending.hangsUpOnMachine, wall
             )
-            let request = carrier.request(for: call)
-            sent[order.id] = (carrier, pending.attempt)
-            clients[order.carrier].tls = trust.context(for: settings)
+            sent[order.id] = (carrier, pending.attempt, token)
+            clients[order.carrier].tls = trust.context(for: settings, at: settings.origin)
             clients[order.carrier].send(
-                OutboundRequest(
-                    request.method.name,
-                    request.target,
-                    headers: request.headers.fields.map { ($0.name, $0.value) },
-                    body: request.body
-                ),
+                OutboundRequest(carrier.request(for: call)),
                 id: order.id,
-                at: now
+                at: now,
+                until: since.advanced(by: DialDispatcher.requestTimeout)
             )
         }
-        orders = []
-        return true
+        return orders.count < due.count
     }
 
     private static func read(_ result: OutboundResult, from carrier: any Carrier) -> CarrierResult {

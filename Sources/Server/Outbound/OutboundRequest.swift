@@ -18,6 +18,15 @@ package struct OutboundRequest: Sendable {
         (self.method, self.target, self.headers, self.body) = (method, target, headers, body)
     }
 
+    init(_ request: Request) {
+        self.init(
+            request.method.name,
+            request.target,
+            headers: request.headers.fields.map { ($0.name, $0.value) },
+            body: request.body
+        )
+    }
+
     /// False if a part could break out of its line.
     var isWellFormed: Bool {
         HeaderField.isToken(method) && target.hasPrefix("/")

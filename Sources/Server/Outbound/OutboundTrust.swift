@@ -9,7 +9,7 @@ final class OutboundTrust {
     private var system: TLSContext?
 
     init(_ configuration: NodeConfiguration) throws(ConfigurationError) {
-        let carriers = (configuration.dialing?.carriers ?? []).filter(\.origin.isSecure)
+        let carriers = (configuration.dialing?.carriers ?? []).filter(\.usesTLS)
         let checkers = configuration.checkers.filter(\.origin.isSecure)
         endpoints =
             configuration.webhooks.filter(\.origin.isSecure).map {
@@ -53,8 +53,8 @@ final class OutboundTrust {
 
     /// Nil for an `http` URL.
     func context(for endpoint: WebhookSettings) -> TLSContext? { contexts[endpoint.name] }
-    func context(for carrier: CarrierSettings) -> TLSContext? {
-        contexts["carrier \(carrier.name)"]
+    func context(for carrier: CarrierSettings, at origin: WebOrigin) -> TLSContext? {
+        origin.isSecure ? contexts["carrier \(carrier.name)"] : nil
     }
     func context(for checker: CheckerSettings) -> TLSContext? {
         contexts["checker \(checker.name)"]

@@ -8,6 +8,7 @@ final class FakeCarrier {
     var reply: String?
     /// The fields of each request so far.
     private(set) var requests: [[String: String]] = []
+    private(set) var authorizations: [String] = []
     private let listener: Listener
     private let poller: Poller
     private var streams: [(stream: ByteStream, parser: RequestParser)] = []
@@ -36,7 +37,9 @@ final class FakeCarrier {
             guard case .bytes(let count) = stream.read(into: &buffer) else { continue }
             streams[at].parser.feed(Array(buffer[..<count]))
             guard case .request(let request) = streams[at].parser.next() else { continue }
-            let form = try Form(request.body)
+            authorizations.append(request.headers.first("authorization") ?? "")
+            let isJSON = request.headers.hasMediaType("application/json")
+            let form = try Form(isJSON ? [] : request.body)
             let fields = (0..<form.count).map {
                 (
                     String(decoding: form.name($0), as: UTF8.self),

@@ -5,6 +5,7 @@ jambonz's SDK passes any body on, so it confirms only the path and the credentia
 """
 
 import asyncio
+import base64
 import json
 import os
 import queue
@@ -29,7 +30,7 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 from platforms import CODE, TARGET, Attempt, Call, has_level_four
 from telnyx._utils import maybe_transform
 from telnyx.types.texml.accounts.call_calls_params import BodyWithURL
-from vendors import PLATFORMS, Platform
+from vendors import PLATFORMS, Jambonz, Platform, Request
 
 from cluster import NODES, Cluster, local_cluster, wait_until
 
@@ -40,6 +41,7 @@ KEY = rsa.generate_private_key(65537, 2048)
 PEM = KEY.private_bytes(
     serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
 ).decode()
+ACCESS_TOKEN, EXTENSION = "j" * 8192, ",32*#"
 EVENTS = ["initiated", "ringing", "answered", "completed"]
 CREDENTIALS = {
     "twilio": {"account": ACCOUNT, "username": USER, "password": SECRET},
@@ -48,7 +50,7 @@ CREDENTIALS = {
     "vonage": {"private_key": PEM},
     "plivo": {"account": ACCOUNT, "password": SECRET},
     "jambonz": {"account": ACCOUNT, "token": SECRET},
-    "bandwidth": {"account": ACCOUNT, "token": SECRET},
+    "bandwidth": {"account": ACCOUNT, "client_id": USER, "client_secret": SECRET},
 }
 # What an SDK adds unasked: the API's own defaults.
 DEFAULTS: dict[str, dict[str, object]] = {
@@ -78,6 +80,10 @@ class Dial:
     seconds: int
     password: str
     detects: bool
+    extension: str
+
+    def digits(self, field: str, pause: str) -> dict[str, str]:
+        return {field: self.extension.replace(",", pause)} if self.extension else {}
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -87,23 +93,31 @@ class Handler(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["Content-Length"])).decode()
         media_type, call = self.headers.get_content_type(), f"c-{os.urandom(8).hex()}"
         fields = json.loads(body) if media_type == "application/json" else parse_qs(body, strict_parsing=True)
+        if self.path == "/api/v1/oauth2/token":
+            assert self.headers["Authorization"] == "Basic " + base64.b64encode(f"{USER}:{SECRET}".encode()).decode()
+            assert fields == {"grant_type": ["client_credentials"]}
+            return self.respond(200, {"access_token": ACCESS_TOKEN, "expires_in": 3600})
         self.received.put(Received(self.path, self.headers["Authorization"], media_type, fields, call))
         # Enough for every SDK's model.
         reply = dict.fromkeys(("sid", "uuid", "callId"), call) | {"status": "started", "direction": "outbound"}
         reply |= dict.fromkeys(("conversation_uuid", "request_uuid", "applicationId", "accountId", "to", "from"), "x")
         reply |= dict.fromkeys(("callUrl", "answerUrl"), "x") | {"answerMethod": "POST", "disconnectMethod": "POST"}
+        return self.respond(201, reply)
+
+    def respond(self, status: int, reply: object) -> None:
         text = json.dumps(reply).encode()
-        self.send_response(201)
+        self.send_response(status)
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
         self.wfile.write(text)
 
 
-def twilio_call(api: str, dial: Dial, user: str = USER, **more: object) -> None:
+def twilio_call(api: str, dial: Dial, user: str = USER, pause: str = "W", **more: object) -> None:
     client = twilio.rest.Client(user, SECRET, ACCOUNT)
     client.api.base_url = api
     more |= {"machine_detection": "Enable"} if dial.detects else {}
+    more |= dial.digits("send_digits", pause)
     urls = {"url": dial.url, "fallback_url": dial.fallback, "status_callback": dial.url}
     client.calls.create(dial.to, FROM, status_callback_event=EVENTS, timeout=RING_SECONDS, **urls, **more)
 
@@ -122,7 +136,7 @@ def vonage_call(api: str, dial: Dial) -> None:
     auth = vonage_http_client.Auth(application_id=APPLICATION, private_key=PEM)
     client = vonage_http_client.HttpClient(auth, {"api_host": api.removeprefix("https://")})
     request = vonage_voice.CreateCallRequest(
-        to=[{"number": dial.to[1:]}],
+        to=[{"number": dial.to[1:]} | dial.digits("dtmf_answer", "pp")],
         from_={"number": FROM[1:]},
         answer_url=[dial.url],
         answer_method="POST",
@@ -138,7 +152,8 @@ def vonage_call(api: str, dial: Dial) -> None:
 def plivo_call(api: str, dial: Dial) -> None:
     plivo.rest.client.API_VOICE_BASE_URI = f"{api}/v1/Account"
     more = {"ring_url": dial.url, "hangup_url": dial.url, "fallback_url": dial.fallback}
-    more |= {"machine_detection": "true", "machine_detection_url": dial.url} if dial.detects else {}
+    more |= {"machine_detection": "hangup"} if dial.detects else {}
+    more |= dial.digits("send_digits", "W")
     client = plivo.RestClient(ACCOUNT, SECRET)
     client.session.verify = os.environ["SSL_CERT_FILE"]
     client.calls.create(FROM, dial.to, dial.url, ring_timeout=RING_SECONDS, time_limit=dial.seconds, **more)
@@ -159,7 +174,8 @@ async def jambonz_call(api: str, dial: Dial) -> None:
 
 
 def bandwidth_call(api: str, dial: Dial) -> None:
-    settings = bandwidth.Configuration(host=f"{api}/api/v2", access_token=SECRET, ignore_operation_servers=True)
+    settings = bandwidth.Configuration(host=f"{api}/api/v2", access_token=ACCESS_TOKEN, ignore_operation_servers=True)
+    detection = bandwidth.MachineDetectionConfiguration(mode="sync", speech_end_threshold=2, silence_timeout=3)
     request = bandwidth.CreateCall(
         to=dial.to,
         var_from=FROM,
@@ -172,14 +188,14 @@ def bandwidth_call(api: str, dial: Dial) -> None:
         fallback_username="verdict-step",
         fallback_password=dial.password,
         call_timeout=RING_SECONDS,
-        machine_detection=bandwidth.MachineDetectionConfiguration(mode="sync") if dial.detects else None,
+        machine_detection=detection if dial.detects else None,
     )
     bandwidth.CallsApi(bandwidth.ApiClient(settings)).create_call(ACCOUNT, request)
 
 
 SDKS = {
     "twilio": lambda api, dial: twilio_call(api, dial, time_limit=dial.seconds),
-    "signalwire": lambda api, dial: twilio_call(f"{api}/api/laml", dial, ACCOUNT),
+    "signalwire": lambda api, dial: twilio_call(f"{api}/api/laml", dial, ACCOUNT, "ww"),
     "telnyx": telnyx_call,
     "vonage": vonage_call,
     "plivo": plivo_call,
@@ -188,7 +204,7 @@ SDKS = {
 }
 
 
-def read_dial(ours: Received, to: str, attempt: Attempt, detects: bool) -> Dial:
+def read_dial(ours: Received, to: str, attempt: Attempt, detects: bool, extension: str) -> Dial:
     text = json.dumps(ours.fields)
     urls = set(re.findall(rf'https://[^"]*/v1/callbacks/{attempt.platform.name}/{attempt.id}\?[^"]*', text))
     (url,) = (url for url in urls if "fallback=1" not in url)
@@ -196,7 +212,7 @@ def read_dial(ours: Received, to: str, attempt: Attempt, detects: bool) -> Dial:
     assert fallback.split("/v1/")[0] != url.split("/v1/")[0], "the fallback URL is at the same node"
     length = re.search(r'"(?:time_?limit|length_timer)": \[?"?(\d+)', text, re.IGNORECASE)
     assert not length or 2300 < int(length[1]) <= 2400, text
-    return Dial(to, url, fallback, int(length[1]) if length else 0, ours.fields.get("password", ""), detects)
+    return Dial(to, url, fallback, int(length[1]) if length else 0, ours.fields.get("password", ""), detects, extension)
 
 
 def compare(name: str, ours: Received, theirs: Received) -> None:
@@ -208,7 +224,8 @@ def compare(name: str, ours: Received, theirs: Received) -> None:
     if name == "signalwire":
         theirs.path = theirs.path.removesuffix(".json")
     if detection := theirs.fields.get("machineDetection"):
-        theirs.fields["machineDetection"] = {"mode": detection["mode"]}
+        chosen = ("mode", "speechEndThreshold", "silenceTimeout")
+        theirs.fields["machineDetection"] = {key: detection[key] for key in chosen}
     for part in ("path", "authorization", "media_type"):
         assert getattr(ours, part) == getattr(theirs, part), (name, part, ours, theirs)
     fields = DEFAULTS.get(name, {}) | ours.fields
@@ -216,12 +233,13 @@ def compare(name: str, ours: Received, theirs: Received) -> None:
         assert fields.get(field) == theirs.fields.get(field), (name, field, fields, theirs.fields)
 
 
-def check(cluster: Cluster, api: str, platform: Platform, to: str, detects: bool) -> None:
-    print(platform.name, "with" if detects else "without", "machine detection", flush=True)
-    members = {"challenge": {"digits": CODE}, "targets": {"verified": TARGET}, "dial": {"to": to}}
-    attempt = Attempt(cluster, platform, "detecting" if detects else "plain", **members)
+def check(cluster: Cluster, api: str, platform: Platform, to: str, flow: str, extension: str) -> None:
+    print(platform.name, flow, extension, flush=True)
+    callee = {"to": to} | ({"extension": extension} if extension else {})
+    attempt = Attempt(cluster, platform, flow, challenge={"digits": CODE}, targets={"verified": TARGET}, dial=callee)
+    detects = flow == "detecting" and not extension
     ours = Handler.received.get(timeout=30)
-    dial = read_dial(ours, to, attempt, detects)
+    dial = read_dial(ours, to, attempt, detects, extension)
     SDKS[platform.name](api, dial)
     compare(platform.name, ours, Handler.received.get(timeout=30))
 
@@ -237,11 +255,21 @@ def check(cluster: Cluster, api: str, platform: Platform, to: str, detects: bool
     call = Call(attempt)
     call.platform, call.id = platform, ours.call
     call.url = call.first_url = dial.fallback if detects and dial.fallback else dial.url
-    call.start()
+    by_verb = platform.name in ("telnyx", "jambonz", "bandwidth")
+    assert call.start().keyed == (extension.replace(",", "ww") if by_verb else ""), call.document
+    assert not call.stay_silent().keyed and not call.press("000000").keyed, call.document
     assert call.press(CODE).next == TARGET, call.document
     call.hang_up()
     attempt.assert_state("verified")
     assert status()["call"] == ours.call, status()
+
+
+def check_machine(cluster: Cluster) -> None:
+    platform = Jambonz(cluster.file["providers"]["jambonz"])
+    call = Call(Attempt(cluster, platform, "detecting", challenge={"digits": CODE}))
+    call.start()
+    _, body = call.post(Request("machine", call.first_url, call.id), platform)
+    assert json.loads(body) == [{"verb": "hangup"}], body
 
 
 def configure(cluster: Cluster, api: str) -> dict[str, str]:
@@ -254,6 +282,7 @@ def configure(cluster: Cluster, api: str) -> dict[str, str]:
         for name, number in numbers.items()
     ]
     dialing = {"allowed_prefixes": ["+1"], "ring_seconds": RING_SECONDS, "carriers": carriers}
+    dialing["extension_prefixes"] = ["+1"]
     for node in NODES:
         path = cluster.directory / f"node-{node}.json5"
         path.write_text(re.sub(r"(?ms)^  dialing: \{.*?^  \},", "", path.read_text()))
@@ -285,8 +314,10 @@ def main() -> None:
         cluster.start(*NODES)
         wait_until("feature level 4 is active", lambda: has_level_four(cluster))
         for kind in PLATFORMS:
-            for detects in (False, True) if kind.name in SDKS else ():
-                check(cluster, api, kind(cluster.file["providers"][kind.name]), numbers[kind.name], detects)
+            if kind.name in SDKS:
+                for flow, extension in ("plain", ""), ("detecting", ""), ("detecting", EXTENSION):
+                    check(cluster, api, kind(cluster.file["providers"][kind.name]), numbers[kind.name], flow, extension)
+        check_machine(cluster)
         assert Handler.received.empty(), "a request was repeated"
         server.shutdown()
         print("All carriers have passed; SignalWire has no usable SDK, and jambonz's does not check the body.")

@@ -39,7 +39,7 @@ Signed = tuple[dict[str, str], str]
 
 @dataclass
 class Request:
-    kind: str  # start, next, gather or end
+    kind: str  # start, next, gather, end or machine
     url: str
     call: str
     digits: str = ""
@@ -57,6 +57,8 @@ class Document:
     # Words, recordings' URLs and pauses ("1s"), in order.
     played: list[str] = field(default_factory=list)
     pauses: bool = False
+    # The tones of an extension.
+    keyed: str = ""
     action: str | None = None
     digits: int = 0
     hash_ends_entry: bool = False
@@ -81,14 +83,20 @@ class Document:
         self.pauses = True
         self.played.append(f"{seconds}s")
 
+    def key(self, digits: str) -> None:
+        assert not self.played, "the switchboard would hear the prompt"
+        self.keyed += digits
+
     def read_xml(self, root: Any, say: str, play: str, pause: str) -> None:
         """Reads what the caller hears of a document like TwiML, whose verbs have these names."""
         for name in (say, play):
             assert_speaks_first([verb.tag for verb in root], name, "Gather", "GetDigits", "Redirect", "Hangup")
-        for verb in root.iter(say, play, pause):
+        for verb in root.iter(say, play, pause, "SendDtmf"):
             is_nested = verb.getparent() is not root
             if verb.tag == say:
                 self.say(verb.text, verb.get("language", verb.get("locale")), verb.get("voice"), is_nested)
+            elif verb.tag == "SendDtmf" or "digits" in verb.attrib:
+                self.key(verb.get("digits", verb.text))
             elif verb.tag == play:
                 self.play(verb.text, is_nested)
             else:
@@ -287,6 +295,8 @@ class Jambonz(Platform):
         fields["call_status"] = {"start": "trying", "end": "completed"}.get(request.kind, "in-progress")
         if request.kind == "gather":
             fields |= {"reason": "dtmfDetected", "digits": request.digits} if request.digits else {"reason": "timeout"}
+        if request.kind == "machine":
+            fields["type"] = "amd_machine_detected"
         body, secret, now = json.dumps(fields, separators=(",", ":")), self.credentials["secret"], int(time.time())
         header = f"t={now},v1=" + hmac.new(secret.encode(), f"{now}.{body}".encode(), "sha256").hexdigest()
         assert self.sdk["verify_signature"](body.encode(), header, secret)
@@ -313,6 +323,8 @@ class Jambonz(Platform):
             if play := verb if verb["verb"] == "play" else verb.get("play"):
                 self.assert_known(play, "verbs/play")
                 document.play(play["url"], play is not verb)
+            if verb["verb"] == "dtmf":
+                document.key(verb["dtmf"])
             if verb["verb"] == "pause":
                 document.pause(verb["length"])
             if verb["verb"] == "gather":

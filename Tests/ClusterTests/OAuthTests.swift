@@ -1,0 +1,135 @@
+import Digest
+import HTTP
+import Testing
+
+/// One node with Bandwidth, its token endpoint and a spare carrier.
+private final class OAuthRig {
+    private struct Attempt: Decodable {
+        struct Dial: Decodable { var status: String, carrier: String?, detail: String? }
+        var dials: [Dial]
+    }
+
+    let issuer: FakeCarrier
+    let bandwidth: FakeCarrier
+    private let spare: FakeCarrier
+    private let cluster: LocalCluster
+    private var count = 1000
+
+    init(_ cluster: LocalCluster) throws {
+        self.cluster = cluster
+        (issuer, bandwidth, spare) = try (FakeCarrier(nil), FakeCarrier(201), FakeCarrier(201))
+        try cluster.configure([bandwidth, spare])
+        try cluster.edit(cluster.configuration(of: 1)) {
+            $0.replacingFirst(
+                "provider: 'twilio'",
+                with: "provider: 'bandwidth', token_url: '\(issuer.api)/token'"
+            )
+        }
+        try cluster.edit(cluster.secretsFile) {
+            $0.replacing(
+                "username: 'AC1', password: 'carrier-password-0'",
+                with: "client_id: 'id', client_secret: 'hidden-1'"
+            )
+        }
+        try cluster.start(1)
+        try cluster.awaitReady()
+    }
+
+    func issue(_ token: String, seconds: Int = 3600) {
+        issuer.answer(200, #"{"access_token":"hidden-\#(token)","expires_in":\#(seconds)}"#)
+    }
+
+    func reload() throws {
+        #expect(try cluster.command("reload", "\(cluster.child(1).process)").status == 0)
+    }
+
+    func open() throws -> String {
+        count += 1
+        let body =
+            #"{"flow":"login","challenge":{"digits":"482913"},"dial":{"to":"+1202555\#(count)"}}"#
+        try eventually("the attempt is open") {
+            try cluster.open("va_\(count)", at: 1, body: body).status < 300
+        }
+        return "va_\(count)"
+    }
+
+    /// Waits until a call is placed, and returns each dial's detail or else its carrier.
+    @discardableResult
+    func dial(_ opened: String? = nil) throws -> [String] {
+        let attempt = try opened ?? open()
+        return try eventually("a call is placed") { () throws -> [String]? in
+            for server in [issuer, bandwidth, spare] { try server.serve() }
+            let shown: Attempt = try cluster.decode(cluster.get("/v1/attempts/\(attempt)", at: 1))
+            return shown.dials.last?.status == "placed"
+                ? shown.dials.compactMap { $0.detail ?? $0.carrier } : nil
+        }
+    }
+}
+
+extension ClusterTests {
+    @Suite("a carrier's OAuth token")
+    struct OAuthTokens {
+        @Test("dials share a token until a 401 or a new secret, which goes only to its own address")
+        func sharing() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let rig = try OAuthRig(cluster)
+                rig.issue("a")
+                for attempt in try (1...3).map({ _ in try rig.open() }) {
+                    #expect(try rig.dial(attempt) == ["c0"])
+                }
+                #expect(rig.issuer.requests == [["grant_type": "client_credentials"]])
+
+                try rig.reload()
+                rig.issue("b")
+                rig.bandwidth.answer(401, "{}")
+                #expect(try rig.dial() == ["status 401: the credentials were refused", "c1"])
+                rig.bandwidth.answer(201, "{}")
+                try rig.dial()
+
+                rig.issue("c", seconds: 0)
+                try cluster.edit(cluster.secretsFile) { $0.replacing("hidden-1", with: "hidden-2") }
+                try rig.reload()
+                try rig.dial()
+
+                try cluster.edit(cluster.secretsFile) { $0.replacing("hidden-2", with: "hidden-3") }
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacing("/token'", with: "/moved'")
+                }
+                try rig.reload()
+                try rig.dial()
+                #expect(rig.bandwidth.authorizations == "aaaabcc".map { "Bearer hidden-\($0)" })
+                let logins = [1, 1, 2, 2].map {
+                    "Basic " + Base64.string(Array("id:hidden-\($0)".utf8))
+                }
+                #expect(rig.issuer.authorizations == logins)
+                #expect(try !cluster.log(1).contains("hidden"))
+            }
+        }
+
+        @Test("without a token the next carrier calls, but a failed early renewal costs no call")
+        func failures() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let rig = try OAuthRig(cluster)
+                #expect(try rig.dial() == ["no OAuth token: timed out", "c1"])
+                rig.issuer.answer(401, #"{"error":"hidden-1"}"#)
+                #expect(
+                    try rig.dial() == [
+                        "no OAuth token: status 401: the credentials were refused", "c1",
+                    ]
+                )
+                #expect(rig.bandwidth.requests.isEmpty)
+
+                rig.issue("a", seconds: 4)
+                // A stalled machine may miss the time in which the token is both due and usable.
+                let usableUntil = ContinuousClock.now + .seconds(3)
+                try rig.dial()
+                rig.issuer.answer(503, "{}")
+                try eventually("the token is renewed") { () throws -> Bool in
+                    #expect(try rig.dial() == ["c0"] || ContinuousClock.now >= usableUntil)
+                    return rig.issuer.requests.count > 4
+                }
+                #expect(try !cluster.log(1).contains("hidden"))
+            }
+        }
+    }
+}
