@@ -50,11 +50,3 @@ extension DialSettings {
             }
     }
 }
-
-extension FieldReader {
-    func prefixes(_ name: String, isRequired: Bool = false) -> [String] {
-        strings(name, isRequired: isRequired) {
-            E164.isPrefix($0) ? nil : "must be the start of an E.164 number, such as +1 or +4930"
-        }.map(\.text)
-    }
-}

@@ -16,8 +16,7 @@ package struct DialSettings: Hashable, Sendable {
     package init() {}
 
     package func allows(_ number: String) -> Bool {
-        allowedPrefixes.cover(number)
-            && !blockedPrefixes.cover(number)
+        allowedPrefixes.cover(number) && !blockedPrefixes.block(number)
     }
 
     package func allowsExtension(at number: String) -> Bool { extensionPrefixes.cover(number) }
@@ -29,12 +28,5 @@ package struct DialSettings: Hashable, Sendable {
             callsPerHour: maxCallsPerHour,
             feedOrigin: feedOrigin
         )
-    }
-}
-
-extension [String] {
-    /// Whether a number is under one of these prefixes, in either of its spellings.
-    func cover(_ number: String) -> Bool {
-        contains(where: number.hasPrefix) || contains(where: E164.canonical(number).hasPrefix)
     }
 }

@@ -56,7 +56,12 @@ enum DialBody {
     }
 
     /// This node's carriers, each with the cluster's latest results, newest first.
-    static func carriers(_ carriers: [CarrierSettings], _ ledger: DialLedger) -> [UInt8] {
+    static func carriers(
+        _ carriers: [CarrierSettings],
+        _ ledger: DialLedger,
+        at time: WallTime,
+        more: (inout JSONText) -> Void
+    ) -> [UInt8] {
         object { json in
             json.key("carriers")
             json.beginArray()
@@ -65,6 +70,11 @@ enum DialBody {
                 json.member("name", carrier.name)
                 json.member("provider", carrier.provider)
                 json.member("calls_per_second", carrier.callsPerSecond)
+                let unreported = ledger.results.count {
+                    $0.carrier == carrier.name && $0.detail == DialLedger.noCallback
+                        && RefusedCallbacks.isRecent($0.time.milliseconds, at: time)
+                }
+                if unreported > 0 { json.member("unreported_calls", unreported) }
                 json.key("results")
                 json.beginArray()
                 for result in ledger.results.reversed() where result.carrier == carrier.name {
@@ -78,6 +88,7 @@ enum DialBody {
                 json.endObject()
             }
             json.endArray()
+            more(&json)
         }
     }
 }
@@ -85,6 +96,15 @@ enum DialBody {
 extension AttemptView {
     func callee(keys: AttemptKeys) -> Callee? {
         dialing.flatMap { keys.callee($0.destination, of: attempt, $0.salt) }
+    }
+}
+
+extension Callee {
+    /// For a new open only: an earlier release may have accepted the number, so a node that is behind catches up.
+    func checkNumberingPlan() throws(Problem) {
+        if let problem = E164.planProblem(in: number) {
+            throw .notConfigured(field: "dial.to", problem)
+        }
     }
 }
 

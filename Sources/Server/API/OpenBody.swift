@@ -40,8 +40,11 @@ struct OpenBody {
             .map(Targets.init)
         call = try object.string("call")
         if let dial = try object.object("dial", members: ["to", "extension", "carrier"]) {
-            guard let number = try dial.string("to"), E164.isValid(number) else {
+            guard let number = try dial.string("to") else {
                 throw .invalid(field: "dial.to", "must be \(E164.form)")
+            }
+            if let problem = E164.formProblem(in: number) {
+                throw .invalid(field: "dial.to", problem)
             }
             guard call == nil else { throw .invalid(field: "call", "is not allowed with dial") }
             let (keys, carrier) = (try dial.string("extension"), try dial.string("carrier"))

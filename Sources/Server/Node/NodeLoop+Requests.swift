@@ -135,6 +135,7 @@ extension NodeLoop {
             opening.open.isClientLimited = exchange.client?.flows != nil
             if let callee = opening.dial {
                 try require([.dial], exchange)
+                try callee.checkNumberingPlan()
                 guard let terms = try dialTerms(for: callee, exchange) else { return .catchUp() }
                 opening.open.dial = FirstDial(
                     to: bodies.keys.destination(
