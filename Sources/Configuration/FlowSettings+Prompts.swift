@@ -17,6 +17,7 @@ extension FlowSettings {
         var given: [Prompt: Speech] = [:]
         for occasion in Prompt.allCases {
             guard var speech = read(occasion, fields) else { continue }
+            checkBraces(in: speech.text, of: occasion.setting, fields)
             (speech.language, speech.voice) = (language, voice)
             given[occasion] = speech
             if occasion.level > .two || !speech.audio.isEmpty {

@@ -27,6 +27,8 @@ extension JSONNode {
         let whole = rest.takeDigits()
         let hasPoint = rest.take(".")
         let decimals = rest.takeDigits()
+        // People write JSON5, and to many of them `1.000` is a thousand.
+        let mayBeThousands = isJSON5 && decimals.count == 3 && rest.isEmpty
         var exponent = -decimals.count
         if rest.take("e") || rest.take("E") {
             let sign = rest.take("-") ? -1 : 1
@@ -47,7 +49,7 @@ extension JSONNode {
         }
         if digits.isEmpty {
             self = .integer(0)
-        } else if exponent < 0 {
+        } else if exponent < 0 || mayBeThousands {
             self = .fraction
         } else if digits.count + exponent > 38 {
             self = .outOfRange
