@@ -1779,6 +1779,13 @@ components:
       required: [to]
       properties:
         to: { type: string, pattern: "^[+][1-9][0-9]{6,14}$", description: An E.164 number. }
+        extension:
+          type: [string, "null"]
+          pattern: "^[0-9*#,]{1,20}$"
+          description: >-
+            Keyed after the answer and before the prompt; a comma pauses for about a second. The number must be under
+            dialing.extension_prefixes.
+        carrier: { type: [string, "null"], description: The only carrier to use. It must serve the number. }
     Opened:
       type: object
       required: [attempt, flow, subject, state, terminal, opened_at, expires_at, tries_left]
@@ -1799,6 +1806,7 @@ components:
           properties:
             digits: { type: string }
         dial_to: { $ref: "#/components/schemas/MaskedNumber" }
+        dial_extension: { type: string, description: One asterisk for each character of the extension. }
         dials: { type: array, items: { $ref: "#/components/schemas/Dial" }, description: With dial; always one pending dial. }
         url_token: { type: string, description: The parameter t of a platform's first URL; absent at feature level 1. }
     Erased:
@@ -1830,6 +1838,7 @@ components:
         language: { type: string }
         variables: { type: object, additionalProperties: { type: string } }
         dial_to: { $ref: "#/components/schemas/MaskedNumber" }
+        dial_extension: { type: string, description: One asterisk for each character of the extension. }
         dials: { type: array, items: { $ref: "#/components/schemas/Dial" }, description: With dial; oldest first. }
         outcome:
           type: object
@@ -1859,8 +1868,8 @@ components:
             stale: { type: integer }
     Reason:
       type: string
-      enum: [fraud, not_placed]
-      description: A fraud report, or no carrier took the call.
+      enum: [fraud, not_placed, no_callback]
+      description: A fraud report, no carrier took the call, or no valid callback followed the last dial.
     MaskedNumber: { type: string, description: Only the last four digits are shown., examples: ["+*******0006"] }
     Dial:
       type: object
@@ -1891,6 +1900,9 @@ components:
               name: { type: string }
               provider: { type: string }
               calls_per_second: { type: integer }
+              unreported_calls:
+                type: integer
+                description: Placed calls in results that ended as no_callback in the last hour; absent if none.
               results:
                 type: array
                 description: Its part of the cluster's last 100 results, newest first.
@@ -1901,6 +1913,29 @@ components:
                     at: { $ref: "#/components/schemas/Time" }
                     status: { type: string, enum: [placed, refused, unknown] }
                     detail: { type: string }
+        public: { type: array, items: { type: string }, description: The origins that this node accepts signatures for. }
+        refused_signatures:
+          type: array
+          description: Callbacks that this node has refused. An item goes an hour after its last refusal.
+          items:
+            type: object
+            required: [provider, reason, count, last_at]
+            properties:
+              provider: { type: string }
+              reason: { type: string }
+              count: { type: integer }
+              last_at: { $ref: "#/components/schemas/Time" }
+        refused_tests:
+          type: array
+          description: This node's first refusal of up to 16 recent calls of verdict carrier test.
+          items:
+            type: object
+            required: [attempt, reason, signs_url]
+            properties:
+              attempt: { type: string }
+              reason: { type: string }
+              signs_url: { type: boolean, description: Whether the platform's signature covers the URL. }
+              signed_for: { type: string, description: Another origin that the signature fits. }
     AttemptPage:
       type: object
       required: [attempts, next]

@@ -18,7 +18,7 @@ package enum Commands {
         ]
         + FeedCommand.all + [
             CompareCommand.command, CallCommand.command, PhoneCommand.command, DemoCommand.command,
-            InitCommand.command, AGICommand.command,
+            InitCommand.command, AGICommand.command, CarrierTestCommand.command,
         ]
         + CertificateCommands.all + WebhookCommands.all
         + AttemptCommands.all + SearchCommands.all + EraseCommands.all + NodeCommands.all

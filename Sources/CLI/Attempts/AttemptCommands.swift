@@ -33,6 +33,11 @@ package enum AttemptCommands {
                 help: "have Verdict call this number, such as +12025550101"
             ),
             .init(
+                name: "--extension",
+                value: "DIGITS",
+                help: "key these after --dial is answered; a comma pauses for a second"
+            ),
+            .init(
                 name: "--digits",
                 value: "DIGITS",
                 help: "the code that the caller must enter; - reads it from standard input"
@@ -51,6 +56,9 @@ package enum AttemptCommands {
             .json,
         ] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
+        guard arguments.value("--extension") == nil || arguments.value("--dial") != nil else {
+            throw arguments.failure("--extension needs --dial")
+        }
         let client = try ClusterClient(arguments)
         var body = OpenRequest(
             flow: arguments.value("--flow"),
@@ -59,7 +67,9 @@ package enum AttemptCommands {
             call: arguments.value("--call"),
             language: arguments.value("--language"),
             variables: try arguments.pairs("--variable", form: "NAME=VALUE"),
-            dial: arguments.value("--dial").map { .init(to: $0) }
+            dial: arguments.value("--dial").map {
+                .init(to: $0, extension: arguments.value("--extension"))
+            }
         )
         let tries = try arguments.integer("--max-tries", 1...255)
         if let text = arguments.value("--digits") {

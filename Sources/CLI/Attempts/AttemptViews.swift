@@ -1,6 +1,8 @@
 package import Client
 import HTTP
 
+private let noCallback = "no valid callback followed the dial; run verdict carrier test"
+
 extension Attempt {
     var table: String {
         var rows: [(String, String?)] = [
@@ -10,12 +12,14 @@ extension Attempt {
             ("code", challenge?.digits), ("URL token", url_token),
         ]
         rows += (variables ?? [:]).sorted { $0.key < $1.key }.map { ("{\($0.key)}", $0.value) }
-        rows.append(("number", dial_to))
+        rows += [("number", dial_to), ("extension", dial_extension)]
         rows += (dials ?? []).map { ("dial", $0.summary) }
         if let outcome {
             let origin = [outcome.channel, outcome.call].compactMap { $0 }
             rows.append(("decided", "\(outcome.decided_at) by entry \(outcome.index)"))
-            rows.append(("reason", outcome.reason))
+            rows.append(
+                ("reason", outcome.reason.map { $0 == "no_callback" ? "\($0): \(noCallback)" : $0 })
+            )
             if !origin.isEmpty { rows.append(("from", origin.joined(separator: ", "))) }
             rows.append(("received in", outcome.region))
             rows.append(("verified call", outcome.verified_call))
@@ -106,6 +110,7 @@ extension Timeline.Entry {
         [
             asDial.map { "dial \($0.summary)" },
             reason == "not_placed" ? "no call was placed" : nil,
+            reason == "no_callback" ? noCallback : nil,
             code.map { wording[$0] ?? Self.entries[$0] ?? "\($0) code" },
             checker.map { event == "check" ? "asked checker \($0)" : "checker \($0)" },
             transferred == true ? "transferred to an agent" : nil,

@@ -11,7 +11,8 @@ package enum StatusCommand {
             Queries every node. Each row is the node's own report, except "reachable" and "rtt", which are the
             leader's. "disk" is good, stalled (a write is not completing), reserve (no space for new attempts)
             or full. A learner does not vote. Lines below the table report a change of members, callbacks queued in
-            an intake, clock skew, log gaps and settings that differ between nodes.
+            an intake, clock skew, log gaps, settings that differ between nodes, refused signatures, and carriers
+            whose recent calls never reported.
             Exits 0 if there is a leader, 1 if there is none or the token is refused, 3 if no node responds.
             """,
         options: [
@@ -27,6 +28,11 @@ package enum StatusCommand {
         if let leader = file.nodes.first(where: { $0.node == summary.leader }) {
             summary.changing = try? file.send(.members, to: leader, within: timeout).value?.changing
         }
+        let answering = zip(file.nodes, summary.nodes).filter(\.1.answers).map(\.0)
+        summary.callback_trouble = CallbackTrouble(
+            file.carrierLists(of: answering, within: timeout),
+            leader: summary.leader
+        )
         Terminal.print(arguments.has("--json") ? try JSON.text(summary) : summary.table)
         return summary.status
     }
@@ -85,6 +91,7 @@ package struct ClusterSummary: Encodable, Sendable {
     var changing: Int?
     /// The cluster's members, if the cluster file lists others.
     var members: [Int]?
+    var callback_trouble: CallbackTrouble?
 
     package init(
         _ members: [ClusterFile.Node],
@@ -272,6 +279,7 @@ package struct ClusterSummary: Encodable, Sendable {
                 text += "\nnode \(node.node)\(judge): \(refused)"
             }
         }
+        for line in callback_trouble?.lines ?? [] { text += "\n\(line)" }
         return text
     }
 

@@ -11,8 +11,12 @@ package struct OpenRequest: Encodable, Sendable {
     }
     package struct Dial: Encodable, Sendable {
         package var to: String
+        package var `extension`: String?
+        package var carrier: String?
 
-        package init(to number: String) { to = number }
+        package init(to number: String, extension keys: String? = nil, carrier: String? = nil) {
+            (to, self.extension, self.carrier) = (number, keys, carrier)
+        }
     }
     package var flow: String?
     package var subject: String?
@@ -90,6 +94,7 @@ package struct Attempt: Decodable, Sendable {
     package var variables: [String: String]?
     /// The number, masked.
     package var dial_to: String?
+    package var dial_extension: String?
     package var dials: [Dial]?
     package var outcome: Outcome?
     package var fraud_reported_at: String?

@@ -147,6 +147,10 @@ extension Endpoint {
         Self(.get, "/v1/cluster", as: .read)
     }
 
+    package static func carriers() -> Self where Body == CarrierList {
+        Self(.get, "/v1/carriers", as: .read)
+    }
+
     package static func lead(_ node: Int) -> Self where Body == Leadership {
         Self(.post, "/v1/cluster/leader", as: .operate).with(["node": node])
     }

@@ -15,6 +15,7 @@
  * @property {string} [language]
  * @property {Record<string, string>} [variables]
  * @property {string} [dial_to] the masked number, if Verdict places the calls
+ * @property {string} [dial_extension] masked
  * @property {string} [fraud_reported_at] also after a report that came too late to decide it
  * @property {{decided_at: string, index: number, reason?: string, verified_call?: string}} [outcome]
  */

@@ -45,6 +45,7 @@ function about(attempt, kind) {
     ["State", attemptBadges(attempt)],
     ["Subject", link],
     ["Number", attempt.dial_to],
+    ["Extension", attempt.dial_extension],
     ["Flow", kind ? `${flow} (${kind})` : flow],
     ["Opened", opened && dayAndClock(opened)],
     ["Fraud reported", reported && dayAndClock(reported)],

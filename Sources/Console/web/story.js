@@ -140,6 +140,7 @@ export function effect(entry) {
 export function title(entry) {
   if (entry.dial) return `Dial ${entry.dial}: ${dials[entry.status || ""].title}`;
   if (entry.reason === "not_placed") return "Call not placed";
+  if (entry.reason === "no_callback") return "Call never reported";
   if (entry.code === "locked" && entry.event === "answered") return "Answered while locked";
   if (entry.code) return (codesByKind[wording(entry)] || {})[entry.code] || codes[entry.code] || entry.code;
   if (entry.event === "agent" && entry.provider !== "verdict") return "No key pressed";
@@ -300,7 +301,8 @@ function cause({ state, outcome, erased }, entries) {
       return `: the call ended${ended ? ` at ${clock(ended.at)}` : ""}, and no result followed`;
     if (state !== "unreachable") return `: ${expiry(before)}`;
     const silent = silentDial(before);
-    if (silent) return `: ${dialResult(silent)}, and no callback arrived in time`;
+    const advice = deciding.reason === "no_callback" ? "; run verdict carrier test to find out why" : "";
+    if (silent) return `: ${dialResult(silent)}, and no callback arrived in time${advice}`;
     const { call, status = "" } = ended || deciding;
     const isMachine = before.some(
       (entry) => entry.call === call && ["machine", "fax"].includes(entry.answered_by || ""),

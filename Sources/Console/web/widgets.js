@@ -45,6 +45,7 @@ export function stateBadges(state, reason) {
     badge(state),
     reason === "fraud" && html("span", { class: "badge fraud" }, "fraud"),
     reason === "not_placed" && html("small", {}, "call not placed"),
+    reason === "no_callback" && html("small", {}, "call never reported"),
   );
 }
 

@@ -97,6 +97,11 @@ extension NodeLoop {
             from: http.remoteAddress(of: exchange.context),
             at: now
         )
+        let reason = AuditLog.reason(failure)
+        refusedCallbacks.count(reason, of: provider, at: clusterTime)
+        if let test = refusedTest(of: exchange.platformAttempt, reason: reason) {
+            refusedCallbacks.add(test)
+        }
         guard let failure else { return .unknownProvider }
         metrics.unauthenticated += 1
         return .badSignature(failure.rawValue)

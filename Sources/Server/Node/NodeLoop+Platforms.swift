@@ -121,15 +121,15 @@ extension NodeLoop {
         level: FeatureLevel,
         _ exchange: Exchange
     ) throws(Problem) -> PlatformCallback {
+        let context = CallbackContext(
+            origins: configuration.publicOrigins,
+            keys: bodies.keys,
+            now: clusterTime,
+            level: level,
+            attempt: exchange.platformAttempt,
+            isAtFixedURL: exchange.route?.kind == .inboundCallback
+        )
         do {
-            let context = CallbackContext(
-                origins: configuration.publicOrigins,
-                keys: bodies.keys,
-                now: clusterTime,
-                level: level,
-                attempt: exchange.platformAttempt,
-                isAtFixedURL: exchange.route?.kind == .inboundCallback
-            )
             var received = try provider.receive(request, in: context)
             if provider.traits.takesFallbackURLs, level.rules.helpsPlatformsRecover,
                 received.wantsDocument
@@ -145,6 +145,7 @@ extension NodeLoop {
             switch error {
             case .unauthenticated(let reason):
                 guard reason == .missingHeader, let challenge = provider.traits.challenge else {
+                    diagnose(reason, of: request, from: provider, in: context)
                     throw denySignature(reason, of: provider.name, exchange)
                 }
                 if !provider.traits.awaitsChallenge {

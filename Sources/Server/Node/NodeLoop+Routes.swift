@@ -63,10 +63,7 @@ extension NodeLoop {
                 }
             case .carriers:
                 guard replica.isServing else { throw problem(.notServing) }
-                answer(
-                    exchange,
-                    json(DialBody.carriers(dialer.carriers, replica.machine.dialLedger))
-                )
+                answer(exchange, json(carriersBody()))
             case .platformCallback: try servePlatform(route.name, route.attempt, request, exchange)
             case .inboundCallback: try serveInbound(route.name, request, exchange)
             case .evidence:

@@ -26,6 +26,7 @@ extension NodeLoop {
         _ secrets: Secrets
     ) -> BodyReader {
         let allowed = configuration.allowedTargets
+        let flows = flows.merging(prepare([CarrierTestFlow.settings])) { own, _ in own }
         return BodyReader(
             flow: { flows[$0 ?? FlowSettings.unnamed] },
             allowsTarget: { allowed.refusal(of: $0) == nil },

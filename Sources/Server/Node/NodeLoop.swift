@@ -22,6 +22,7 @@ final class NodeLoop {
     let tls: NodeTLS
     var authorizer: Authorizer
     var audit: AuditLog
+    var refusedCallbacks = RefusedCallbacks()
     var bodies: BodyReader
     var salts = SaltSource()
     var signer: ProofSigner

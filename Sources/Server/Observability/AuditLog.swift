@@ -91,6 +91,10 @@ struct AuditLog {
         )
     }
 
+    static func reason(_ failure: AuthenticationFailure?) -> String {
+        failure?.rawValue ?? "provider_not_configured"
+    }
+
     /// `failure` is `nil` if this node has no secrets for the provider.
     mutating func signatureRefused(
         _ failure: AuthenticationFailure?,
@@ -100,7 +104,7 @@ struct AuditLog {
         from remote: @autoclosure () -> String?,
         at now: Instant
     ) {
-        let reason = failure?.rawValue ?? "provider_not_configured"
+        let reason = Self.reason(failure)
         guard let leftOut = admit(failure == nil ? reason : "\(provider) \(reason)", at: now) else {
             return
         }
