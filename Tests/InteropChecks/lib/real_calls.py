@@ -15,6 +15,7 @@ from pathlib import Path
 from types import SimpleNamespace
 from urllib.parse import parse_qs
 
+import hearing
 import trial_checker
 from pbx import APPROVED, PBX, PROMPT, contact, local_pbx
 from softphone import Softphone
@@ -174,6 +175,38 @@ def transfer_and_its_fraud_key(pbx: PBX, phone: Softphone) -> None:
         phone.await_end()
         outcome = pbx.request("GET", attempt, role="read")["outcome"]
         assert (outcome["state"], outcome.get("reason")) == expected, outcome
+
+
+def verdict(pbx: PBX, *words: str) -> subprocess.Popen[str]:
+    command = [pbx.cluster.binary, *words, "--cluster", pbx.cluster.directory / "cluster.json"]
+    return subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=pbx.cluster.environment)
+
+
+def carrier_test(pbx: PBX, phone: Softphone) -> None:
+    with verdict(pbx, "carrier", "test", phone.number, "--carrier", "pbx") as test:
+        phone.answer()
+        phone.hear("This is a test call from Verdict. Please press 1.")
+        phone.press("1")
+        phone.hear("Thank you. The test is complete. Goodbye.")
+        output = test.communicate()[0]
+    assert (test.returncode, output.count("\nok ")) == (0, 5), output
+    with verdict(pbx, "carrier", "test", FAILING_OVER, "--carrier", "wrong") as test:
+        output = test.communicate()[0]
+    assert test.returncode == 1 and "carriers.wrong" in output, output
+
+
+def extension(pbx: PBX, phone: Softphone) -> None:
+    dial = ["--dial", phone.number, "--extension", "3,21#"]
+    with verdict(pbx, "attempt", "open", "extension", "--flow", "login", "--digits", "482913", *dial) as opening:
+        assert re.search(r"extension +\*{5}\n", opening.communicate()[0])
+    phone.answer()
+    phone.hear(ASK)
+    prompt_start = phone.heard_until - len(hearing.spoken(ASK, "en-US"))
+    phone.press("482913")
+    phone.await_end()
+    assert "".join(key for key, _ in phone.tones) == "321#", phone.tones
+    assert phone.tones[-1][1] <= prompt_start + hearing.WINDOW, (phone.tones, prompt_start)
+    assert pbx.state("extension") == "verified"
 
 
 def hostile_payee(pbx, phone):
@@ -401,9 +434,8 @@ def extend(pbx, backend_url):
     pbx.command("module reload http")
     carriers = f"""{{name: "wrong", {shared}, endpoint: "PJSIP/{{number}}"}},
         {{name: "dead", {shared}, endpoint: "PJSIP/{{number}}@dead-trunk"}}, {{ name: "pbx","""
-    pbx.cluster.configure(
-        {'["+1202555014"]': '["+120255501"]', '{ name: "pbx",': carriers, "max_calls:": "ring_seconds: 8, max_calls:"}
-    )
+    limits = 'extension_prefixes: ["+120255501"], ring_seconds: 8, max_calls:'
+    pbx.cluster.configure({'["+1202555014"]': '["+120255501"]', '{ name: "pbx",': carriers, "max_calls:": limits})
     pbx.script("down")
     pbx.script("up")
     dialplan = pbx.home / "extensions.conf"
@@ -426,7 +458,7 @@ def run(case, *arguments):
 def main():
     together = [code_with_a_key_during_the_prompt, spoken_code, confirmation, early_key_and_fraud_in_german]
     together += [long_target, hostile_payee, silence_and_agent, inbound_pin, unanswered_calls]
-    together += [mailbox_with_tones, person_with_drawn_digits, transfer_and_its_fraud_key]
+    together += [mailbox_with_tones, person_with_drawn_digits, transfer_and_its_fraud_key, carrier_test, extension]
     together.append(repeated_open_and_failover)
     with local_pbx() as pbx, trial_checker.checker(pbx.cluster), backend(pbx) as backend_url:
         pbx.cluster.configure({"flows: {": FLOWS})

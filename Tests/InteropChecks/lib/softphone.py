@@ -49,6 +49,8 @@ class Softphone:
         self.socket = wait_until("baresip listens", lambda: socket.create_connection(("127.0.0.1", port + 5)))
         self.events = queue.Queue()
         self.rings = 0
+        # Each key that the other side has sent, with the length of the recording at that moment.
+        self.tones: list[tuple[str, int]] = []
         self.heard_until = 0
         threading.Thread(target=self._read_events, daemon=True).start()
 
@@ -59,7 +61,10 @@ class Softphone:
             if byte != b":":
                 length += byte
                 continue
-            event = json.loads(stream.read(int(length) + 1)[:-1]).get("type")
+            message = json.loads(stream.read(int(length) + 1)[:-1])
+            event = message.get("type")
+            if event == "CALL_DTMF_START":
+                self.tones.append((message["param"], self.recorded_samples()))
             length = b""
             self.rings += event == "CALL_INCOMING"
             self.events.put(event)
