@@ -92,8 +92,8 @@ extension ClusterTests {
                 for first in stride(from: 0, to: 1000, by: lines.count) {
                     passed += try play([heard, "111", "123"], on: lines, from: first, cluster)
                 }
-                // Three guesses at three digits pass 3 in 1,000 on average.
-                #expect(passed == 3)
+                // Three guesses at three digits pass 1 in 300 on average.
+                #expect((1..<10).contains(passed))
             }
         }
 

@@ -150,6 +150,8 @@ struct RoomTests {
         "Store/StateStore.swift", "Configuration/FlowSettings",
         // What peers announce during an upgrade.
         "Replica/Upgrade/", "Replica/Peers/",
+        // Says whether the recovered cluster has an upgrade to finish.
+        "CLI/Backup/RecoverCommand.swift",
         // Models and oracles must not share the mistakes of what they check.
         "Simulator/", "Explorer/",
     ]
