@@ -9,7 +9,9 @@ extension FlowSettings {
             "has a brace at position \(position) that would be spoken; "
             + "write a variable as {name}, with 1–32 of A-Z a-z 0-9 _ and no spaces"
         // Prompts that were written before there were variables may have braces for other reasons.
-        if kind == .approve || kind == .speak || definition.hasFullPrompt {
+        if kind == .approve || kind == .speak || definition.hasFullPrompt
+            || !PromptTemplate.names(in: text).isEmpty
+        {
             fields.report(setting, problem)
         } else {
             fields.document.warn(fields.path.appending(setting), problem)

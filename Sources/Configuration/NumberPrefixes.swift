@@ -12,7 +12,14 @@ extension [String] {
 
     private func match(_ number: String, isLiteral: (String) -> Bool) -> Bool {
         E164.spellings(of: number).contains { spelling in
-            contains { spelling.hasPrefix($0) && (spelling == number || !isLiteral($0)) }
+            contains {
+                // Without Brazil's added 9, the digits would line up with another of today's ranges.
+                let isShifted =
+                    spelling.count < number.count && $0.hasPrefix("+55")
+                    && $0.dropFirst(5).first == "9"
+                return spelling.hasPrefix($0)
+                    && (spelling == number || !isLiteral($0) && !isShifted)
+            }
         }
     }
 }

@@ -106,6 +106,22 @@ extension ClusterTests {
             }
         }
 
+        @Test("an attempt that is cancelled while its dial waits for the token rings nobody")
+        func cancelled() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let rig = try OAuthRig(cluster)
+                let attempt = try rig.open()
+                try eventually("the dial is claimed") {
+                    try cluster.get("/v1/attempts/\(attempt)", at: 1).text.contains(
+                        #""carrier":"c0""#
+                    )
+                }
+                #expect(try cluster.report(attempt, #"{"event":"cancel"}"#, at: 1).status == 200)
+                rig.issue("a")
+                #expect(try rig.dial() == ["c0"] && rig.bandwidth.requests.count == 1)
+            }
+        }
+
         @Test("without a token the next carrier calls, but a failed early renewal costs no call")
         func failures() throws {
             try withCluster(nodes: 1, starts: false) { cluster in

@@ -44,6 +44,7 @@ struct CarrierErrorTests {
             ),
             ("bandwidth", 403, "{'type':'authorization-error'}", ", code authorization-error: "),
             ("bandwidth", 400, "{'description':'Invalid from: 555'}", ", code from: the caller ID"),
+            ("plivo", 400, "{'error':'Invalid from number 555'}", ", code from: the caller ID"),
             ("plivo", 401, "", ": the credentials"), ("asterisk", 401, "", ": the credentials"),
         ]
         for (provider, status, body, detail) in cases {

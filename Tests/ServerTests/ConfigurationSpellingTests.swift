@@ -55,6 +55,7 @@ struct ConfigurationSpellingTests {
             ("+490", "+4930123456"), ("+49003", "+4930123456"), ("+11", "+19005550101"),
             ("+521", "+529005550101"), ("+549", "+541123456789"), ("+3903", "+393123456789"),
             ("+783", "+73011234567"), ("+375801", "+375171234567"), ("+55119", "+551123456789"),
+            ("+551198765", "+5511998765432"),
         ]
     )
     func notWidened(prefix: String, number: String) throws {
@@ -74,19 +75,21 @@ struct ConfigurationSpellingTests {
     }
 
     @Test(
-        "a misspelled placeholder is refused with its position; an older kind of flow still loads",
+        "a misspelled placeholder is refused with its position; a prompt from before variables still loads",
         arguments: ["{ amount }", "{empfänger}", "{{amount}}", "{amount", "}", "{a-b}", "｛amount｝"]
     )
     func braces(text: String) throws {
         let prompt = "prompt: 'Für {a} \(text)'"
         for flow in [
             "kind: 'approve', \(prompt)", "kind: 'code', full_prompt: true, \(prompt)",
-            "kind: 'speak', languages: {de: {hold_\(prompt)}}",
+            "kind: 'confirm', \(prompt)", "kind: 'speak', languages: {de: {hold_\(prompt)}}",
         ] {
             #expect(ConfigurationFixture.findings([22: "app: {\(flow)},"]).contains("position 9 "))
         }
         #expect(
-            try read("old: {kind: 'confirm', \(prompt)},", at: 22).warnings.contains("position 9 ")
+            try read("old: {kind: 'confirm', prompt: 'Für uns { x }'},", at: 22).warnings.contains(
+                "position 9 "
+            )
         )
     }
 

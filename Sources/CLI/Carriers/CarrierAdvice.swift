@@ -51,10 +51,16 @@ struct CarrierAdvice {
                 Set "public" in the nodes' configurations to an https origin on the internet.
                 """
         }
+        if dial.detail?.hasPrefix("no OAuth token") == true {
+            return """
+                the token endpoint is failing, or the leader cannot reach it.
+                Check "token_url" of \(entry), and the leader's firewall and proxy.
+                """
+        }
         if dial.status == "refused", dial.detail?.hasPrefix("status") == true {
             return """
                 the carrier refuses the account, the request or the number.
-                Look the response up in its documentation. Check \(isPBX ? "\"endpoint\" of " : "")\(entry), and the account.
+                Look the response up in its documentation. Check "\(isPBX ? "endpoint" : "from")" of \(entry), the account and the number.
                 """
         }
         return """

@@ -37,7 +37,7 @@ struct CarrierTestReport {
         }
         let detail = dial.detail ?? dial.status
         let isCallerID = detail.contains("caller ID")
-        if !isCallerID,
+        if !isCallerID, !detail.contains("status 407"),
             ["credentials", "status 401", "secrets"].contains(where: { detail.contains($0) })
         {
             return fail(.credentials, detail, advice.credentials)

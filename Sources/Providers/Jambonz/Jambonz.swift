@@ -44,13 +44,19 @@ package struct JambonzProvider: Provider {
             throw .unauthenticated(.signatureMismatch)
         }
         try context.checkAge(ofSignature: times[0])
-        var report = try report(JSONFields(posted: request), isStep: StepQuery.isHandedOut(request))
+        var report = try report(
+            JSONFields(posted: request),
+            isStep: StepQuery.isHandedOut(request),
+            context.rules
+        )
         report.signer = signer
         return report
     }
 
     /// The call hook and the status hook have the same fields, so a live call's status may get verbs, which are ignored.
-    private func report(_ fields: JSONFields, isStep: Bool) throws(CallbackError) -> CallReport {
+    private func report(_ fields: JSONFields, isStep: Bool, _ rules: Rules) throws(CallbackError)
+        -> CallReport
+    {
         var report = CallReport(
             .request,
             call: try CallReport.call(fields.bytes("call_sid"), field: "call_sid")
@@ -58,6 +64,7 @@ package struct JambonzProvider: Provider {
         if !isStep, let type = try fields.text("type"), type.hasPrefix("amd_") {
             report.answeredBy =
                 type == "amd_machine_detected"
+                    || type == "amd_tone_detected" && rules.endsDetectedMachines
                 ? .machine : type == "amd_human_detected" ? .human : nil
             report.kind = report.answeredBy == nil ? .other : .detection
             return report

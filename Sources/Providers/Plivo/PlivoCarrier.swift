@@ -30,6 +30,7 @@ struct PlivoCarrier: Carrier {
         }
     }
 
-    /// Plivo's errors have no codes.
-    func result(of response: Response) -> CarrierResult { CarrierResult(response, callField: nil) }
+    func result(of response: Response) -> CarrierResult {
+        CarrierResult(response, callField: nil, errors: .plivo)
+    }
 }

@@ -124,7 +124,9 @@ private struct CallbackReader {
         switch report.kind {
         case .progress(let status): return progress(status)
         case .detection:
-            callback.label = "detection"
+            // A beep can follow the result "human", and must not pass for its repeat.
+            let mayBeSecond = traits.detectionInterrupts && context.rules.endsDetectedMachines
+            callback.label = mayBeSecond && report.answeredBy == .human ? "human" : "detection"
             callback.isIgnored = !context.rules.recordsCallDetails
             callback.wantsDocument = traits.runsDetectionResponse && context.rules.followsDetection
         case .other: callback.isIgnored = true

@@ -13,7 +13,7 @@ extension CarrierErrors {
             (.balance, ["20100", "D19"]),
             (
                 .capacity,
-                ["10011", "90041", "90042", "90043", "D1", "D2", "D3", "D5", "D22", "D56"]
+                ["10011", "90041", "90042", "90043", "D1", "D2", "D3", "D5", "D22", "D56", "P05"]
             ),
             (.callerID, ["D35", "D36", "D49", "D51", "D52", "D53", "D54", "D63", "D64", "D65"]),
             (.application, ["D16", "D18"]),
@@ -22,7 +22,7 @@ extension CarrierErrors {
                 ["D7", "D15", "D38"]
             ),
             (.callbackURL, ["10003"]),
-            (.option, ["90028", "90029"]),
+            (.option, ["90028", "90029", "D57"]),
             (.invalidNumber, ["D11"]),
             (.blockedNumber, ["D41"]),
             (.blockedRegion, ["D9", "D12", "D13", "D24"]),

@@ -114,6 +114,12 @@ final class Dialer {
                 finish(id, Self.read(result, from: carrier), of: attempt, slot: slot, at: now)
             }
         }
+        // An attempt may have been decided while its dial waited for a token.
+        for (order, _) in orders
+        where replica.machine.pendingDial(of: order.pending.attempt)?.dial != order.pending.dial {
+            dispatcher.finish(order.id, .declined, detail: "not sent")
+            orders.removeAll { $0.order.id == order.id }
+        }
         guard dispatcher.isDue(replica, at: now) else { return }
         let new = dispatcher.turn(&replica, origin: origin(), at: now, mayClaim: !isStopping) {
             pending in

@@ -26,6 +26,20 @@ struct DetectedMachineTests {
         #expect(reply.endsCall == (result == "tone-detected"))
     }
 
+    @Test("at jambonz, a beep ends a call that was first taken for a person")
+    func lateBeep() throws {
+        let stage = try Stage(.jambonz, kind: .approve) { $0.hangsUpOnMachine = true }
+        let prompt = try stage.send(.answer)
+        try stage.send(.machine, changing: ["type": "amd_human_detected"])
+        #expect(
+            try stage.send(.machine, changing: ["type": "amd_tone_detected"]).text.contains(
+                "hangup"
+            )
+        )
+        try stage.press("1", at: prompt)
+        #expect(stage.view?.state == .open)
+    }
+
     @Test("a machine that Plivo has hung up on leaves the person unreachable")
     func plivo() throws {
         let stage = try Stage(.plivo) { $0.hangsUpOnMachine = true }
