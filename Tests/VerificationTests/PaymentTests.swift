@@ -1,7 +1,12 @@
 import Testing
 import Verification
 
-private let terms = DialTerms(ringSeconds: 30, callsPerNumber: .init(count: 9, seconds: 9), callsPerHour: 9, feedOrigin: 1)
+private let terms = DialTerms(
+    ringSeconds: 30,
+    callsPerNumber: .init(count: 9, seconds: 9),
+    callsPerHour: 9,
+    feedOrigin: 1
+)
 
 extension Script {
     /// Sends a dial of the first attempt, whose carrier gives no usable response.
@@ -11,20 +16,34 @@ extension Script {
             .again(key: "\(dial)", flow: "code", terms), .claim(dial: dial, carrier: "main"),
             .finish(dial: dial, claim: origin.request, .unknown, detail: ""),
         ]
-        for action in actions { apply(.dial(DialCommand(action, of: Script.id(1), origin: origin))) }
+        for action in actions {
+            apply(.dial(DialCommand(action, of: Script.id(1), origin: origin)))
+        }
     }
 
     @discardableResult
-    fileprivate mutating func report(_ event: EventKind, dial: UInt8, digits: [UInt8]? = nil) -> Answer? {
-        var report = callback(event, attempt: Script.id(1), call: "CA\(dial)", sequence: index, digits: digits)
+    fileprivate mutating func report(_ event: EventKind, dial: UInt8, digits: [UInt8]? = nil)
+        -> Answer?
+    {
+        var report = callback(
+            event,
+            attempt: Script.id(1),
+            call: "CA\(dial)",
+            sequence: index,
+            digits: digits
+        )
         (report.dial, report.level) = (dial, .four)
         return send(report)?.answer
     }
 
     /// Opens an attempt of level 4, in a flow with a full prompt and a fraud key.
     @discardableResult
-    fileprivate mutating func pay(_ number: Int, checker: String = "bank", failures: UInt32? = 5, dials: Bool = false) -> Applied
-    {
+    fileprivate mutating func pay(
+        _ number: Int,
+        checker: String = "bank",
+        failures: UInt32? = 5,
+        dials: Bool = false
+    ) -> Applied {
         var flow = Script.flow(.code)
         flow.digest.bytes[0] = 100 + UInt8(checker.count)
         var call = CallSettings(level: .four) { Speech("\($0)") }
