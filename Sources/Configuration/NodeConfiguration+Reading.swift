@@ -286,6 +286,11 @@ extension NodeConfiguration.State {
             default: checkpointAttempts
         )
         cacheBytes = fields.integer("cache_mib", 0...1_048_576, default: 128) * 1024 * 1024
+        indexAfterRecords = fields.integer(
+            "index_after_records",
+            100...100_000_000,
+            default: indexAfterRecords
+        )
         fields.close()
     }
 }

@@ -80,6 +80,8 @@ package struct NodeConfiguration: Sendable {
         package var checkpointAttempts = 100_000
         /// What decided attempts that are on disk may take in memory, in bytes.
         package var cacheBytes = 128 * 1024 * 1024
+        /// New records in the data files after which an index file is written.
+        package var indexAfterRecords = 1 << 20
         package init() {}
 
         /// The longest time that one segment of the log covers: a day, or more where the log is kept so long that daily

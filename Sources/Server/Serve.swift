@@ -6,6 +6,7 @@ private import Journal
 private import Raft
 private import Reactor
 private import Replica
+private import Store
 private import Verification
 
 /// Runs a node until it is told to stop; one that `joins` founds no cluster, and waits to be added to one.
@@ -282,6 +283,7 @@ private func replicaConfiguration(
     replica.state.checkpointBytes = configuration.state.checkpointBytes
     replica.state.checkpointAttempts = configuration.state.checkpointAttempts
     replica.state.cacheBytes = configuration.state.cacheBytes
+    replica.state.index.minRecords = configuration.state.indexAfterRecords
     replica.state.retention = configuration.state.retention
     replica.logSeconds = configuration.state.logSeconds
     replica.journal.segmentSpan = 1000 * configuration.state.segmentSeconds
