@@ -73,6 +73,7 @@ extension ClusterTests {
                 #expect(run.output.contains("ok    calls are placed"), "\(run.output)")
                 #expect(!run.output.contains("exported 0 evidence"), "\(run.output)")
                 #expect(!run.output.contains("read 0 outcomes"), "\(run.output)")
+                #expect(run.output.contains(/index rewrites: [1-9]/), "\(run.output)")
                 #expect(run.errors.contains("/12 s  "), "no line of progress: \(run.errors)")
                 #expect(!run.output.contains("\n0 decisions"))
 
@@ -100,6 +101,7 @@ extension ClusterTests {
                 #expect(run.errors.contains("members: remove the leader"), "\(run.errors)")
                 #expect(run.output.contains(" of 3 founders"), "\(run.output)")
                 #expect(!run.output.contains("removed 0 of"), "\(run.output)")
+                #expect(!run.output.contains("index_after_records"), "\(run.output)")
                 #expect(left(in: directory) == [])
                 #expect(try processes(of: directory) == [])
             }

@@ -189,7 +189,7 @@ final class ChaosNodes {
     /// What was written last cannot be told from an unfinished write, once it is damaged: it stays as it is.
     private static let spared = 256 * 1024
 
-    /// Flips a bit of a node's log or of the runs of its state.
+    /// Flips a bit of a node's log, data files or index files.
     ///
     /// - Returns: where, for people; `nil` if there is too little to damage.
     func corrupt(_ number: Int, _ random: inout ChaosRandom) throws(CommandFailure) -> String? {
@@ -200,7 +200,7 @@ final class ChaosNodes {
         } catch {
             throw CommandFailure(.no, "\(directory) cannot be listed: \(error)")
         }
-        var places: [(path: String, ends: Int)] = []
+        var places: [(path: String, bytes: Range<Int>)] = []
         for name in names
         where name.hasPrefix("log-") && name.hasSuffix(".seg") || name.hasSuffix(".run") {
             let path = "\(directory)/\(name)"
@@ -209,11 +209,17 @@ final class ChaosNodes {
                 let last = bytes.lastIndex(where: { $0 != 0 })
             else { continue }
             let ends = name.hasSuffix(".run") ? last : last - ChaosNodes.spared
-            if ends > 4096 { places.append((path, ends)) }
+            if ends > 4096 { places.append((path, 4096..<ends)) }
         }
+        let indexFiles = names.filter { $0.hasPrefix("INDEX-") }.map { name in
+            let path = "\(directory)/\(name)"
+            return (path: path, bytes: 0..<(FileManager.default.contents(atPath: path)?.count ?? 0))
+        }.filter { !$0.bytes.isEmpty }
+        // They are so few that an even choice among all files would rarely hit one.
+        if !indexFiles.isEmpty, random.chance(percent: 50) { places = indexFiles }
         guard !places.isEmpty else { return nil }
         let file = random.pick(places)
-        let place = 4096 + random.below(file.ends - 4096)
+        let place = file.bytes.lowerBound + random.below(file.bytes.count)
         let descriptor = unsafe open(file.path, O_RDWR | O_CLOEXEC)
         guard descriptor >= 0 else {
             throw CommandFailure(.no, "\(file.path) cannot be opened: error \(errno)")

@@ -29,6 +29,8 @@ final class ChaosRun: HarnessRun {
     /// It was told to stop at once.
     struct Aborted: Error {}
 
+    private static let indexAfterRecords = 200
+
     private let settings: Settings
     let loop: HarnessLoop
     private let nodes: ChaosNodes
@@ -40,6 +42,7 @@ final class ChaosRun: HarnessRun {
     private let progress = ProgressLine()
     private var notes: [String] = []
     private var facts = RunFacts()
+    private var hasIndexFiles = false
     /// When the load began, and whether it goes on.
     private var loadBegan: UInt64 = 0
     private var isLoaded = false
@@ -163,11 +166,24 @@ final class ChaosRun: HarnessRun {
                 canFill = true
             }
         }
-        try nodes.writeConfigurations(adding: [receiver.settings, carriers.settings])
+        try configure()
         return wanted.filter { fault in
             if fault.kind == .fullDisk { return canFill }
             return isPreloadable || !fault.kind.needsPreload
         }
+    }
+
+    /// Odd seeds run with index files, and without a cache so that requests read them.
+    private func configure() throws(CommandFailure) {
+        let sections = [receiver.settings, carriers.settings]
+        if !settings.seed.isMultiple(of: 2) {
+            let state = "  state: { index_after_records: \(Self.indexAfterRecords), cache_mib: 0 },"
+            try nodes.writeConfigurations(adding: sections + [state])
+            hasIndexFiles = try nodes.cluster.acceptsConfiguration()
+            if hasIndexFiles { return }
+            notes.append("no index files: the nodes' binary refuses state.index_after_records")
+        }
+        try nodes.writeConfigurations(adding: sections)
     }
 
     private func chaos(
@@ -289,6 +305,14 @@ final class ChaosRun: HarnessRun {
                 + "\(outcomes.deliveries.count) requests and failed \(failed) on purpose"
         )
         notes.append(dials.summary)
+        if hasIndexFiles {
+            let rewrites = nodes.cluster.countLogLines(with: "index file written")
+            let discards = nodes.cluster.countLogLines(with: "index file is unusable")
+            notes.append(
+                "state.index_after_records is \(Self.indexAfterRecords); "
+                    + "index rewrites: \(rewrites), unusable index files: \(discards)"
+            )
+        }
         let places = history.byAttempt()
         let operations = places.indices.reduce(0) {
             $0 + history.registerOperations(of: $1, places[$1]).count

@@ -108,6 +108,12 @@ final class RelayedCluster {
         )
     }
 
+    /// Whether the nodes' binary, which may be an older release, knows all settings.
+    func acceptsConfiguration() throws(CommandFailure) -> Bool {
+        let words = [binary, "check-config", local.configuration(of: number(in: 1))]
+        return try SupervisedProcess(words, output: "\(directory)/check-config.log").wait() == 0
+    }
+
     /// The number of the node in a slot; an extra node is addressed by its own number.
     func number(in slot: Int) -> Int { slot > count ? slot : members[slot - 1].node }
 
@@ -195,6 +201,12 @@ final class RelayedCluster {
     }
 
     private func log(of node: Int) -> String { "\(directory)/node-\(node).log" }
+
+    /// Counts in the logs of all slots.
+    func countLogLines(with text: String) -> Int {
+        (1...count).compactMap { FileManager.default.contents(atPath: log(of: $0)) }
+            .reduce(0) { $0 + String(decoding: $1, as: UTF8.self).ranges(of: text).count }
+    }
 
     /// The end of a node's log, on one line.
     func lastLines(of node: Int) -> String {
