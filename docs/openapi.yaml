@@ -1814,6 +1814,12 @@ components:
       required: [erased]
       properties:
         erased: { type: integer, minimum: 0, description: The attempts that were not erased before. }
+        behind:
+          type: array
+          items: { type: integer, minimum: 1 }
+          description: >-
+            The members that have not applied the erasure within 2 s, and may still show the data. Absent if there
+            are none. A repeat reports the present state.
     Attempt:
       type: object
       description: >-

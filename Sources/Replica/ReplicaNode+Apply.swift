@@ -92,7 +92,7 @@ extension ReplicaNode {
             if isRepeat { result.becomeRepeat() }
         case .cosigner(let cosigner):
             if let sequence = notary.applied(cosigner) { proposer.finish(sequence) }
-        case .erase: journal.leaveFirstSegment()
+        case .erase(let erasure): noteErasure(erasure, result, at: entry.index)
         case .open, .defineFlow, .tick, .feedOrigin, .unlock, .webhook, .dial: break
         }
         // A state that is not to be trusted answers nobody: who waits is answered by its deadline.

@@ -9,6 +9,7 @@ struct AttemptScan {
     private var hits: [SearchHit] = []
     /// Attempts still to be looked at, the next one last; nil until the index record is read.
     private var pending: [AttemptID]?
+    private var unlinked: UnlinkedScan?
 
     init(_ filter: AttemptFilter, cursor: SearchCursor?, limit: Int) {
         (self.filter, self.cursor, self.limit) = (filter, cursor, limit)
@@ -39,7 +40,7 @@ struct AttemptScan {
                     ? machine.subject(subject, at: machine.time).newestAttempt : cursor?.next
                 pending = first.map { [$0] } ?? []
             }
-            while let id = pending?.last, hits.count <= limit {
+            while unlinked == nil, let id = pending?.last, hits.count <= limit {
                 if machine.isUnloaded(.attempt(id)) { return .needs(.attempt(id)) }
                 // The chain ends at an attempt whose details are gone, or whose ID was used again.
                 guard let hit = machine.hit(id, subject: subject),
@@ -49,10 +50,26 @@ struct AttemptScan {
                 if case .subject = filter, hit.view.isErased {} else { hits.append(hit) }
                 pending = hit.previousOfSubject.map { [$0] } ?? []
             }
+            if case .chain = filter, let key = addUnlinked(of: subject, machine) {
+                return .needs(key)
+            }
         }
         let next =
             hits.count > limit
             ? SearchCursor(ordinal: hits[limit - 1].ordinal, next: hits[limit].view.attempt) : nil
         return .done(.attempts(hits.prefix(limit).map(\.view), next: next))
+    }
+
+    /// - Returns: the record to load first, if any.
+    private mutating func addUnlinked(of subject: String, _ machine: borrowing StateMachine)
+        -> RecordKey?
+    {
+        if unlinked == nil {
+            unlinked = UnlinkedScan(subject, isChainBroken: pending?.isEmpty == false, in: machine)
+        }
+        if let key = unlinked?.run(machine) { return key }
+        hits += (unlinked?.hits ?? []).filter { $0.ordinal < lastOrdinal ?? .max }
+        hits.sort { $0.ordinal > $1.ordinal }
+        return nil
     }
 }

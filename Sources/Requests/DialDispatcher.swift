@@ -111,7 +111,7 @@ package struct DialDispatcher {
             return []
         }
         seenChanges = replica.machine.dialChanges.count
-        for (key, result) in results {
+        for (key, result) in results where !replica.isErased(key.attempt) {
             submit(result, for: key, origin, &replica, now)
             progress[key]?.result = result
             progress[key]?.nextCommandAt = now.advanced(by: Self.retryInterval)

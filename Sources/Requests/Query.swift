@@ -40,7 +40,7 @@ package struct FeedRange: Hashable, Sendable {
 
 package enum AttemptFilter: Sendable {
     case subject(String)
-    /// The same with the erased attempts that link them.
+    /// The same with the erased attempts that link them, and those that have lost their link.
     case chain(String)
     case call(String)
     case open

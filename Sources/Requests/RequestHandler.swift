@@ -132,8 +132,12 @@ package struct RequestHandler {
         switch operation {
         case .open(let open):
             guard flows?.contains(open.flow.name) ?? true else { return .reply(.forbiddenFlow) }
-            if let view = replica.machine.knownAnswer(to: open.command) {
-                return .reply(.opened(view, isNew: false))
+            if replica.machine.state(of: attempt) != nil {
+                if let view = replica.machine.knownAnswer(to: open.command) {
+                    return .reply(.opened(view, isNew: false))
+                }
+                // The log would refuse it too, but keep its subject and variables.
+                if replica.isErased(attempt) { return .reply(.notFound(.detailsRemoved)) }
             }
             guard replica.clusterRoom(at: now) == .enough else {
                 return .reply(.unavailable(.diskFull))
@@ -162,6 +166,7 @@ package struct RequestHandler {
             guard flow.rules.placesCalls else {
                 return .reply(.refused(.dialConflict(.notDialled)))
             }
+            if replica.isErased(attempt) { return .reply(.refused(.dialConflict(.decided))) }
             guard replica.clusterRoom(at: now) == .enough else {
                 return .reply(.unavailable(.diskFull))
             }
@@ -465,6 +470,9 @@ package struct RequestHandler {
     {
         incoming?.command.entry = entry
         guard let callback else { return .reply(.unavailable(.undecided)) }
+        if replica.isErased(attempt), let decision = replica.answerLocally(callback) {
+            return .reply(.decided(decision))
+        }
         return submit(.callback(callback), &replica, now)
     }
 

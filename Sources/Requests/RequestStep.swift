@@ -39,7 +39,7 @@ package enum RequestReply {
     case timeline(AttemptID, [TimelineEntry]?)
     /// The state machine refused the committed command.
     case refused(Refusal)
-    /// A read found no such attempt; nothing was written.
+    /// A read found no such attempt, or an erased one; nothing was written.
     case notFound(Refusal)
     /// The attempt belongs to a flow that the client may not use; nothing was recorded.
     case forbiddenFlow

@@ -138,6 +138,73 @@ extension ClusterTests {
             }
         }
 
+        @Test("requests for an erased attempt are written to no file")
+        func notWrittenAgain() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.configure([FakeCarrier(201, "{}")])
+                try cluster.start(1)
+                try cluster.awaitReady()
+                try ada.pay(cluster)
+                #expect(try cluster.erase("subjects/\(ada.subject)").status == 200)
+
+                // The log still has the first requests, so these carry other texts.
+                let body = #"{"subject":"\#(bob.subject)"}"#
+                #expect(try cluster.open(ada.attempt, at: 1, body: body).status == 410)
+                #expect(try Phone(cluster, ada.attempt, call: bob.call).hangUp().status == 200)
+                #expect(
+                    try cluster.report(ada.attempt, #"{"event":"cancel"}"#, key: bob.call).status
+                        == 200
+                )
+                let dial = try cluster.send(
+                    "POST",
+                    "/v1/attempts/\(ada.attempt)/dials",
+                    at: 1,
+                    token: cluster.document.tokens.ingest,
+                    headers: [("Idempotency-Key", bob.call)]
+                )
+                #expect(dial.status == 409, "\(dial.text)")
+
+                try cluster.begin("va_3")
+                for _ in 1...2 { try cluster.report("va_3", #"{"event":"cancel"}"#, key: "1") }
+                try eventually("a later repeat is reported") {
+                    try cluster.get("/v1/attempts/va_3", at: 1).text.contains(#""repeated":1"#)
+                }
+                #expect(try search(cluster.dataDirectory(of: 1), for: bob.texts) == [])
+            }
+        }
+
+        @Test(
+            "an erasure finds attempts that have outlived their subject's record or a newer attempt"
+        )
+        func unlinked() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.configure(state: "retention_days: 10, cache_mib: 0")
+                let clock = try WrongClock(in: cluster.directory)
+                try cluster.start(on: clock)
+                func restart(atHour hour: Int64) throws {
+                    cluster.kill(1)
+                    try clock.advance(hours: hour)
+                    try cluster.start(on: clock)
+                }
+                for (attempt, subject) in [("a", "other"), ("b", "late"), ("c", "late")] {
+                    try cluster.begin(attempt, #""subject":"\#(subject)","#)
+                }
+                for attempt in ["older", "newer"] {
+                    try cluster.begin(attempt, #""subject":"overtaken","expires_in":86400,"#)
+                }
+                try cluster.report("newer", #"{"event":"cancel"}"#, key: "1")
+                try restart(atHour: 12)
+                try cluster.report("older", #"{"event":"cancel"}"#, key: "1")
+                let index = try cluster.commitIndex(at: 1)
+                try restart(atHour: 246)
+                try cluster.awaitCheckpoint(beyond: index, at: 1)
+
+                #expect(try cluster.erase("subjects/late").text == #"{"erased":2}"#)
+                #expect(try cluster.erase("subjects/overtaken").text == #"{"erased":1}"#)
+                #expect(try cluster.get("/v1/attempts/a", at: 1).text.contains("other"))
+            }
+        }
+
         @Test("a quiet cluster drops expired details from its files")
         func expired() throws {
             try withCluster(starts: false) { cluster in

@@ -116,6 +116,33 @@ extension ClusterTests {
             }
         }
 
+        @Test("an erasure names a member until it has caught up")
+        func behind() throws {
+            try withCluster { cluster in
+                try cluster.begin("va_1", Self.ada)
+                try cluster.cancel("va_1")
+                cluster.kill(3)
+                let result = try cluster.run("subject erase lovelace --yes --json")
+                #expect(result.status == 0 && result.errors.contains("warning: node 3 "))
+                #expect(result.output == #"{"erased":1,"behind":[3]}"# + "\n")
+                #expect(try cluster.erase("attempts/va_1").text == #"{"erased":0,"behind":[3]}"#)
+                try cluster.start(3)
+                try eventually("no member is behind") {
+                    try cluster.erase("subjects/lovelace").text == #"{"erased":0}"#
+                }
+                #expect(try cluster.isErased("va_1", at: 3))
+
+                try cluster.begin("va_2", Self.ada)
+                try cluster.cancel("va_2")
+                #expect(try cluster.erase("attempts/va_2").text == #"{"erased":1}"#)
+                for node in cluster.numbers { cluster.kill(node) }
+                try cluster.start(3)
+                try eventually("a restart without a majority keeps the erasure") {
+                    (try? cluster.isErased("va_2", at: 3)) == true
+                }
+            }
+        }
+
         @Test("old evidence still verifies, and new evidence proves only the outcome")
         func evidence() throws {
             try withCluster(nodes: 1) { cluster in

@@ -85,6 +85,31 @@ struct RepeatTests {
         #expect(cluster.look(0) { $0.appliedIndex } == applied)
     }
 
+    @Test("does not reach the log after an erasure, nor does a queued one")
+    func erased() throws {
+        let cluster = try Cluster.withFeed(isPaged: false)
+        try cluster.open("a", at: 1)
+        let callback = Example.callback("a", .digits, sequence: 1, digits: Example.right)
+        try cluster.perform(.callback(callback), at: 1)
+        // After a report there is time for the erasure before the next one.
+        cluster.with(1) { _ = $0.answerLocally(callback) }
+        cluster.run(atMost: .seconds(3)) { cluster.view("a", at: 1)?.counts.repeated == 1 }
+        cluster.members[1].holdsIntake = true
+        _ = cluster.takeIn(
+            Example.callback("a", .digits, sequence: 3, digits: Example.wrong),
+            at: 1
+        )
+        cluster.with(1) { _ = $0.answerLocally(callback) }
+        let forwarded = cluster.look(1) { $0.counters.forwardedOut }
+        let erasure = Erasure([callback.attempt], request: callback.origin.request)
+        #expect(try cluster.perform(.erase(erasure), at: 0) == .erased(count: 1))
+        cluster.expectEqualStates()
+        cluster.releaseIntake(1)
+        cluster.run(for: .seconds(3))
+        #expect(cluster.look(1) { $0.counters.forwardedOut } == forwarded)
+        #expect(cluster.intake(at: 1) == 0)
+    }
+
     @Test("is counted once although its report was proposed three times")
     func reportedThrice() throws {
         let (cluster, callback, _) = try RepeatTests.cluster()

@@ -55,6 +55,12 @@ package enum EraseCommands {
             throw arguments.failure("nothing was erased; an erasure cannot be undone, so add --yes")
         }
         let reply = try send(endpoint, with: ClusterClient(arguments))
+        for node in (try? reply.decoded())?.behind ?? [] {
+            Terminal.error(
+                "warning: node \(node) has not confirmed the erasure and may still show the data; "
+                    + "repeat the command once it has caught up"
+            )
+        }
         return try AttemptCommands.finish(reply, arguments) {
             let count = "erased \($0.erased) attempt\($0.erased == 1 ? "" : "s")"
             let none = $0.erased == 0 ? "; there was none, or an earlier request erased it" : ""

@@ -178,4 +178,6 @@ package struct SubjectState: Decodable {
 package struct Erased: Decodable, Sendable {
     /// The attempts that this request erased.
     package var erased: Int
+    /// The members that may still show the data.
+    package var behind: [Int]?
 }

@@ -174,9 +174,10 @@ export async function keepUpdated(view, signal, update) {
 /**
  * A button that asks for confirmation and an operate token, and then posts. The token is not kept.
  * @param {{label: string, question: string, effect: string, path: string, body?: object}} action
+ * @param {(response: any) => string} warn gives a warning that keeps the dialog open, if any
  * @returns {HTMLElement}
  */
-export function operation({ label, question, effect, path, body = {} }) {
+export function operation({ label, question, effect, path, body = {} }, warn = () => "") {
   function ask() {
     const token = html("input", { type: "password", autocomplete: "off" });
     const status = html("div");
@@ -186,8 +187,12 @@ export function operation({ label, question, effect, path, body = {} }) {
       event.preventDefault();
       confirm.disabled = true;
       try {
-        await request(path, { token: token.value.trim(), body });
-        dialog.close();
+        const warning = warn(await request(path, { token: token.value.trim(), body }));
+        if (!warning) return dialog.close();
+        show(status, notice("warn", warning));
+        cancel.textContent = "Close";
+        confirm.disabled = false;
+        cancel.focus();
       } catch (error) {
         const isRefused = [401, 403].includes(statusOf(error));
         show(status, isRefused ? notice("bad", "This needs a valid token with the scope “operate”.") : failure(error));
@@ -223,12 +228,15 @@ export function operation({ label, question, effect, path, body = {} }) {
  */
 export function erasure(kind, name) {
   const kept = kind === "subject" ? "Its locks end, and each of its attempts keeps" : "It keeps";
-  return operation({
+  const action = {
     label: `Erase ${kind}`,
     question: `Erase this ${kind}?`,
     effect:
       `${kept} only the ID, flow, outcome and time. This cannot be undone. ` +
       "The bytes leave the nodes’ disks later. Backups and exported evidence are not reached.",
     path: `${kind}s/${encodeURIComponent(name)}/erase`,
-  });
+  };
+  return operation(action, ({ behind }) =>
+    behind ? `Erased, but node ${behind.join(" and node ")} may still show the data. Repeat to check again.` : "",
+  );
 }

@@ -132,6 +132,12 @@ struct Intake {
         return (number, record.callback, record.stage == .durable)
     }
 
+    func callbacks(of attempts: Set<AttemptID>) -> [Callback] {
+        queue[head...].compactMap { number in
+            records[number].flatMap { attempts.contains($0.callback.attempt) ? $0.callback : nil }
+        }
+    }
+
     /// Takes a callback in, which becomes durable with one of the next batches.
     mutating func take(_ callback: Callback, waiter: Waiter) {
         var command: [UInt8] = []

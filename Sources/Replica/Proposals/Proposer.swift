@@ -287,6 +287,8 @@ struct Proposer: ~Copyable {
         ledger.note(callback, count: count, lastAt: lastAt)
     }
 
+    mutating func dropRepeats(of attempts: Set<AttemptID>) { ledger.drop(attempts) }
+
     mutating func reportRepeatsIfDue(at now: Instant) {
         guard nextReportAt <= now else { return }
         reportRepeats(at: now)

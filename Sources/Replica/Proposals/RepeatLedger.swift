@@ -53,6 +53,15 @@ package struct RepeatLedger {
         )
     }
 
+    mutating func drop(_ attempts: Set<AttemptID>) {
+        items.removeAll { attempts.contains($0.attempt) }
+        guard items.count < places.count else { return }
+        places.removeAll(keepingCapacity: true)
+        for (i, item) in items.enumerated() {
+            places[Key(attempt: item.attempt, key: item.key)] = reported + i
+        }
+    }
+
     /// Takes out what the next report says, in the order in which it was first noted here.
     package mutating func takeReport() -> [RepeatBatch.Item] {
         let report = Array(items.prefix(RepeatLedger.maxItemsPerReport))

@@ -9,6 +9,8 @@ extension ReplicaNode {
     package mutating func answerLocally(_ callback: Callback) -> Decision? {
         guard isServing, let decision = machine.knownAnswer(to: callback) else { return nil }
         counters.answeredLocally += 1
+        // An attempt without details counts no repeats, and the key would put its call into the log again.
+        guard decision.disposition == .repeated else { return decision }
         var recorded = callback
         recorded.key = machine.recordedKey(of: callback)
         proposer.noteRepeat(recorded)

@@ -14,6 +14,8 @@ final class Exchange {
         case transferring(NodeID)
         /// The leader was asked to transfer leadership to this node.
         case awaitingLeader(NodeID, until: Instant)
+        /// An erasure is applied here by this index, and waits for the other members.
+        indirect case confirmingErasure(count: UInt32, LogIndex, until: Instant)
         case readingBackup
         indirect case querying(QueryHandler, then: (QueryReply, Exchange) -> Void)
         /// An operator's command is on its way through the log.

@@ -35,12 +35,13 @@ extension NodeLoop {
             return answer(exchange, acknowledgement)
         }
         if let field = platform.received.unreadableField {
+            let call = replica.isErased(attempt) ? "-" : platform.received.call
             metrics.malformed += 1
             log.warning(
                 "http",
                 "a live call's request could not be read and was not recorded; the call is told its current step",
                 [
-                    "attempt": .text(attempt.text), "call": .text(platform.received.call),
+                    "attempt": .text(attempt.text), "call": .text(call),
                     "field": .text(field),
                 ]
             )

@@ -89,7 +89,7 @@ extension NodeLoop {
         for done in checkers.takeFinished(at: now) {
             if exchanges[done.context] != nil {
                 resume(done.context, .checked(done.callback.entry ?? .failed))
-            } else {
+            } else if !replica.isErased(done.callback.attempt) {
                 // The sender has gone, but the guess counts and a retry needs its answer.
                 _ = replica.submit(.callback(done.callback), context: done.context, at: now)
             }

@@ -1,11 +1,15 @@
 import Configuration
 import HTTP
+import Raft
 import Replica
 import Requests
 import Verification
 
 /// Finds attempts, and shows, unlocks and erases subjects.
 extension NodeLoop {
+    /// How long an erasure waits for the other members; it spans several of their pings.
+    private static let erasureWait = Duration.seconds(2)
+
     func findAttempts(_ request: Request, _ exchange: Exchange) throws(Problem) {
         try requireAllFlows(exchange)
         let search = try AttemptSearch(query: request.query)
@@ -108,7 +112,28 @@ extension NodeLoop {
 
     private func answerErased(_ count: UInt32, attempt: AttemptID? = nil, _ exchange: Exchange) {
         audit.erased(count, attempt: attempt, by: exchange.client?.name)
-        answer(exchange, json(Array(#"{"erased":\#(count)}"#.utf8)))
+        // A commit index reaches the disk only with a later entry. Without one, a restart would show the data again.
+        erase(Erasure([], request: makeOrigin().request), exchange) { [unowned self] _, exchange in
+            awaitMembers(erased: count, exchange)
+        }
+    }
+
+    private func awaitMembers(erased count: UInt32, _ exchange: Exchange) {
+        let end = min(
+            now.advanced(by: Self.erasureWait),
+            exchange.deadline(within: configuration.timers.requestHold) ?? .distantFuture
+        )
+        exchange.step = .confirmingErasure(count: count, replica.appliedIndex, until: end)
+        confirmErasure(exchange)
+    }
+
+    /// Answers an erasure once all members have applied it, or names the others when its time is over.
+    func confirmErasure(_ exchange: Exchange) {
+        guard case .confirmingErasure(let count, let index, let end) = exchange.step else { return }
+        let behind = replica.members(behind: index).map { String($0.number) }
+        guard behind.isEmpty || end <= now || shutdown.deadline != nil else { return }
+        let list = behind.isEmpty ? "" : #","behind":[\#(behind.joined(separator: ","))]"#
+        answer(exchange, json(Array(#"{"erased":\#(count)\#(list)}"#.utf8)))
     }
 
     private func answerSubject(_ subject: String, isCurrent: Bool, _ exchange: Exchange) {

@@ -212,6 +212,7 @@ final class NodeLoop {
         releaseDecidedPolls()
         if nextSweepAt <= now {
             sweepCalls()
+            for exchange in exchanges.all { confirmErasure(exchange) }
             finishForwardedTransfers()
         }
         if ending != nil { releasePolls(dueBy: .distantFuture) }

@@ -149,9 +149,7 @@ extension World {
         let attempts = request.person.attempts.compactMap { checker.model.attempts[$0.id] }
         // Retention breaks the chain, and soon takes what lies behind the break.
         guard
-            attempts.allSatisfy({
-                min($0.decidedAt, $0.expiresAt) >= checker.model.kept.marks.details
-            }),
+            attempts.allSatisfy({ $0.decidedAt >= checker.model.kept.marks.details }),
             !hosts.contains(where: \.isCorrupt),
             let left = attempts.first(where: {
                 $0.openIndex <= request.acknowledged && $0.erasedIndex == .max
