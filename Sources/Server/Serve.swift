@@ -155,7 +155,8 @@ private func run(
         ) {
             mailbox.post(.intake($0))
         },
-        reading: try DiskThread(disk: try directory.readingDisk()) { mailbox.post(.disk($0)) }
+        reading: try DiskThread(disk: try directory.readingDisk()) { mailbox.post(.disk($0)) },
+        lookups: try DiskThread(disk: try directory.readingDisk()) { mailbox.post(.disk($0)) }
     )
     let loop = try NodeLoop(
         configuration: configuration,

@@ -321,7 +321,7 @@ final class NodeLoop {
             }
             disk.state.submit(batch)
         }
-        for read in replica.output.loads { disk.reading.submit(read) }
+        for read in replica.output.loads { disk.thread(for: read).submit(read) }
         if let batch = replica.output.intake { disk.intake.submit(batch) }
         for envelope in replica.output.messages { peers.send(envelope) }
         // Answers may submit or read anew, which fills the output again: it is emptied first.
@@ -434,14 +434,18 @@ struct DiskThreads: Sendable {
     var state: DiskThread
     /// Writes the intake, so that no callback waits there for the log.
     var intake: DiskThread
-    /// Reads records of the state, and the log back for peers: no commit waits for a read.
+    /// Reads the log back for peers, and the state in bulk: no commit waits for a read.
     var reading: DiskThread
+    /// Reads single records and index pages, so that no request waits behind the scrub, compaction or a backup.
+    var lookups: DiskThread
+
+    func thread(for read: DiskRead) -> DiskThread { read.count <= 16 * 1024 ? lookups : reading }
 
     /// Ends them when all that was submitted is done, or leaves them to themselves after `limit`.
     ///
     /// - Returns: whether all have ended.
     func stop(within limit: Duration) -> Bool {
-        let all = [log, state, intake, reading]
+        let all = [log, state, intake, reading, lookups]
         let until = ContinuousClock.now + limit
         for thread in all { thread.finish() }
         return all.reduce(true) { $1.join(within: until - ContinuousClock.now) && $0 }
