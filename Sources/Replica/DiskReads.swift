@@ -19,7 +19,8 @@ struct DiskReads {
         case snapshotChunk(for: NodeID)
         case backup(BackupRead)
         case intake(began: Instant)
-        case logScrub, manifestScrub, stateScrub, load, merge, indexRewrite, repair, recordCopy
+        case logScrub, manifestScrub, stateScrub, indexScrub
+        case load, merge, indexRewrite, repair, recordCopy
     }
 
     private var inFlight: [UInt64: (read: DiskRead, owner: Owner, failures: Int)] = [:]

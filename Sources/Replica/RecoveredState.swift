@@ -78,7 +78,7 @@ extension RecoveredState {
         }
     }
 
-    /// Tries again without an index file that turns out to be corrupt.
+    /// Tries again without the index files if one turns out to be corrupt.
     private static func attemptWithIndex(
         from disk: inout some Disk,
         _ configuration: ReplicaConfiguration,
@@ -91,7 +91,11 @@ extension RecoveredState {
             guard case .damaged(let file, _, _) = error, IndexName.number(of: file) != nil
             else { throw error }
             report(.discarded("\(error)"))
-            do { try disk.perform(.remove(file: file)) } catch { throw .disk(error) }
+            do {
+                for name in try disk.list() where IndexName.number(of: name) != nil {
+                    try disk.perform(.remove(file: name))
+                }
+            } catch { throw .disk(error) }
             return try attempt(from: &disk, configuration, &intake, report)
         }
     }
@@ -283,14 +287,14 @@ extension RecoveredState {
                 what: "its state is that of entry \(machine.appliedIndex.number)"
             )
         }
-        let found = store.indexFile?.name
+        let found = store.indexFiles.last
         try store.catchUpIndex(on: &disk, configuration.state.index, machine.hash, report: report)
         let open = try store.locateRecords(on: &disk, into: &machine)
         // A state that was wrong when it was written may not fit what it was written to.
         let counted = machine.counters.attempts(in: .open)
         guard counted == UInt64(open) else {
             // An old index file is suspected first, since it costs least to rebuild.
-            let suspect = found == nil ? manifest.runs.last?.file : store.indexFile?.name
+            let suspect = found == nil ? manifest.runs.last?.file : store.indexFiles.last
             throw .damaged(
                 file: suspect ?? RunName.manifest,
                 offset: 0,

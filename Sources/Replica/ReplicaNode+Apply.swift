@@ -37,6 +37,7 @@ extension ReplicaNode {
             for entry in entries.prefix(budget) {
                 guard isLoaded(entry) else {
                     isApplyBlocked = true
+                    loads.holdForEntry(placesToLoad, in: &machine)
                     break
                 }
                 isHeldUp = !machine.passDeadlines(
@@ -46,6 +47,7 @@ extension ReplicaNode {
                 )
                 if isHeldUp { break }
                 apply(entry, at: now)
+                loads.entryApplied(in: &machine)
             }
             budget -= entries.count
             raft.applied(through: appliedIndex)

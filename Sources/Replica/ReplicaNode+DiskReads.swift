@@ -1,5 +1,6 @@
 package import Journal
 package import Raft
+import Store
 
 extension ReplicaNode {
     /// A read of `output.diskReads` or `output.loads` is done.
@@ -40,6 +41,12 @@ extension ReplicaNode {
         case .logScrub: do { try journal.scrubbed(result, of: read) } catch { readFailed(error) }
         case .manifestScrub: manifestScrubbed(result)
         case .stateScrub: stateScrubbed(result, of: read, at: now)
+        case .indexScrub:
+            guard let reason = scrubbing.index.take(result, of: read, store, at: now) else {
+                return
+            }
+            scrubbing.state.counts.damages += 1
+            output.notices.append(.index(.corrupt(reason)))
         case .load: loadCompleted(number, result, at: now)
         case .merge: mergeReadCompleted(result, of: read, at: now)
         case .indexRewrite: rewriteReadCompleted(result, of: read, at: now)

@@ -255,9 +255,7 @@ package struct ReplicaNode: ~Copyable {
         if output.background == nil, !installer.isWriting, !isRetired {
             output.background = nextBackground()
         }
-        // What a blocked entry waits for must be there all at once.
-        let hasEvictions =
-            !isApplyBlocked && machine.evict(keeping: configuration.state.cacheBytes)
+        let hasEvictions = machine.evict(keeping: configuration.state.cacheBytes)
         releaseServed()
         return hasMore || proposer.canProposeMore(raft) || hasCheckpointWork || hasEvictions
             || hasIndexWork
@@ -439,6 +437,7 @@ package struct ReplicaNode: ~Copyable {
         }
         keepLog(at: now)
         pull(at: now)
+        watchIndex(at: now)
         scrub(at: now)
         keepRepairing(at: now)
         lookForCopy()

@@ -431,7 +431,7 @@ package struct StateStore: Sendable {
         merge = nil
         manifest = job.manifest
         obsolete += job.inputs
-        for handle in job.inputs { indexing.locator?.forget(handle) }
+        for handle in job.inputs { indexing.locator.forget(handle) }
         return .merge(job.manifest)
     }
 

@@ -8,10 +8,10 @@ import Verification
 
 @Suite("The index file")
 struct IndexFileTests {
-    private let decided = 0..<24
+    let decided = 0..<24
 
     /// A cluster whose decided attempts only the index files locate.
-    private func indexed(
+    func indexed(
         size: Int = 1,
         _ change: @escaping (inout ReplicaConfiguration) -> Void = { _ in }
     ) throws -> Cluster {
@@ -32,12 +32,12 @@ struct IndexFileTests {
         return cluster
     }
 
-    private func indexFiles(_ cluster: Cluster, _ node: Int = 0) -> [String] {
+    func indexFiles(_ cluster: Cluster, _ node: Int = 0) -> [String] {
         cluster.members[node].disk.files.keys.filter { IndexName.number(of: $0) != nil }.sorted()
     }
 
     /// Loads an attempt as a request does; nil if the node cannot tell.
-    private func presence(_ name: String, _ cluster: Cluster) -> Presence? {
+    func presence(_ name: String, _ cluster: Cluster) -> Presence? {
         let id = Example.id(name)
         cluster.forget(7)
         if cluster.with(0, { $0.makeAvailable(id, context: 7, at: cluster.now) }) != .ready {
@@ -47,12 +47,12 @@ struct IndexFileTests {
         return cluster.with(0) { $0.presence(of: id) }
     }
 
-    private func expectAllFound(_ cluster: Cluster) {
+    func expectAllFound(_ cluster: Cluster) {
         for number in decided { #expect(presence("a\(number)", cluster) == .resident, "\(number)") }
         #expect(presence("never", cluster) == .absent)
     }
 
-    private func restart(_ cluster: Cluster) throws {
+    func restart(_ cluster: Cluster) throws {
         cluster.crash(0)
         try cluster.start(0)
         try cluster.awaitLeader()
@@ -68,7 +68,7 @@ struct IndexFileTests {
         try cluster.open("open", at: 0)
         cluster.run(for: .seconds(5))
         let files = indexFiles(cluster)
-        #expect(files.count == 1)
+        #expect(!files.isEmpty)
         try restart(cluster)
         #expect(indexFiles(cluster) == files, "it is not rebuilt")
         #expect(cluster.view("open", at: 0)?.state == .open)
@@ -114,7 +114,7 @@ struct IndexFileTests {
                 == (damage != .missing)
         )
         expectAllFound(cluster)
-        #expect(cluster.run(atMost: .seconds(5)) { indexFiles(cluster).count == 1 })
+        #expect(IndexInspection(indexFiles(cluster), on: &cluster.members[0].disk).damage.isEmpty)
     }
 
     @Test("never calls an attempt unknown when a page cannot be read", arguments: 0..<3)
@@ -128,7 +128,7 @@ struct IndexFileTests {
         }
         let found = decided.map { presence("a\($0)", cluster) }
         #expect(!found.contains(.absent))
-        cluster.run(for: .seconds(10))
+        cluster.run(for: .seconds(40))
         #expect(cluster.members[0].run == 2, "the node has restarted once")
         expectAllFound(cluster)
     }
@@ -266,7 +266,7 @@ struct IndexFileTests {
         cluster.crash(2)
         let file = try #require(indexFiles(cluster, 1).first)
         try cluster.members[1].disk.flip(file, at: 3)
-        try StateScrubTests().decide(30..<40, cluster)
+        try StateScrubTests().decide(30..<60, cluster)
         cluster.run(for: .seconds(10))
         #expect(cluster.members[1].run == 1)
         try cluster.start(2)

@@ -13,6 +13,7 @@ struct MemoryDisk: Disk {
     /// A place that no read gets past.
     var unreadable: (file: String, offset: Int)?
     var unreadableBytes = 1
+    var unreadableCode: Int32 = 5
 
     mutating func list() throws(DiskError) -> [String] { files.keys.sorted() }
     mutating func size(of file: String) throws(DiskError) -> Int { try bytes(of: file).count }
@@ -21,7 +22,7 @@ struct MemoryDisk: Disk {
         if let place = unreadable, place.file == file,
             (offset..<offset + count).overlaps(place.offset..<place.offset + unreadableBytes)
         {
-            throw DiskError(operation: "read \(file)", code: 5)
+            throw DiskError(operation: "read \(file)", code: unreadableCode)
         }
         return Array(bytes[min(offset, bytes.count)..<min(offset + count, bytes.count)])
     }

@@ -12,7 +12,7 @@ struct IndexLookupTests {
         machine.adopt(
             RecordPlace(hash: hash, location: RecordLocation(run: 1, offset: 64, length: 64))
         )
-        machine.useIndexFile(HashFilter(size: 0))
+        machine.useIndexFiles([HashFilter(size: 0)])
         machine.finishLookup(of: hash)
         machine.releasePlaces(part: 0) { _ in true }
         var places: [RecordPlace] = []

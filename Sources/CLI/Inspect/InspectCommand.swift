@@ -15,9 +15,9 @@ package enum InspectCommand {
         operands: ["DIR"],
         summary: "verify a data directory or a backup offline",
         details: """
-            Verifies the log, the checkpoint and its data files, PROMISE (the persisted term and vote), IDENTITY
-            and the intake. If DIR is a backup, describes and verifies the backup. Changes nothing and shows
-            no digits, challenges or other secrets. Two states with the same sum are identical.
+            Verifies the log, the checkpoint and its data files, the index files, PROMISE (the persisted term and
+            vote), IDENTITY and the intake. If DIR is a backup, describes and verifies the backup. Changes nothing
+            and shows no digits, challenges or other secrets. Two states with the same sum are identical.
 
             Exits 1 and prints the file and offset if data is corrupt. An unfinished write at the end of the
             log is not corruption: the node truncates it at startup. On a running node the latest write may
@@ -63,6 +63,7 @@ package enum InspectCommand {
         let inspection: LogInspection
         let state: StateInspection
         let intake: IntakeInspection?
+        let index: IndexInspection
         let names: [String]
         let unreadable: [LogInspection.Damage]
         do {
@@ -82,6 +83,7 @@ package enum InspectCommand {
             intake = try owner.map { owner throws(JournalError) in
                 try IntakeInspection(&disk, cluster: owner.0, node: owner.1)
             }
+            index = IndexInspection(names, on: &disk)
             unreadable = disk.damage
         } catch {
             throw CommandFailure(.no, "\(directory): \(error)")
@@ -93,6 +95,7 @@ package enum InspectCommand {
             )
         }
         var damage = unreadable + inspection.damage + state.damage + (intake?.damage ?? [])
+        damage += index.damage
         if names.contains(RestoreMark.file) {
             let what =
                 "the directory was not restored to the end: empty it and restore it again"
@@ -114,7 +117,7 @@ package enum InspectCommand {
         Terminal.print(
             arguments.has("--json")
                 ? document(inspection, state, intake, damage)
-                : text(inspection, state, intake, damage, showsEntries: wanted != nil)
+                : text(inspection, state, intake, index, damage, showsEntries: wanted != nil)
         )
         return damage.isEmpty ? .done : .no
     }
@@ -163,6 +166,7 @@ package enum InspectCommand {
         _ inspection: LogInspection,
         _ state: StateInspection,
         _ intake: IntakeInspection?,
+        _ index: IndexInspection,
         _ damage: [LogInspection.Damage],
         showsEntries: Bool
     ) -> String {
@@ -197,6 +201,12 @@ package enum InspectCommand {
         if showsEntries { lines += ["", entries(inspection)] }
         if let tail = inspection.tornTail {
             lines += ["", "unfinished write: \(tail.file) at byte \(tail.offset): \(tail.what)"]
+        }
+        for file in index.unfinished {
+            lines += [
+                "",
+                "incomplete index file: \(file); the next start removes it, and no data is lost",
+            ]
         }
         lines += damage.lines
         return lines.joined(separator: "\n")

@@ -98,6 +98,8 @@ enum StateBench {
         var longest = (begin: Longest(), encode: Longest(), settle: Longest(), evict: Longest())
         let (progress, begun) = (ProgressLine(), Clock.monotonic())
         var toldSeconds: UInt64 = 0
+        var (records, indexBytes) = (0, 0)
+        var perRecord = (tenth: 0, all: 0)
         for number in 0..<attempts {
             let call = CallHistory.call(number)
             let attempt = AttemptID(call.attempt).map(RecordKey.attempt)
@@ -106,8 +108,13 @@ enum StateBench {
             }
             try history.play(number, in: &machine)
             if machine.dirtyCount >= attemptsPerCheckpoint || number == attempts - 1 {
+                records += machine.dirtyRecordCount
                 try checkpoint(&machine, &store, &disk, history.index, &longest)
-                try rewriteIndexIfDue(&machine, &store, &disk)
+                if let file = try rewriteIndexIfDue(&machine, &store, &disk) {
+                    indexBytes += try disk.size(of: file)
+                    perRecord.all = indexBytes / records
+                    if number < attempts / 10 { perRecord.tenth = perRecord.all }
+                }
             }
             let seconds = (Clock.monotonic() - begun) / 1_000_000_000
             if seconds > toldSeconds {
@@ -121,6 +128,7 @@ enum StateBench {
             \(attempts) attempts in \(took / 1_000_000) ms, \(store.runCount) data files of \
             \(store.runBytes) bytes, \(residentBytes()) bytes resident
             \(store.runBytes / attempts) bytes of state per verification
+            index bytes written per record: \(perRecord.tenth) in the first tenth, \(perRecord.all) in all
             µs per step (p50, p99.9, max): begin \(longest.begin.text), encode \(longest.encode.text), \
             settle \(longest.settle.text), evict \(longest.evict.text)
 
@@ -169,19 +177,21 @@ enum StateBench {
         while longest.evict.measure({ machine.evict(keeping: cacheBytes) }) {}
     }
 
+    /// - Returns: the name of the new index file.
     private static func rewriteIndexIfDue(
         _ machine: inout StateMachine,
         _ store: inout StateStore,
         _ disk: inout FileDisk
-    ) throws {
-        guard store.isRewriteDue(settings.index, lookups: machine.lookupCount) else { return }
+    ) throws -> String? {
+        guard store.isRewriteDue(settings.index, lookups: machine.lookupCount) else { return nil }
         store.beginRewrite(settings.index, machine.hash)
-        guard try store.completeRewrite(on: &disk, machine.hash), let filter = store.indexFilter
+        guard try store.completeRewrite(on: &disk, machine.hash)
         else { throw CommandFailure(.no, "the disk is full") }
-        machine.useIndexFile(filter)
+        machine.useIndexFiles(store.indexFilters)
         for part in 0..<machine.placeParts {
             machine.releasePlaces(part: part) { store.isCovered($0.run) }
         }
+        return store.indexFiles.last
     }
 
     private static func residentBytes() -> Int {

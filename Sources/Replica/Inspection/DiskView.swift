@@ -21,12 +21,13 @@ package struct DiskView {
         -> [RecordPlace]
     {
         let hash = id.map { machine.hash($0) }
-        guard store.indexFile != nil, hash == nil || machine.wants(.lookup(hash ?? 0)) else {
+        guard hash == nil || machine.wants(.lookup(hash ?? 0)) else {
             return []
         }
-        let pages = store.lookup(of: hash)
+        var lookup = store.lookup(of: hash)
         do {
-            return try store.places(of: hash, in: read(pages), of: pages).map(\.place).filter {
+            while let pages = lookup.wanted { try lookup.take(read(pages)) }
+            return store.places(of: lookup).map(\.place).filter {
                 machine.wants(.lookup($0.hash)) && !machine.isNewest($0)
             }
         } catch {

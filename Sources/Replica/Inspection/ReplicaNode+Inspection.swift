@@ -92,13 +92,7 @@ extension ReplicaNode {
         )
         guard let manifest = store.manifest else { return nil }
         var machine = try RecoveredState.restore(&store, from: &disk, configuration)
-        if store.indexFile != nil {
-            let read = store.lookup(of: nil)
-            let bytes = try disk.readPatiently(read.file, at: 0, count: read.count)
-            for (place, _) in try store.places(of: nil, in: bytes, of: read) {
-                machine.adopt(place)
-            }
-        }
+        _ = store.finish(try store.lookup(of: nil).completed(on: &disk), into: &machine)
         if forgetsAdmissions { machine.forgetAdmissions() }
         var records: [RecordPlace: [UInt8]] = [:]
         for place in machine.unloadedPlaces {

@@ -3,7 +3,7 @@ import Raft
 import Store
 import Verification
 
-/// Rewrites the index file in slices, then frees the memory that the new file makes needless.
+/// Writes an index file in slices, then frees the memory that the new file makes needless.
 ///
 /// It never runs beside a compaction.
 struct IndexUpkeep {
@@ -11,15 +11,16 @@ struct IndexUpkeep {
         case idle
         case rewriting
         case releasing(part: Int)
-        /// The file cannot be read: it is being removed, and the node restarts to rebuild it.
+        /// A file is corrupt: it is being removed, and the node restarts to rebuild it.
         case discarding
     }
 
     private var phase = Phase.idle
     private var read: DiskRead?
     private var nextLookAt: Instant?
-    /// Rewrites in a row that could not read the old file.
-    private var failures = 0
+    private var pace = BackgroundPace.index
+    /// Purges and other rewrites take turns when both are due.
+    private var hasPurged = false
 
     var isUnderWay: Bool { if case .idle = phase { false } else { true } }
     var isDiscarding: Bool { if case .discarding = phase { true } else { false } }
@@ -34,9 +35,10 @@ struct IndexUpkeep {
         at now: Instant
     ) {
         nextLookAt = now.advanced(by: policy.pause)
-        guard store.isRewriteDue(policy, lookups: machine.lookupCount) else { return }
-        store.beginRewrite(policy, machine.hash)
-        phase = .rewriting
+        let isDue = store.isRewriteDue(policy, lookups: machine.lookupCount)
+        hasPurged = !(isDue && hasPurged) && store.beginPurge(policy, machine.hash)
+        if isDue, !hasPurged { store.beginRewrite(policy, machine.hash) }
+        if store.isRewritingIndex { phase = .rewriting }
     }
 
     /// Does a slice of the work; returns whether more can be done at once.
@@ -47,14 +49,17 @@ struct IndexUpkeep {
         at now: Instant,
         issue: (DiskRead) -> DiskRead
     ) -> Bool {
+        guard read == nil, pace.admits(applied: LogIndex(machine.appliedIndex.number), at: now)
+        else { return false }
         switch phase {
         case .idle, .discarding: return false
         case .rewriting:
             let hasWorked = store.stepRewrite()
-            if read == nil { read = store.rewriteRead.map(issue) }
+            read = store.rewriteRead.map(issue)
             return hasWorked && read == nil
         case .releasing(let part):
-            machine.releasePlaces(part: part) { store.isCovered($0.run) }
+            // After a purge, only memory locates what an abandoned compaction has taken over.
+            if !hasPurged { machine.releasePlaces(part: part) { store.isCovered($0.run) } }
             phase = part + 1 < machine.placeParts ? .releasing(part: part + 1) : .idle
             nextLookAt = now.advanced(by: policy.pause)
             return true
@@ -74,8 +79,8 @@ struct IndexUpkeep {
 
     /// The store has put the new file into use.
     mutating func finish(_ store: borrowing StateStore, _ machine: inout StateMachine) {
-        if let filter = store.indexFilter { machine.useIndexFile(filter) }
-        (phase, failures) = (.releasing(part: 0), 0)
+        machine.useIndexFiles(store.indexFilters)
+        phase = .releasing(part: 0)
     }
 
     /// Gives up the rewrite under way, if there is one.
@@ -85,15 +90,9 @@ struct IndexUpkeep {
         (phase, read, nextLookAt) = (.idle, nil, retry)
     }
 
-    /// Counts a failed read of the index file; returns whether they are too many to be transient.
-    mutating func noteFailure(limit: Int) -> Bool {
-        failures += 1
-        return failures >= limit
-    }
-
-    mutating func discard(_ store: inout StateStore) {
+    mutating func discard(_ file: String, _ store: inout StateStore) {
         store.abandonRewrite()
-        if let file = store.indexFile { store.remove(file.name) }
+        store.remove(file)
         (phase, read) = (.discarding, nil)
     }
 }

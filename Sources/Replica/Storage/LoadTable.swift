@@ -1,5 +1,6 @@
 import Journal
 import Raft
+import Store
 import Verification
 
 /// Records under way from the disk, and who waits for them.
@@ -13,6 +14,7 @@ struct LoadTable {
     struct Load {
         var place: RecordPlace
         var read: DiskRead
+        var lookup: IndexLookup?
         var waiters: [Waiter]
         /// Times that it failed.
         var failures = 0
@@ -23,6 +25,8 @@ struct LoadTable {
     private(set) var loads: [UInt64: Load] = [:]
     private var numbers: [RecordPlace: UInt64] = [:]
     private(set) var waiting = 0
+    /// What the next entry has waited for; it needs all of that in memory at once.
+    private var heldForEntry: Set<UInt64> = []
     var count: Int { loads.count }
     var isEmpty: Bool { loads.isEmpty }
 
@@ -45,6 +49,18 @@ struct LoadTable {
         numbers[load.place] = nil
         waiting -= load.waiters.count
         return load
+    }
+
+    mutating func holdForEntry(_ places: [RecordPlace], in machine: inout StateMachine) {
+        for place in places where heldForEntry.insert(place.hash).inserted {
+            machine.hold(hash: place.hash)
+        }
+    }
+
+    mutating func entryApplied(in machine: inout StateMachine) {
+        guard !heldForEntry.isEmpty else { return }
+        for hash in heldForEntry { machine.release(hash: hash) }
+        heldForEntry = []
     }
 
     /// Nobody waits longer than until `end`.

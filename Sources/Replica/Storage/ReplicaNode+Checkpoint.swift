@@ -197,7 +197,7 @@ extension ReplicaNode {
             mergePublished()
         case .indexed:
             indexUpkeep.finish(store, &machine)
-            output.notices.append(.index(.written(records: store.indexFile?.records ?? 0)))
+            output.notices.append(.index(.written(records: store.indexEntries)))
         case .marked: journal.keepsPlaces = false
         case .repaired: repairWritten(isDurable: true, at: now)
         case .setAside: restart()

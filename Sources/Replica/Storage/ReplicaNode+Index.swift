@@ -35,19 +35,32 @@ extension ReplicaNode {
             indexUpkeep.abandon(&store, until: now.advanced(by: configuration.state.retryAfter))
             if let sequence = RunName.sequence(read.file) {
                 scrubbing.state.urgent = store.run(after: sequence - 1, through: sequence)
-            } else if indexUpkeep.noteFailure(limit: ReplicaNode.maxLoadFailures),
-                // No request needs the page, so the cluster must not lose its majority for it.
-                isAlone || peers.voters(at: now).count >= raft.membership.quorum
-            {
-                discardIndex("\(error)")
+            } else {
+                scrubbing.index.noteFailure(of: read, at: now)
             }
         }
     }
 
-    /// An unreadable page never means that a record is absent, so the node cannot go on with this file.
-    mutating func discardIndex(_ reason: String) {
+    /// Reads suspect pages again, and rebuilds a corrupt file once the cluster can spare this node.
+    mutating func watchIndex(at now: Instant) {
+        if let read = scrubbing.index.nextRetry(store) {
+            diskReads.issue(read, for: .indexScrub, into: &output)
+        }
+        guard let (file, reason, since) = scrubbing.index.corruption, isServing else { return }
+        let spare = peers.voters(at: now).count { $0.condition.serves }
+        guard isAlone || spare >= raft.membership.quorum else {
+            return scrubbing.index.postpone(to: now)
+        }
+        // Nodes that have waited for the same peer must not leave together.
+        let rank = raft.membership.voters.count { $0 < node }
+        guard since.advanced(by: .seconds(rank)) <= now else { return }
+        discardIndex(file, reason)
+    }
+
+    /// Removes an index file and restarts the node, which rebuilds it.
+    mutating func discardIndex(_ file: String, _ reason: String) {
         guard !indexUpkeep.isDiscarding else { return }
         output.notices.append(.index(.discarded(reason)))
-        indexUpkeep.discard(&store)
+        indexUpkeep.discard(file, &store)
     }
 }

@@ -61,17 +61,26 @@ extension ReplicaNode {
 
     private mutating func load(
         _ place: RecordPlace,
+        continuing lookup: IndexLookup? = nil,
         failures: Int = 0,
         _ waiters: [LoadTable.Waiter] = []
     ) {
-        let wanted =
-            place.isLookup ? store.lookup(of: place.hash) : store.read(place.location, number: 0)
+        let lookup = place.isLookup ? lookup ?? store.lookup(of: place.hash) : nil
+        let wanted = lookup?.wanted ?? store.read(place.location, number: 0)
         let read = diskReads.issue(wanted, for: .load, into: &output)
         if !place.isLookup { store.pin(place.location.run) }
-        loads.begin(LoadTable.Load(place: place, read: read, waiters: waiters, failures: failures))
+        loads.begin(
+            LoadTable.Load(
+                place: place,
+                read: read,
+                lookup: lookup,
+                waiters: waiters,
+                failures: failures
+            )
+        )
     }
 
-    /// Whether all that a committed entry names is in memory; what is not is read.
+    /// Whether all that a committed entry names is in memory; what is not is read, and listed in `placesToLoad`.
     mutating func isLoaded(_ entry: Entry) -> Bool {
         guard machine.mayNeedLoads, entry.kind == .command else { return true }
         placesToLoad.removeAll(keepingCapacity: true)
@@ -110,8 +119,19 @@ extension ReplicaNode {
         if !load.place.isLookup { store.unpin(load.place.location.run) }
         do {
             let bytes = try result.get()
-            if load.place.isLookup {
-                try finishLookup(load, in: bytes)
+            if var lookup = load.lookup {
+                try lookup.take(bytes)
+                guard lookup.wanted == nil else {
+                    return self.load(
+                        load.place,
+                        continuing: lookup,
+                        failures: load.failures,
+                        load.waiters
+                    )
+                }
+                // The records are read at once, since nobody would ask again for a prefetched entry.
+                for (place, _) in store.finish(lookup, into: &machine)
+                where !loads.isUnderWay(place) { self.load(place) }
             } else {
                 try machine.load(StateStore.record(in: bytes, of: load.read), from: load.place)
             }
@@ -119,13 +139,6 @@ extension ReplicaNode {
             return loadFailed(load, "\(error)", isChecksumWrong: error is JournalError, at: now)
         }
         for waiter in load.waiters { goOn(waiter) }
-    }
-
-    /// Reads the records at once, since nobody would ask again for a prefetched entry.
-    private mutating func finishLookup(_ lookup: LoadTable.Load, in bytes: [UInt8]) throws {
-        let hash = lookup.place.hash
-        let found = try store.finishLookup(of: hash, in: bytes, of: lookup.read, into: &machine)
-        for (place, _) in found where !loads.isUnderWay(place) { load(place) }
     }
 
     /// Who waited for a record finds the attempt in memory, or waits for another record; or there is no such attempt
@@ -161,18 +174,25 @@ extension ReplicaNode {
     ) {
         // It may have been moved by a merge in the meantime, and is asked for where it is now.
         guard machine.wants(load.place),
-            !load.place.isLookup || load.read.file == store.indexFile?.name
+            !load.place.isLookup || store.indexFiles.contains(load.read.file)
         else {
             for waiter in load.waiters { goOn(waiter) }
             return
         }
+        if load.place.isLookup { scrubbing.index.noteFailure(of: load.read, at: now) }
         let isRepairing =
             isChecksumWrong && repairRecord(in: load.read.file, at: load.read.offset, at: now)
         guard isRepairing || load.failures + 1 < ReplicaNode.maxLoadFailures else {
             for waiter in load.waiters { tell(waiter, isReady: false) }
             // Nothing is applied any more, and another state is on its way.
             guard !health.isStateUseless else { return }
-            if load.place.isLookup { return discardIndex(reason) }
+            if load.place.isLookup {
+                // An unreadable page never means that a record is absent, so the entry would wait for ever.
+                if let found = scrubbing.index.corruption, isNeededToApply(load.place) {
+                    discardIndex(found.file, found.reason)
+                }
+                return
+            }
             // Who asks for one attempt is not worth all others: only an entry that is to be applied cannot do without its
             // record, and where enough others serve nothing is lost meanwhile.
             if isNeededToApply(load.place) || mayGiveUp(at: now) { return giveUpState(reason) }

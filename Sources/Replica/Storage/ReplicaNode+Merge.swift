@@ -33,7 +33,7 @@ struct Merging {
     /// one that nobody needs.
     var isCareful = false
     var nextLookAt: Instant?
-    var pace = CompactionPace()
+    var pace = BackgroundPace.compaction
     /// The state as of this entry has said what the newest merge may drop.
     var chosenAt = LogIndex.zero
 

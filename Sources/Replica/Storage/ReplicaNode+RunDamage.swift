@@ -50,8 +50,8 @@ extension ReplicaNode {
             return
         }
         // A start reads the record indexes of uncovered data files only.
-        let isCovered = store.isCovered(scrubbing.state.handle)
-        if isAlone, isCovered, canStartMend(run, at: now) { discardIndex(kept) }
+        let index = store.indexFile(covering: scrubbing.state.handle)
+        if isAlone, let index, canStartMend(run, at: now) { discardIndex(index, kept) }
         guard mayGiveUp(at: now) else { return endRunScrub() }
         guard raft.role != .leader else {
             guard raft.isTransferring || wholeSuccessor(at: now) != nil else {
@@ -62,7 +62,7 @@ extension ReplicaNode {
         }
         guard canStartMend(run, at: now) else { return giveUpState(kept) }
         endRunScrub()
-        if isCovered { discardIndex(kept) } else { restart() }
+        if let index { discardIndex(index, kept) } else { restart() }
     }
 
     /// Asks the others for the records that only they still have.

@@ -5,14 +5,15 @@ import Raft
 struct Scrubbing {
     /// Bytes that may be looked at now.
     var budget = 0
-    /// The log was looked at last.
-    var isStatesTurn = false
+    /// What is read next: the log, the data files or the index files.
+    var turn = 0
     /// When the round of the log began that is under way, or was the last one.
     var logBegan: Instant?
     /// Since when the log has had batches that the promise does not name.
     var unpromisedSince: Instant?
     var state = StateScrub()
     var manifest = ManifestScrub()
+    var index = IndexScrub()
 }
 
 /// What was looked through since the start, for metrics.
@@ -38,17 +39,24 @@ extension ReplicaNode {
     /// What was looked through of the runs of the state.
     package var stateScrubCounts: ScrubCounts { scrubbing.state.counts }
 
-    /// Part of the house-keeping: reads a little of the log, and of the runs.
+    /// Part of the house-keeping: reads a little of the log, the runs and the index files.
     ///
-    /// They share one rate. Where it is not enough for both, they take turns.
+    /// They share one rate. Where it is not enough for all, they take turns.
     mutating func scrub(at now: Instant) {
         let rate = configuration.scrubBytesPerSecond
         guard rate > 0 else { return }
         promiseEnd(at: now)
         scrubbing.budget = min(scrubbing.budget + rate / 10, rate)
-        for _ in 0..<2 where scrubbing.budget > 0 {
-            if scrubbing.isStatesTurn { scrubState(at: now) } else { scrubLog(at: now) }
-            scrubbing.isStatesTurn.toggle()
+        for _ in 0..<3 where scrubbing.budget > 0 {
+            switch scrubbing.turn {
+            case 0: scrubLog(at: now)
+            case 1: scrubState(at: now)
+            default:
+                guard isServing, let read = scrubbing.index.nextRead(store, configuration, at: now)
+                else { break }
+                scrubbing.budget -= diskReads.issue(read, for: .indexScrub, into: &output).count
+            }
+            scrubbing.turn = (scrubbing.turn + 1) % 3
         }
     }
 

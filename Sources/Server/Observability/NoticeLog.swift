@@ -220,6 +220,12 @@ struct NoticeLog {
 
     func write(_ notice: IndexNotice) {
         switch notice {
+        case .corrupt(let reason):
+            log.warning(
+                "state",
+                "index file is corrupt; some requests get 503 until the others form a majority and this node restarts",
+                ["reason": .text(reason)]
+            )
         case .discarded(let reason):
             log.warning(
                 "state",

@@ -177,7 +177,7 @@ extension World {
         trace.note(now, "n\(host.number + 1)'s index file: \(notice)")
         switch notice {
         case .written: statistics.indexRewrites += 1
-        case .discarded(let reason): checkThatDamaged(host, reason)
+        case .corrupt(let reason), .discarded(let reason): checkThatDamaged(host, reason)
         case .rebuilding: break
         }
     }

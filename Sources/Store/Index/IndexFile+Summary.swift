@@ -2,11 +2,12 @@ import Digest
 import Journal
 import Verification
 
-/// The summary follows the pages: five sections of 64-bit words, then a trailer with their lengths.
+/// The summary follows the pages: sections of 64-bit words, then a trailer with their lengths.
 extension IndexFile {
-    private static let magic: UInt64 = 0x3158_4544_4e49_4456  // "VDINDEX1"
-    private static let sectionCount = 5
-    private static let trailerSize = 8 + 8 * sectionCount + 8
+    private static let magic: UInt64 = 0x3258_4544_4e49_4456  // "VDINDEX2"
+    private static let versions = [
+        (magic: magic, sections: 8), (magic: magic - 1 << 56, sections: 5),
+    ]
     private static let fixedWords = 9
     private static let sourceWords = 5
     private static let wordsPerRead = 1 << 17
@@ -22,7 +23,8 @@ extension IndexFile {
                 UInt64(source.liveBytes), UInt64(source.attempts),
             ]
         }
-        return [head, fences, filter.words, live, open]
+        let named = predecessors.flatMap { [$0.number, UInt64($0.salt)] }
+        return [head, fences, filter.words, live, open, named, ordinals.ends, ordinals.words]
     }
 
     /// `checksum` is that of the sections.
@@ -35,16 +37,28 @@ extension IndexFile {
         return bytes
     }
 
-    /// Reads the summary; pages are verified when they are read.
-    init(_ name: String, on disk: inout some Disk) throws(JournalError) {
+    /// - Returns: the trailer of a file of any version, and its offset.
+    static func trailer(of name: String, on disk: inout some Disk) throws(JournalError) -> (
+        [UInt8], Int
+    ) {
         let size: Int
         do { size = try disk.size(of: name) } catch { throw .disk(error) }
-        let end = max(0, size - Self.trailerSize)
-        let trailer = try disk.readPatiently(name, at: end, count: Self.trailerSize)
-        guard trailer.count == Self.trailerSize, trailer.uint64(at: 0) == Self.magic,
-            CRC32C.checksum(of: trailer.dropLast(4)) == trailer.uint32(at: Self.trailerSize - 4)
-        else { throw .damaged(file: name, offset: end, what: "it is incomplete") }
-        let lengths = (1...Self.sectionCount).map { Int(trailer.uint64(at: 8 * $0)) }
+        for version in versions {
+            let count = 8 + 8 * version.sections + 8
+            let trailer = try disk.readPatiently(name, at: max(0, size - count), count: count)
+            if trailer.count == count, trailer.uint64(at: 0) == version.magic,
+                CRC32C.checksum(of: trailer.dropLast(4)) == trailer.uint32(at: count - 4)
+            {
+                return (trailer, size - count)
+            }
+        }
+        throw .damaged(file: name, offset: size, what: "it is incomplete")
+    }
+
+    /// Reads the summary; pages are verified when they are read.
+    init(_ name: String, on disk: inout some Disk) throws(JournalError) {
+        let (trailer, end) = try Self.trailer(of: name, on: &disk)
+        let lengths = (1..<trailer.count / 8 - 1).map { Int(trailer.uint64(at: 8 * $0)) }
         let start = end - 8 * lengths.reduce(0, +)
         let damage = JournalError.damaged(
             file: name,
@@ -67,12 +81,12 @@ extension IndexFile {
             }
             sections.append(words)
         }
-        guard checksum == trailer.uint32(at: Self.trailerSize - 8) else { throw damage }
+        guard checksum == trailer.uint32(at: trailer.count - 8) else { throw damage }
         self.init(name, sections: sections)
     }
 
     private init(_ name: String, sections: [[UInt64]]) {
-        let head = sections[0]
+        let (head, isFirstVersion) = (sections[0], sections.count == 5)
         func number(_ at: Int) -> Int { Int(head[at]) }
         self.init(
             name: name,
@@ -82,7 +96,7 @@ extension IndexFile {
             salt: UInt32(truncatingIfNeeded: head[8]),
             count: number(6),
             fences: sections[1],
-            filter: HashFilter(size: number(7), words: sections[2]),
+            filter: HashFilter(size: number(7), words: sections[2], isNarrow: isFirstVersion),
             live: sections[3],
             open: sections[4]
         )
@@ -92,5 +106,10 @@ extension IndexFile {
             (source.liveBytes, source.attempts) = (number(at + 3), number(at + 4))
             sources.append(source)
         }
+        guard !isFirstVersion else { return }
+        predecessors = stride(from: 0, to: sections[5].count, by: 2).map {
+            (sections[5][$0], UInt32(sections[5][$0 + 1]))
+        }
+        ordinals = PackedOrdinals(ends: sections[6], words: sections[7])
     }
 }

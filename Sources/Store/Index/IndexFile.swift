@@ -23,6 +23,7 @@ struct IndexFile: Sendable {
         var checksum: UInt32
         /// Where its records begin in `live`; nil if the index does not cover it.
         var firstBit: Int?
+        /// Also of a data file that a predecessor covers.
         var liveBytes = 0
         var attempts = 0
     }
@@ -43,6 +44,10 @@ struct IndexFile: Sendable {
     var live: [UInt64] = []
     /// The hashes of open attempts.
     var open: [UInt64] = []
+    /// The numbers and salts of the files that stayed in use when this one was written, oldest first.
+    var predecessors: [(number: UInt64, salt: UInt32)] = []
+    /// The records that have an entry, which overrides one in a predecessor; empty without predecessors.
+    var ordinals = PackedOrdinals()
 
     var pageSize: Int { pageEntries * IndexEntry.size + 8 }
 
@@ -88,6 +93,11 @@ struct IndexFile: Sendable {
         )
     }
 
+    /// Nil behind the last page.
+    func read(from page: Int, atMost count: Int) -> DiskRead? {
+        page < fences.count ? read(page..<min(page + count, fences.count)) : nil
+    }
+
     /// Seeded, so that neither a misplaced page nor one of another file passes.
     func checksum(of bytes: ArraySlice<UInt8>, page: Int) -> UInt32 {
         CRC32C.checksum(of: bytes, continuing: salt &+ UInt32(truncatingIfNeeded: page))
@@ -112,5 +122,12 @@ struct IndexFile: Sendable {
                 body(start + entry * IndexEntry.size)
             }
         }
+    }
+}
+
+extension [IndexFile] {
+    /// Whether a newer file than the one at `position` has an entry for a record.
+    func overrides(_ ordinal: UInt64, after position: Int) -> Bool {
+        (position + 1..<count).contains { self[$0].ordinals.contains(ordinal) }
     }
 }

@@ -17,11 +17,13 @@ struct IndexFileWriter: Sendable {
     /// Set once all entries are added: what is left of the summary.
     private var sections: [ArraySlice<UInt64>]?
     private var checksum: UInt32 = 0
+    private var ordinals = OrdinalSet()
 
     /// `file` is without entries; at most `limit` will come.
     init(_ file: consuming IndexFile, limit: Int, pieceSize: Int) {
         let pages = limit / file.pageEntries + 1
-        reservation = pages * (file.pageSize + 8) + 8 * (file.filter.size + file.live.count)
+        reservation =
+            pages * (file.pageSize + 8) + 8 * (file.filter.size + file.live.count) + 2 * limit
         self.file = file
         self.file.fences.reserveCapacity(pages)
         // The summary's first section names the data files, which determine the entries.
@@ -47,13 +49,19 @@ struct IndexFileWriter: Sendable {
         file.sources[source].attempts += listed.isIndex ? 0 : 1
         if listed.isOpen { file.open.append(entry.hash) }
         file.filter.insert(entry.hash)
+        if !file.predecessors.isEmpty { _ = ordinals.insert(entry.ordinal) }
         file.count += 1
         roomInPage -= 1
         if roomInPage == 0 { endPage() }
     }
 
+    /// All entries are added; to be called until `isSealed`, as it works in slices.
     mutating func seal() {
         if roomInPage > 0 { endPage() }
+        for chunk in ordinals.chunks.dropFirst(file.ordinals.ends.count).prefix(64) {
+            file.ordinals.append(chunk)
+        }
+        guard file.ordinals.ends.count == ordinals.chunks.count else { return }
         sections = file.sections.map { $0[...] }
     }
 

@@ -2,19 +2,30 @@ import Journal
 import Raft
 import Verification
 
-/// Merges an index file and the record indexes of further data files into a new index file, in slices.
+/// Merges some index files and the record indexes of further data files into a new index file, in slices.
 ///
 /// It goes by the files alone, so the result is what a start without an index file would find.
 struct IndexRewrite: Sendable {
-    private static let entriesPerStep = 8192
+    /// The entries of an index file that is being replaced.
+    private struct Cursor {
+        /// Its position in `old`.
+        let file: Int
+        /// The new position of each of its sources; nil if that has been removed.
+        let renumbered: [UInt16?]
+        var next: DiskRead?
+        /// The entries in hand, the lowest hash last.
+        var entries: [IndexEntry] = []
+    }
+
+    private static let entriesPerStep = 4096
     private static let bucketEntries = 256
 
+    /// The index files that stay in use.
+    let kept: [IndexFile]
     private var writer: IndexFileWriter
-    private let old: IndexFile?
-    /// The new position of each source of the old file; nil if it has been removed.
-    private let renumbered: [UInt16?]
+    private let old: [IndexFile]
+    private var cursors: [Cursor] = []
     private let pagesPerRead: Int
-    private var nextPage = 0
     /// The data files still to be added, oldest first, and their positions among the sources.
     private var inputs: [(run: Run, source: Int)]
     private var list: FooterScan?
@@ -24,21 +35,25 @@ struct IndexRewrite: Sendable {
     /// Added entries by the top bits of their hashes, so that each sort is short.
     private var buckets: [[IndexEntry]]
     private var nextBucket = 0
-    /// The sorted entries in hand, and how many of them are written.
-    private var (added, addedAt): ([IndexEntry], Int) = ([], 0)
-    private var (kept, keptAt): ([IndexEntry], Int) = ([], 0)
+    /// The added entries in hand, the lowest hash last.
+    private var added: [IndexEntry] = []
 
-    /// The new file covers what `old` covers, and the data files of `manifest` with the sequences in `adding`.
+    /// The new file covers what the files of `old` at the positions `replacing` cover, and the data files of `manifest`
+    /// with the sequences in `adding`. `liveBytes` has a number for each data file.
     init(
         number: UInt64,
-        old: IndexFile?,
+        old: [IndexFile],
+        replacing: [Int],
         adding: Set<UInt64>,
+        liveBytes: [Int],
         of manifest: Manifest,
         hash: AttemptHash,
         policy: IndexPolicy,
         pieceSize: Int
     ) {
-        let wereCovered = Set(old?.sources.filter { $0.firstBit != nil }.map(\.sequence) ?? [])
+        let wereCovered = Set(
+            replacing.flatMap { old[$0].sources }.filter { $0.firstBit != nil }.map(\.sequence)
+        )
         var (bits, sources) = (0, [IndexFile.Source]())
         var positions: [UInt64: UInt16] = [:]
         inputs = []
@@ -48,12 +63,15 @@ struct IndexRewrite: Sendable {
             if adding.contains(run.sequence) || wereCovered.contains(run.sequence) {
                 source.firstBit = bits
                 bits += run.records
+            } else {
+                source.liveBytes = max(0, liveBytes[sources.count])
             }
             positions[run.sequence] = UInt16(sources.count)
             sources.append(source)
         }
         let records = inputs.reduce(0) { $0 + $1.run.records }
-        let limit = min(bits, (old?.count ?? 0) + records)
+        let limit = min(bits, replacing.reduce(records) { $0 + old[$1].count })
+        kept = old.indices.filter { !replacing.contains($0) }.map { old[$0] }
         writer = IndexFileWriter(
             IndexFile(
                 name: IndexName.file(number),
@@ -64,15 +82,23 @@ struct IndexRewrite: Sendable {
                 pageEntries: policy.pageEntries,
                 sources: sources,
                 filter: HashFilter(size: (limit * policy.filterBits + 63) / 64),
-                live: [UInt64](repeating: 0, count: (bits + 63) / 64)
+                live: [UInt64](repeating: 0, count: (bits + 63) / 64),
+                predecessors: kept.map { (IndexName.number(of: $0.name) ?? 0, $0.salt) }
             ),
             limit: limit,
             pieceSize: pieceSize
         )
         self.old = old
-        renumbered = old?.sources.map { positions[$0.sequence] } ?? []
         pagesPerRead = policy.pagesPerRead
         buckets = [[IndexEntry]](repeating: [], count: records / Self.bucketEntries + 1)
+        for at in replacing {
+            let renumbered = old[at].sources.map {
+                $0.firstBit == nil ? nil : positions[$0.sequence]
+            }
+            guard renumbered.contains(where: { $0 != nil }) else { continue }
+            let first = old[at].read(from: 0, atMost: pagesPerRead)
+            cursors.append(Cursor(file: at, renumbered: renumbered, next: first))
+        }
     }
 
     var file: IndexFile { writer.file }
@@ -107,23 +133,30 @@ struct IndexRewrite: Sendable {
                 DiskRead(number: 0, file: list.run.file, offset: $0.offset, count: $0.count)
             }
         }
-        guard inputs.isEmpty, keptAt == kept.count, let old, nextPage < old.fences.count
-        else { return nil }
-        return old.read(nextPage..<min(nextPage + pagesPerRead, old.fences.count))
+        return inputs.isEmpty ? cursors.first { $0.entries.isEmpty && $0.next != nil }?.next : nil
     }
 
     mutating func take(_ bytes: [UInt8], of read: DiskRead) throws(JournalError) {
-        guard list == nil, let old else { return try list?.take(bytes) ?? () }
-        kept.removeAll(keepingCapacity: true)
-        keptAt = 0
-        try old.forEachEntry(in: bytes, of: read) { offset in
+        guard let at = cursors.firstIndex(where: { $0.next?.file == read.file }) else {
+            return try list?.take(bytes) ?? ()
+        }
+        let (cursor, file) = (cursors[at], old[cursors[at].file])
+        var entries: [IndexEntry] = []
+        entries.reserveCapacity(bytes.count / IndexEntry.size)
+        try file.forEachEntry(in: bytes, of: read) { offset in
             var entry = IndexEntry(bytes, at: offset)
-            guard let source = renumbered[Int(entry.source)], !seen.contains(entry.ordinal)
+            guard let source = cursor.renumbered[Int(entry.source)], !seen.contains(entry.ordinal),
+                !old.overrides(entry.ordinal, after: cursor.file)
             else { return }
             entry.source = source
-            kept.append(entry)
+            entries.append(entry)
         }
-        nextPage += read.count / old.pageSize
+        entries.reverse()
+        cursors[at].entries = entries
+        cursors[at].next = file.read(
+            from: (read.offset + read.count) / file.pageSize,
+            atMost: pagesPerRead
+        )
     }
 
     /// Does a slice of the work; returns false if it has to wait for the disk.
@@ -141,25 +174,23 @@ struct IndexRewrite: Sendable {
     }
 
     private mutating func merge() {
-        let hasPages = nextPage < old?.fences.count ?? 0
         for _ in 0..<Self.entriesPerStep {
-            while addedAt == added.count, nextBucket < buckets.count {
-                (added, addedAt) = (buckets[nextBucket].sorted { $0.hash < $1.hash }, 0)
+            while added.isEmpty, nextBucket < buckets.count {
+                added = buckets[nextBucket].sorted { $0.hash > $1.hash }
                 buckets[nextBucket] = []
                 nextBucket += 1
             }
-            let (hasAdded, hasKept) = (addedAt < added.count, keptAt < kept.count)
-            if hasKept, !hasAdded || kept[keptAt].hash <= added[addedAt].hash {
-                writer.append(kept[keptAt])
-                keptAt += 1
-            } else if !hasKept, hasPages {
-                return
-            } else if hasAdded {
-                writer.append(added[addedAt])
-                addedAt += 1
-            } else {
-                return writer.seal()
+            var (lowest, from): (UInt64, Int?) = (added.last?.hash ?? .max, nil)
+            for at in cursors.indices {
+                if let hash = cursors[at].entries.last?.hash {
+                    if hash <= lowest { (lowest, from) = (hash, at) }
+                } else if cursors[at].next != nil {
+                    return
+                }
             }
+            let entry = if let from { cursors[from].entries.popLast() } else { added.popLast() }
+            guard let entry else { return writer.seal() }
+            writer.append(entry)
         }
     }
 }

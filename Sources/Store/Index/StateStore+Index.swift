@@ -2,16 +2,16 @@ package import Journal
 import Raft
 package import Verification
 
-/// The store's index file, and its successor while that is written.
+/// The store's index files, and the next one while that is written.
 struct Indexing: Sendable {
-    var locator: RecordLocator?
+    var locator = RecordLocator()
     var rewrite: IndexRewrite?
     /// Records whose entries in the new file will be out of date from the start.
     var supersededSinceRewrite = OrdinalSet()
     var nextNumber: UInt64 = 1
 
     mutating func supersede(_ ordinal: UInt64) {
-        locator?.supersede(ordinal)
+        locator.supersede(ordinal)
         if rewrite != nil { _ = supersededSinceRewrite.insert(ordinal) }
     }
 }
@@ -19,48 +19,47 @@ struct Indexing: Sendable {
 extension StateStore {
     // MARK: Lookups
 
-    /// The name of the index file in use, and the number of its entries.
-    package var indexFile: (name: String, records: Int)? {
-        indexing.locator.map { ($0.file.name, $0.file.count) }
+    /// The names of the index files in use, oldest first.
+    package var indexFiles: [String] { indexing.locator.files.map(\.name) }
+    package var indexFilters: [HashFilter] { indexing.locator.files.map(\.filter) }
+    package var indexEntries: Int { indexing.locator.files.reduce(0) { $0 + $1.count } }
+
+    /// Whether an index file has the records of a data file.
+    package func isCovered(_ handle: Int) -> Bool { indexing.locator.source(of: handle) != nil }
+
+    package func indexFile(covering handle: Int) -> String? {
+        indexing.locator.source(of: handle).map { indexing.locator.files[$0.file].name }
     }
 
-    /// Whether the index file has the records of a data file.
-    package func isCovered(_ handle: Int) -> Bool { indexing.locator?.source(of: handle) != nil }
+    /// Begins a lookup of a hash, or of all hashes.
+    package func lookup(of hash: UInt64?) -> IndexLookup {
+        IndexLookup(of: hash, in: indexing.locator.files)
+    }
 
-    /// The read of the pages that may have a hash, or of all pages.
-    package func lookup(of hash: UInt64?) -> DiskRead {
-        guard let file = indexing.locator?.file else {
-            fatalError("invariant broken: a lookup without an index file")
+    /// The current entries that a lookup in the present files has found.
+    package func places(of lookup: IndexLookup) -> [(place: RecordPlace, isOpen: Bool)] {
+        lookup.found.compactMap { entry, file in
+            indexing.locator.handle(of: entry, in: file).map {
+                (place(of: entry.listed, in: $0), entry.listed.isOpen)
+            }
         }
-        return file.read(hash.map(file.pages) ?? file.fences.indices)
     }
 
-    /// The current entries in the pages that a lookup has read.
-    package func places(of hash: UInt64?, in bytes: [UInt8], of read: DiskRead) throws(JournalError)
-        -> [(place: RecordPlace, isOpen: Bool)]
-    {
-        let entries = try indexing.locator?.entries(of: hash, in: bytes, of: read) ?? []
-        return entries.map { (place(of: $0.entry, in: $0.handle), $0.entry.isOpen) }
-    }
-
-    /// Gives the machine those entries, unless the index file has been replaced since the read began.
+    /// Gives the machine those entries, unless an index file has been written since the lookup began.
     ///
     /// - Returns: the records that it did not know.
-    package func finishLookup(
-        of hash: UInt64,
-        in bytes: [UInt8],
-        of read: DiskRead,
-        into machine: inout StateMachine
-    ) throws(JournalError) -> [(place: RecordPlace, isOpen: Bool)] {
-        guard indexing.locator?.file.name == read.file else { return [] }
-        let found = try places(of: hash, in: bytes, of: read).filter { machine.adopt($0.place) }
-        machine.finishLookup(of: hash)
+    package func finish(_ lookup: IndexLookup, into machine: inout StateMachine) -> [(
+        place: RecordPlace, isOpen: Bool
+    )] {
+        guard lookup.files.last?.name == indexing.locator.files.last?.name else { return [] }
+        let found = places(of: lookup).filter { machine.adopt($0.place) }
+        if let hash = lookup.hash { machine.finishLookup(of: hash) }
         return found
     }
 
     /// Whether the index file has a record as the newest version; the machine may not know it.
     package func isIndexed(_ entry: FooterEntry, at position: Int, in handle: Int) -> Bool {
-        indexing.locator?.isCurrent(entry.ordinal, at: position, in: handle) == true
+        indexing.locator.isCurrent(entry.ordinal, at: position, in: handle)
     }
 
     /// Moves a record that is about to be compacted from the index file into memory.
@@ -80,23 +79,30 @@ extension StateStore {
     /// A record has a newer durable version than the one that an index file may list.
     package mutating func superseded(ordinal: UInt64) { indexing.supersede(ordinal) }
 
+    // MARK: Scrubbing
+
+    /// The read that follows another in a walk through all index files; nil at the end.
+    package func indexPages(after last: DiskRead?, atMost count: Int) -> DiskRead? {
+        for file in indexing.locator.files where file.name >= last?.file ?? "" {
+            let offset = last.map { $0.file == file.name ? $0.offset + $0.count : 0 } ?? 0
+            if let read = file.read(from: offset / file.pageSize, atMost: count) { return read }
+        }
+        return nil
+    }
+
+    package func verifyIndexPages(_ bytes: [UInt8], of read: DiskRead) throws(JournalError) {
+        try indexing.locator.files.first { $0.name == read.file }?.forEachEntry(in: bytes, of: read)
+        { _ in }
+    }
+
     // MARK: Rewriting
 
     /// Oldest first.
     var uncoveredRuns: [Run] { order.filter { !isCovered($0) }.compactMap { held[$0]?.run } }
 
-    func rewriteThreshold(_ policy: IndexPolicy) -> Int {
-        max(policy.minRecords, (indexFile?.records ?? 0) / 128)
-    }
-
     /// `lookups` is the machine's count of them.
     package func isRewriteDue(_ policy: IndexPolicy, lookups: Int) -> Bool {
-        if let locator = indexing.locator, locator.hasStaleEntries, let now = checkpointTime,
-            now.milliseconds >= locator.file.checkpoint.time + policy.staleSeconds * 1000
-        {
-            return true
-        }
-        return uncoveredRuns.reduce(lookups) { $0 + $1.records } >= rewriteThreshold(policy)
+        uncoveredRuns.reduce(lookups) { $0 + $1.records } >= policy.minRecords
     }
 
     /// Begins an index file of the newest checkpoint, whose records must all be settled.
@@ -106,8 +112,36 @@ extension StateStore {
         beginRewrite(adding: uncoveredRuns[...], policy, hash)
     }
 
+    /// Begins to rewrite an index file without its entries of removed data files; returns false if none is due.
+    ///
+    /// It adds no data file: each index file keeps to one period, so that a day's compactions touch few of them.
+    package mutating func beginPurge(_ policy: IndexPolicy, _ hash: AttemptHash) -> Bool {
+        let (locator, now) = (indexing.locator, checkpointTime?.milliseconds ?? 0)
+        let due = locator.files.indices.first {
+            now >= locator.files[$0].checkpoint.time + policy.staleSeconds * 1000
+                && locator.hasStaleEntries($0)
+        }
+        guard let due else { return false }
+        beginRewrite(adding: [], replacing: [due], policy, hash)
+        indexing.supersededSinceRewrite = locator.superseded
+        return true
+    }
+
     mutating func beginRewrite(
         adding runs: ArraySlice<Run>,
+        _ policy: IndexPolicy,
+        _ hash: AttemptHash
+    ) {
+        let sizes = zip(indexing.locator.files, indexing.locator.handles).map { file, handles in
+            min(file.count, handles.reduce(0) { $0 + ($1.flatMap(run)?.records ?? 0) })
+        }
+        let merged = policy.filesToMerge(sizes, adding: runs.reduce(0) { $0 + $1.records })
+        beginRewrite(adding: runs, replacing: merged, policy, hash)
+    }
+
+    private mutating func beginRewrite(
+        adding runs: ArraySlice<Run>,
+        replacing files: [Int],
         _ policy: IndexPolicy,
         _ hash: AttemptHash
     ) {
@@ -117,8 +151,10 @@ extension StateStore {
         indexing.supersededSinceRewrite = OrdinalSet()
         indexing.rewrite = IndexRewrite(
             number: indexing.nextNumber,
-            old: indexing.locator?.file,
+            old: indexing.locator.files,
+            replacing: files,
             adding: Set(runs.map(\.sequence)),
+            liveBytes: order.map(liveBytes),
             of: manifest,
             hash: hash,
             policy: policy,
@@ -139,25 +175,24 @@ extension StateStore {
         try indexing.rewrite?.take(bytes, of: read)
     }
 
-    /// The old index file stays in use.
+    /// The old index files stay in use.
     package mutating func abandonRewrite() {
         if let rewrite = indexing.rewrite.take() { remove(rewrite.file.name) }
     }
 
-    /// Puts a completely written file into use; the machine has to `useIndexFile` before anything else happens.
+    /// Puts a completely written file into use; the machine has to `useIndexFiles` before anything else happens.
     mutating func finishRewrite() -> Progress {
-        guard let file = indexing.rewrite.take()?.file else { return .wrote }
-        if let old = indexFile { remove(old.name) }
-        use(file, superseded: indexing.supersededSinceRewrite)
+        guard let rewrite = indexing.rewrite.take() else { return .wrote }
+        for name in indexFiles where !rewrite.kept.contains(where: { $0.name == name }) {
+            remove(name)
+        }
+        use(rewrite.kept + [rewrite.file], superseded: indexing.supersededSinceRewrite)
         return .indexed
     }
 
-    mutating func use(_ file: IndexFile, superseded: OrdinalSet = OrdinalSet()) {
+    mutating func use(_ files: [IndexFile], superseded: OrdinalSet = OrdinalSet()) {
         var current: [UInt64: Int] = [:]
         for handle in order { current[held[handle]?.run.sequence ?? 0] = handle }
-        indexing.locator = RecordLocator(file, current: current, superseded: superseded)
+        indexing.locator = RecordLocator(files, current: current, superseded: superseded)
     }
-
-    /// The Bloom filter of the index file in use.
-    package var indexFilter: HashFilter? { indexing.locator?.file.filter }
 }

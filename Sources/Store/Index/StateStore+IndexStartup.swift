@@ -4,6 +4,8 @@ package import Verification
 
 /// What a node reports about its index file.
 package enum IndexNotice: Hashable, Sendable {
+    /// A page is corrupt; the file stays in use until the node can restart.
+    case corrupt(String)
     /// The file cannot be used, and is rebuilt from the data files.
     case discarded(String)
     /// A start has indexed so many of the records that it has to.
@@ -13,7 +15,7 @@ package enum IndexNotice: Hashable, Sendable {
 
 /// Synchronous work with the index file, before a node serves.
 extension StateStore {
-    /// Uses the newest index file that fits the checkpoint, and removes all others.
+    /// Uses the newest index file that fits the checkpoint, with its predecessors, and removes all others.
     package mutating func openIndex(
         on disk: inout some Disk,
         hashBits: Int = 64,
@@ -23,22 +25,46 @@ extension StateStore {
         do { numbers = try disk.list().compactMap(IndexName.number) } catch { throw .disk(error) }
         indexing.nextNumber = (numbers.last ?? 0) &+ 1
         var damage: JournalError?
-        for name in numbers.reversed().map(IndexName.file) {
+        var files: [IndexFile] = []
+        for name in numbers.map(IndexName.file) where manifest != nil {
             do throws(JournalError) {
-                if indexing.locator == nil, let manifest {
-                    let file = try IndexFile(name, on: &disk)
-                    if file.fits(manifest, AttemptHash(key: manifest.hashKey, bits: hashBits)) {
-                        use(file)
-                        continue
-                    }
-                }
+                files.append(try IndexFile(name, on: &disk))
             } catch {
                 guard error.isDamage else { throw error }
-                damage = error
+                damage = damage ?? error
             }
+        }
+        for file in files.reversed() {
+            let predecessors = file.predecessors.compactMap { number, salt in
+                files.first { $0.name == IndexName.file(number) && $0.salt == salt }
+            }
+            guard let manifest, predecessors.count == file.predecessors.count,
+                file.fits(manifest, AttemptHash(key: manifest.hashKey, bits: hashBits))
+            else { continue }
+            use(predecessors + [file])
+            restoreLiveBytes()
+            break
+        }
+        for name in numbers.map(IndexName.file) where !indexFiles.contains(name) {
             do { try disk.perform(.remove(file: name)) } catch { throw .disk(error) }
         }
-        if indexing.locator == nil, let damage { report(.discarded("\(damage)")) }
+        // An unfinished file behind the newest complete one is what any crash may leave.
+        if let damage, files.isEmpty || files.last?.name != indexFiles.last {
+            report(.discarded("\(damage)"))
+        }
+    }
+
+    /// The newest index file has the live bytes of all covered data files.
+    private mutating func restoreLiveBytes() {
+        var bytes: [UInt64: Int] = [:]
+        for source in indexing.locator.files.last?.sources ?? [] {
+            bytes[source.sequence] = source.liveBytes
+        }
+        for handle in order {
+            if let live = run(handle).flatMap({ bytes[$0.sequence] }) {
+                held[handle]?.liveBytes = live
+            }
+        }
     }
 
     /// Indexes data files until few enough records are left to locate in memory, in passes that fit into it.
@@ -52,7 +78,7 @@ extension StateStore {
     ) throws(JournalError) {
         var left: Int { uncoveredRuns.reduce(0) { $0 + $1.records } }
         let total = left
-        while left >= 2 * rewriteThreshold(policy) {
+        while left >= 2 * policy.minRecords {
             report(.rebuilding(records: total - left, of: total))
             // Oldest first, since an uncovered version counts as newer than a covered one.
             var records = 0
@@ -62,7 +88,8 @@ extension StateStore {
             }
             beginRewrite(adding: runs, policy, hash)
             guard try completeRewrite(on: &disk, hash) else { return }
-            report(.written(records: indexFile?.records ?? 0))
+            restoreLiveBytes()
+            report(.written(records: indexEntries))
         }
     }
 
@@ -102,17 +129,15 @@ extension StateStore {
             machine.place(place)
             if isOpen { open.append(place) }
         }
-        if let locator = indexing.locator {
-            var attempts = 0
-            for handle in order {
-                guard let source = locator.source(of: handle) else { continue }
-                held[handle]?.liveBytes = locator.file.sources[source].liveBytes
-                attempts += locator.file.sources[source].attempts
+        let files = indexing.locator.files
+        if !files.isEmpty {
+            let attempts = order.compactMap(indexing.locator.source).reduce(0) {
+                $0 + files[$1.file].sources[$1.source].attempts
             }
-            // Attempts that have changed since the file was written are counted twice.
+            // Attempts that have changed since their file was written are counted twice.
             let most = Int(clamping: machine.openedCount) - machine.settledCount
-            machine.useIndexFile(locator.file.filter, addingAttempts: min(attempts, most))
-            for hash in locator.file.open {
+            machine.useIndexFiles(indexFilters, addingAttempts: min(attempts, most))
+            for hash in files.flatMap(\.open) {
                 open += try lookUp(hash, on: &disk, into: &machine).filter(\.isOpen).map(\.place)
             }
         }
@@ -123,9 +148,7 @@ extension StateStore {
     private func lookUp(_ hash: UInt64, on disk: inout some Disk, into machine: inout StateMachine)
         throws(JournalError) -> [(place: RecordPlace, isOpen: Bool)]
     {
-        let read = lookup(of: hash)
-        let bytes = try disk.readPatiently(read.file, at: read.offset, count: read.count)
-        return try finishLookup(of: hash, in: bytes, of: read, into: &machine)
+        finish(try lookup(of: hash).completed(on: &disk), into: &machine)
     }
 
     /// Reads a record, or does a lookup, after which there may be records to read.

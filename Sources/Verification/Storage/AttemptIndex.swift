@@ -10,6 +10,14 @@ struct AttemptIndex: Sendable {
         return found
     }
 
+    func contains(_ id: ArraySlice<UInt8>, _ hash: UInt64, in slab: borrowing AttemptSlab) -> Bool {
+        var isFound = false
+        slots.forEachResident(hash) {
+            if slab[$0].id.text.utf8.elementsEqual(id) { isFound = true }
+        }
+        return isFound
+    }
+
     mutating func insert(_ hash: UInt64, at position: Int) {
         slots.insertResident(hash, at: position)
     }

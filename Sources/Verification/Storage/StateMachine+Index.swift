@@ -55,12 +55,12 @@ extension StateMachine {
     }
 
     /// Keeps what is loaded of a record, and of others with its hash, in memory until `release`.
-    package mutating func hold(_ key: RecordKey) {
-        paging.held[recordHash(of: key), default: 0] += 1
-    }
+    package mutating func hold(_ key: RecordKey) { hold(hash: recordHash(of: key)) }
+    package mutating func hold(hash: UInt64) { paging.held[hash, default: 0] += 1 }
 
-    package mutating func release(_ key: RecordKey) {
-        let hash = recordHash(of: key)
+    package mutating func release(_ key: RecordKey) { release(hash: recordHash(of: key)) }
+
+    package mutating func release(hash: UInt64) {
         guard let count = paging.held[hash] else { return }
         paging.held[hash] = count > 1 ? count - 1 : nil
     }

@@ -1,17 +1,17 @@
 /// Knows for which hashes the index file may have entries that the tables in memory lack.
 struct IndexFileGuard: Sendable {
-    /// Nil without an index file.
-    private var filter: HashFilter?
+    /// One for each index file.
+    private var filters: [HashFilter] = []
     /// Hashes whose entries have been copied into memory.
     private var checked = SettledIndex()
     /// An estimate of the attempts that only the index file lists.
     var attempts = 0
 
-    var isInUse: Bool { filter != nil }
+    var isInUse: Bool { !filters.isEmpty }
     var checkedCount: Int { checked.count }
 
     func needsLookup(_ hash: UInt64) -> Bool {
-        guard filter?.mayContain(hash) == true else { return false }
+        guard filters.contains(where: { $0.mayContain(hash) }) else { return false }
         var isChecked = false
         checked.forEachResident(hash) { _ in isChecked = true }
         return !isChecked
@@ -24,9 +24,9 @@ struct IndexFileGuard: Sendable {
     mutating func uncheck(_ hash: UInt64) { _ = checked.removeResident(hash, at: 0) }
 
     /// Memory holds everything about a hash that needed no lookup, so requests that hold one need none afterwards.
-    mutating func use(_ filter: HashFilter, held: some Sequence<UInt64>) {
+    mutating func use(_ filters: [HashFilter], held: some Sequence<UInt64>) {
         let complete = held.filter { !needsLookup($0) }
-        (self.filter, checked) = (filter, SettledIndex())
+        (self.filters, checked) = (filters, SettledIndex())
         for hash in complete { check(hash) }
     }
 }
@@ -36,9 +36,9 @@ extension StateMachine {
     /// The number of parts in which `releasePlaces` works.
     package var placeParts: Int { settled.isSplit || index.isSplit ? 256 : 1 }
 
-    /// From now on, a hash that the filter matches counts as unloaded until it has been looked up.
-    package mutating func useIndexFile(_ filter: HashFilter, addingAttempts count: Int = 0) {
-        indexFile.use(filter, held: paging.held.keys)
+    /// From now on, a hash that a filter matches counts as unloaded until it has been looked up.
+    package mutating func useIndexFiles(_ filters: [HashFilter], addingAttempts count: Int = 0) {
+        indexFile.use(filters, held: paging.held.keys)
         indexFile.attempts += count
     }
 

@@ -187,7 +187,11 @@ extension StateMachine {
         unloadedIndex(forCommand: payload, into: &places)
         guard mayNeedLoads else { return }
         if let id = Command.attemptID(in: payload) {
-            unloaded(hash(id), into: &places)
+            let hash = self.hash(id)
+            guard hasUnloaded(attempt: hash), !positions.contains(id, hash, in: attempts) else {
+                return
+            }
+            unloaded(hash, into: &places)
         } else if Command.isRepeats(payload), let command = try? Command(decoding: payload),
             case .repeats(let batch) = command
         {

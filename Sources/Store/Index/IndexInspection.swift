@@ -1,0 +1,40 @@
+package import Journal
+
+/// Verifies the index files of a directory without changing anything.
+package struct IndexInspection: Sendable {
+    /// The first corrupt place of each file.
+    package private(set) var damage: [LogInspection.Damage] = []
+    /// Files without a trailer, which a node is writing or was writing when it stopped.
+    package private(set) var unfinished: [String] = []
+
+    /// `names` are the directory's files, in order.
+    package init(_ names: [String], on disk: inout some Disk) {
+        var needed: Set<String> = []
+        for name in names.reversed() where IndexName.number(of: name) != nil {
+            do throws(JournalError) {
+                if !needed.contains(name), (try? IndexFile.trailer(of: name, on: &disk)) == nil {
+                    unfinished.append(name)
+                    continue
+                }
+                let file = try IndexFile(name, on: &disk)
+                needed.formUnion(file.predecessors.map { IndexName.file($0.number) })
+                var page = 0
+                while let read = file.read(from: page, atMost: 256) {
+                    let bytes = try disk.readPatiently(name, at: read.offset, count: read.count)
+                    try file.forEachEntry(in: bytes, of: read) { _ in }
+                    page += read.count / file.pageSize
+                }
+            } catch {
+                // A running node may have replaced it.
+                guard case .damaged(_, let offset, let what) = error,
+                    (try? disk.size(of: name)) != nil
+                else { continue }
+                let remedy =
+                    "no data is lost: stop the node and remove this file, and the next start rebuilds it"
+                damage.append(
+                    LogInspection.Damage(file: name, offset: offset, what: "\(what); \(remedy)")
+                )
+            }
+        }
+    }
+}
