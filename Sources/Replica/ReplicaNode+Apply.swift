@@ -109,9 +109,15 @@ extension ReplicaNode {
         _ counters: inout ReplicaCounters,
         _ intake: inout Intake
     ) {
-        guard case (.callback(let callback), let result)? = try? machine.apply(entry, &counters),
-            intake.count > 0
-        else { return }
+        guard let (command, result) = try? machine.apply(entry, &counters), intake.count > 0 else {
+            return
+        }
+        if case .erase(let erasure) = command, case .erased = result {
+            for callback in intake.callbacks(of: Set(erasure.attempts)) {
+                _ = intake.applied(callback.origin.request, at: entry.index)
+            }
+        }
+        guard case .callback(let callback) = command else { return }
         if result == .refused(.unknownAttempt) {
             _ = intake.refused(callback.origin.request)
         } else {

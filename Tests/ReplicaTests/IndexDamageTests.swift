@@ -16,14 +16,18 @@ struct IndexDamageTests {
 
     @Test("fails only its reads while the majority needs the node")
     func keepsMajority() throws {
-        let cluster = try base.indexed(size: 3)
+        let cluster = try base.indexed(size: 3) { $0.timing = TimingSettings() }
         cluster.crash(2)
         try corruptAllPages(cluster, 0)
         #expect(base.presence("a3", cluster) == nil)
         cluster.run(for: .seconds(10))
         try StateScrubTests().decide(30..<32, cluster)
         #expect(cluster.members[0].run == 1)
+        cluster.intercept = { from, to, message in from + to == 3 ? nil : message }
         try cluster.start(2)
+        cluster.run(for: .seconds(10))
+        #expect(cluster.members[0].run == 1, "the others do not hear each other")
+        cluster.intercept = { $2 }
         cluster.run(for: .seconds(10))
         #expect(cluster.members[0].run == 2)
         base.expectAllFound(cluster)

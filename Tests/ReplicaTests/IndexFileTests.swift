@@ -219,6 +219,10 @@ struct IndexFileTests {
         cluster.run(for: .seconds(10))
         #expect(cluster.look(0) { $0.stateFiles.count } == 1)
         #expect(indexFiles(cluster) != files)
+        #expect(
+            cluster.with(0) { $0.presence(of: Example.id("new")) } == .absent,
+            "an empty file matches no key"
+        )
         expectAllFound(cluster)
     }
 

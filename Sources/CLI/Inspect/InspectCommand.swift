@@ -202,7 +202,7 @@ package enum InspectCommand {
         if let tail = inspection.tornTail {
             lines += ["", "unfinished write: \(tail.file) at byte \(tail.offset): \(tail.what)"]
         }
-        for file in index.unfinished {
+        if let file = index.unfinished {
             lines += [
                 "",
                 "incomplete index file: \(file); the next start removes it, and no data is lost",

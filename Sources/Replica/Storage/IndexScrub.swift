@@ -12,6 +12,8 @@ struct IndexScrub {
 
     /// An I/O error that lasts this long is a bad sector.
     private static let patience = Duration.seconds(30)
+    /// ENOMEM, ENFILE and EMFILE, which say nothing about the file.
+    private static let shortages: [Int32] = [12, 23, 24]
 
     /// `since` is from when the node could have restarted.
     private(set) var corruption: (file: String, reason: String, since: Instant)?
@@ -68,9 +70,8 @@ struct IndexScrub {
             suspect = nil
         } catch {
             switch error as? DiskError {
-            case let failure? where failure.isUnreadable: break
-            // A lack of descriptors or memory says nothing about the file.
-            case let failure? where !failure.isNoSuchFile: found.since = now
+            case let failure? where Self.shortages.contains(failure.code): found.since = now
+            case let failure? where !failure.isNoSuchFile: break
             default: found.mismatches += 1
             }
             suspect = found

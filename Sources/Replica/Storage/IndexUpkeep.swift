@@ -21,6 +21,8 @@ struct IndexUpkeep {
     private var pace = BackgroundPace.index
     /// Purges and other rewrites take turns when both are due.
     private var hasPurged = false
+    /// A purge resets the machine's count, but does not free what those lookups have left.
+    private var earlierLookups = 0
 
     var isUnderWay: Bool { if case .idle = phase { false } else { true } }
     var isDiscarding: Bool { if case .discarding = phase { true } else { false } }
@@ -35,7 +37,7 @@ struct IndexUpkeep {
         at now: Instant
     ) {
         nextLookAt = now.advanced(by: policy.pause)
-        let isDue = store.isRewriteDue(policy, lookups: machine.lookupCount)
+        let isDue = store.isRewriteDue(policy, lookups: earlierLookups + machine.lookupCount)
         hasPurged = !(isDue && hasPurged) && store.beginPurge(policy, machine.hash)
         if isDue, !hasPurged { store.beginRewrite(policy, machine.hash) }
         if store.isRewritingIndex { phase = .rewriting }
@@ -79,6 +81,7 @@ struct IndexUpkeep {
 
     /// The store has put the new file into use.
     mutating func finish(_ store: borrowing StateStore, _ machine: inout StateMachine) {
+        earlierLookups = hasPurged ? earlierLookups + machine.lookupCount : 0
         machine.useIndexFiles(store.indexFilters)
         phase = .releasing(part: 0)
     }

@@ -47,7 +47,13 @@ extension ReplicaNode {
             diskReads.issue(read, for: .indexScrub, into: &output)
         }
         guard let (file, reason, since) = scrubbing.index.corruption, isServing else { return }
-        let spare = peers.voters(at: now).count { $0.condition.serves }
+        let others = peers.voters(at: now)
+        // A status is half a second old, so a busy peer seems to lag by thousands of entries.
+        let spare = others.count {
+            $0.condition.serves && hearsAll($0.node, others, at: now)
+                && (peers[$0.node]?.status?.appliedIndex.number ?? 0) + 20_000
+                    >= raft.commitIndex.number
+        }
         guard isAlone || spare >= raft.membership.quorum else {
             return scrubbing.index.postpone(to: now)
         }

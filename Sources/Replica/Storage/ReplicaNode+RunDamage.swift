@@ -127,7 +127,7 @@ extension ReplicaNode {
         return applied >= scrubbing.state.keptAt && hearsAll(voter, others, at: now)
     }
 
-    private func hearsAll(_ peer: NodeID, _ others: [PeerSet.Voter], at now: Instant) -> Bool {
+    func hearsAll(_ peer: NodeID, _ others: [PeerSet.Voter], at now: Instant) -> Bool {
         others.allSatisfy { $0.node == peer || hears(peer, $0.node, at: now) }
     }
 

@@ -4,20 +4,19 @@ package import Journal
 package struct IndexInspection: Sendable {
     /// The first corrupt place of each file.
     package private(set) var damage: [LogInspection.Damage] = []
-    /// Files without a trailer, which a node is writing or was writing when it stopped.
-    package private(set) var unfinished: [String] = []
+    /// The newest file if it has no trailer: a node is writing it, or was when it stopped.
+    package private(set) var unfinished: String?
 
     /// `names` are the directory's files, in order.
     package init(_ names: [String], on disk: inout some Disk) {
-        var needed: Set<String> = []
-        for name in names.reversed() where IndexName.number(of: name) != nil {
+        let names = names.filter { IndexName.number(of: $0) != nil }
+        for name in names {
             do throws(JournalError) {
-                if !needed.contains(name), (try? IndexFile.trailer(of: name, on: &disk)) == nil {
-                    unfinished.append(name)
+                if name == names.last, (try? IndexFile.trailer(of: name, on: &disk)) == nil {
+                    unfinished = name
                     continue
                 }
                 let file = try IndexFile(name, on: &disk)
-                needed.formUnion(file.predecessors.map { IndexName.file($0.number) })
                 var page = 0
                 while let read = file.read(from: page, atMost: 256) {
                     let bytes = try disk.readPatiently(name, at: read.offset, count: read.count)

@@ -38,8 +38,9 @@ struct IndexRewrite: Sendable {
     /// The added entries in hand, the lowest hash last.
     private var added: [IndexEntry] = []
 
-    /// The new file covers what the files of `old` at the positions `replacing` cover, and the data files of `manifest`
-    /// with the sequences in `adding`. `liveBytes` has a number for each data file.
+    /// Covers what the files of `old` at the positions `replacing` cover, and the data files in `adding`.
+    ///
+    /// `liveBytes` has a number for each data file.
     init(
         number: UInt64,
         old: [IndexFile],
@@ -81,7 +82,7 @@ struct IndexRewrite: Sendable {
                 ),
                 pageEntries: policy.pageEntries,
                 sources: sources,
-                filter: HashFilter(size: (limit * policy.filterBits + 63) / 64),
+                filter: HashFilter(size: (max(limit, 1) * policy.filterBits + 63) / 64),
                 live: [UInt64](repeating: 0, count: (bits + 63) / 64),
                 predecessors: kept.map { (IndexName.number(of: $0.name) ?? 0, $0.salt) }
             ),
