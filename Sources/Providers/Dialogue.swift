@@ -47,8 +47,11 @@ package struct Dialogue {
                 : provider.acknowledgement(at: flow.level)
         }
         // After a fallback or a hold, the call may have left the first delivery's node for good reason.
-        let recorded = received.isLastResort || received.hold != nil ? nil : answer.publicOrigin
-        let links = Links(attempt: answer.attempt, origins: recorded ?? received.origins)
+        let hasMoved = received.isLastResort || received.hold != nil
+        // If the first delivery's node knew no fallback, a retry must not add this node's.
+        let origins =
+            hasMoved ? received.origins : answer.publicOrigin ?? received.publicOrigin?.text
+        let links = Links(attempt: answer.attempt, origins: origins)
         let poll = received.pollNumber
         let nextPoll = "\(poll == .max ? poll : poll + 1)"
         var again: CallScript.Verb { .next(url(links, [("poll", nextPoll)])) }

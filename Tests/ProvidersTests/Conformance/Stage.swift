@@ -222,7 +222,7 @@ final class Stage {
         return Dialogue(provider, received, flow: flow, variables: variables, keys: Example.keys)
     }
 
-    private func respond(to received: NormalizedCallback) throws -> Response {
+    func respond(to received: NormalizedCallback) throws -> Response {
         if received.isIgnored { return try #require(provider.acknowledgement(of: received)) }
         var answer: Answer?
         if received.event == .poll {

@@ -100,6 +100,21 @@ struct ToleranceConformanceTests {
         )
     }
 
+    @Test(
+        "a Bandwidth retry gets the same bytes if only one of two nodes knows a fallback",
+        arguments: [0, 1]
+    )
+    func unequalFallbacks(knowing: Int) throws {
+        let stage = try Stage(.bandwidth)
+        let documents = try [0, 1].map { node in
+            var received = try stage.receive(stage.request(.answer))
+            received.fallbackOrigin = node == knowing ? PublicOrigin(Stage.otherOrigin) : nil
+            return try Document(stage.respond(to: received), from: stage.url)
+        }
+        #expect(documents[0].text == documents[1].text)
+        #expect((documents[1].fallbackURL != nil) == (knowing == 0))
+    }
+
     @Test("Bandwidth's code verifies at the fallback URL of its step")
     func stepFallback() throws {
         let stage = try Stage(.bandwidth)
