@@ -88,7 +88,8 @@ extension ReplicaNode {
                 nextInput()
                 return true
             }
-            if merging.pace.admits(applied: appliedIndex, at: now) {
+            // A few records cost too little to wait for.
+            if entries.count - next < 64 || merging.pace.admits(applied: appliedIndex, at: now) {
                 readRecords(entries, from: next)
             }
             return false
