@@ -23,11 +23,12 @@ struct IndexDamageTests {
         cluster.run(for: .seconds(10))
         try StateScrubTests().decide(30..<32, cluster)
         #expect(cluster.members[0].run == 1)
-        cluster.intercept = { from, to, message in from + to == 3 ? nil : message }
+        cluster.cannotConnect = [(1, 2), (2, 1)]
         try cluster.start(2)
         cluster.run(for: .seconds(10))
         #expect(cluster.members[0].run == 1, "the others do not hear each other")
-        cluster.intercept = { $2 }
+        cluster.cannotConnect = []
+        cluster.heal()
         cluster.run(for: .seconds(10))
         #expect(cluster.members[0].run == 2)
         base.expectAllFound(cluster)

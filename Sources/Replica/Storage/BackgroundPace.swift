@@ -2,7 +2,7 @@ import Raft
 
 /// Limits the share of a busy node's time that background work takes; an idle node does it at full speed.
 struct BackgroundPace {
-    /// Copying one piece takes up to 3 ms. Even a node that is never idle compacts 100 GB a day.
+    /// Copying one piece takes up to 3 ms; even a node that is never idle compacts 100 GB a day.
     static let compaction = BackgroundPace(pause: .milliseconds(100), entries: 2000)
     /// A slice of an index rewrite takes under 1 ms.
     static let index = BackgroundPace(pause: .milliseconds(10), entries: 200)
