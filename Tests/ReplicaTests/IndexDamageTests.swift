@@ -23,12 +23,12 @@ struct IndexDamageTests {
         cluster.run(for: .seconds(10))
         try StateScrubTests().decide(30..<32, cluster)
         #expect(cluster.members[0].run == 1)
-        cluster.cannotConnect = [(1, 2), (2, 1)]
+        cluster.cannotConnect = [(1, 2)]
         try cluster.start(2)
         cluster.run(for: .seconds(10))
         #expect(cluster.members[0].run == 1, "the others do not hear each other")
         cluster.cannotConnect = []
-        cluster.heal()
+        cluster.connect(1, 2)
         cluster.run(for: .seconds(10))
         #expect(cluster.members[0].run == 2)
         base.expectAllFound(cluster)
