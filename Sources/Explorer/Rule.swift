@@ -1,4 +1,4 @@
-/// What the explorer checks after every event; docs/concepts.md has the promises in words.
+/// What the explorer checks after every event; docs/explain/guarantees.md has the promises in words.
 package enum Rule: String, CaseIterable, Sendable {
     // The right caller.
     case unearnedTarget = "a call is sent to the verified target without having earned it"

@@ -10,7 +10,7 @@ extension ClusterTests {
             <!-- Generated from /metrics. To update it, run: UPDATE_DOCS=1 Tests/run --filter References -->
 
             This page lists the metrics that each node serves at `/metrics`, in the Prometheus text format.
-            [Operations](operations.md#monitor) explains how to scrape them.
+            [Operations](../operate/monitor.md#monitor) explains how to scrape them.
 
             A metric has no sample while its value is unknown, or while nothing that it describes is configured.
 
@@ -19,7 +19,7 @@ extension ClusterTests {
 
             """
 
-        @Test("docs/metrics.md lists what a node serves")
+        @Test("docs/reference/metrics.md lists what a node serves")
         func isCurrent() throws {
             try withCluster(starts: false) { cluster in
                 let page = try cluster.startWithEveryMetric()
@@ -31,14 +31,14 @@ extension ClusterTests {
                     expected += "| `\(name)` | \(family.kind) | \(list) | \(family.help) |\n"
                 }
                 let root = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
-                let path = root + "/docs/metrics.md"
+                let path = root + "/docs/reference/metrics.md"
                 if ProcessInfo.processInfo.environment["UPDATE_DOCS"] == "1" {
                     try Data(expected.utf8).write(to: URL(filePath: path))
                 }
                 let isCurrent = try cluster.text(path) == expected
                 #expect(
                     isCurrent,
-                    "docs/metrics.md is stale; run UPDATE_DOCS=1 Tests/run --filter References"
+                    "docs/reference/metrics.md is stale; run UPDATE_DOCS=1 Tests/run --filter References"
                 )
             }
         }

@@ -101,7 +101,8 @@ extension ClusterTests {
                 for (file, fewest) in [
                     ("cluster/examples/prometheus/alerts.yml", 11),
                     ("cluster/examples/grafana/verdict.json", 11),
-                    ("docs/troubleshooting.md", 3), ("docs/troubleshooting-nodes.md", 8),
+                    ("docs/operate/troubleshoot-calls.md", 3),
+                    ("docs/operate/troubleshoot-nodes.md", 8),
                 ] {
                     let text = try cluster.text("\(root)/\(file)").replacing("\\\"", with: "\"")
                     let uses = text.matches(of: /\b((?:verdict|process)_\w+)(\{[^}]*\})?/)

@@ -11,7 +11,7 @@ cluster/package --output "$work"
 dpkg-deb --extract "$work"/*.deb "$work/root"
 cd "$work"
 PATH=$work/root/usr/bin:$PATH
-awk '/^```/ { inside = $0 == "```sh"; next } inside' root/usr/share/doc/verdict/docs/deployment.md |
+awk '/^```/ { inside = $0 == "```sh"; next } inside' root/usr/share/doc/verdict/docs/operate/deploy.md |
     sed "s/:8443/:$port/; s/verdict init/& --http-port $port --peer-port $((port + 1))/" >page.sh
 # shellcheck source=/dev/null
 source page.sh >output

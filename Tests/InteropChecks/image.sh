@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Unpacks the container image, and runs the clusters of docs/containers.md from it without an engine.
+# Unpacks the container image, and runs the clusters of docs/operate/containers.md from it without an engine.
 # shellcheck source=Tests/InteropChecks/common.bash
 source "$(dirname "${BASH_SOURCE[0]}")/common.bash"
 need binutils ca-certificates curl jq procps python3 python3-yaml umoci
@@ -53,7 +53,7 @@ try_example() {
     mkdir "$work/$1" && cd "$work/$1"
     port=$(PYTHONPATH=$repository/Tests/InteropChecks/lib python3 -c 'import cluster; print(cluster.free_base_port())')
     awk -v block="$2" '/^```/ { inside = $0 == "```sh" && ++count == block; next } inside' \
-        "$repository/docs/containers.md" |
+        "$repository/docs/operate/containers.md" |
         sed "s/verdict init/& --http-port $port --peer-port $((port + 1))/" >page.sh
     PATH=$work/bundle/rootfs/usr/bin:$PATH bash -e page.sh >/dev/null
     # Debian's own Python has python3-yaml.

@@ -61,11 +61,11 @@ struct LinkTests {
 
     @Test("a broken link is seen")
     func faults() {
-        let source = "docs/concepts.md"
-        for link in ["#concepts", "../README.md#verdict", "./console.png", "../cluster"] {
+        let source = "docs/reference/glossary.md"
+        for link in ["#glossary", "../../README.md#verdict", "./errors.md", "../../cluster"] {
             #expect(fault(of: link, on: source) == nil)
         }
-        for link in ["#Concepts", "#verdict", "../README.md#concepts", "README.md", "../.."] {
+        for link in ["#Glossary", "#verdict", "../../README.md#glossary", "README.md", "../../.."] {
             #expect(fault(of: link, on: source) != nil, "\(link)")
         }
     }

@@ -5,7 +5,7 @@ struct RunbookTests {
     @Test("every alert links to a section of a troubleshooting page that names it")
     func links() throws {
         var sections: [String: String] = [:]
-        for page in ["docs/troubleshooting.md", "docs/troubleshooting-nodes.md"] {
+        for page in ["docs/operate/troubleshoot-calls.md", "docs/operate/troubleshoot-nodes.md"] {
             var url = page
             for line in try Repository.files(under: page)[0].lines {
                 if line.hasPrefix("## ") {

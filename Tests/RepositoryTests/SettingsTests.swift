@@ -7,7 +7,10 @@ struct SettingsTests {
 
     @Test("names every setting that the readers of the configuration and the secrets accept")
     func isComplete() throws {
-        let pages = ["docs/configuration.md", "docs/flow-settings.md", "docs/secrets.md"]
+        let pages = [
+            "docs/reference/settings.md", "docs/reference/flow-settings.md",
+            "docs/operate/rotate-secrets.md",
+        ]
         let lines = try pages.flatMap { try Repository.files(under: $0).flatMap(\.lines) }
         // Only tables count: a setting needs its type and default, not just a mention.
         let documented = Set(

@@ -1,4 +1,4 @@
-"""An AWS Lambda function that relays an Amazon Connect flow's callbacks to Verdict; see docs/amazon-connect.md.
+"""An AWS Lambda function that relays an Amazon Connect flow's callbacks to Verdict; see docs/connect/your-own-ivr.md.
 
 VERDICT_NODES  two HTTPS origins, separated by a comma
 VERDICT_TOKEN  a token with the scope `report`

@@ -1,6 +1,6 @@
 """An example bank: it approves payments by a dialled call, and lets inbound callers in by their PIN.
 
-docs/integration.md runs it and explains each part. The PINs are in checker.py, which only Verdict talks to.
+docs/start/backend.md runs it and explains each part. The PINs are in checker.py, which only Verdict talks to.
 """
 
 import base64

@@ -1,4 +1,4 @@
-# Three nodes for Kubernetes 1.31 or later. docs/containers.md creates the namespace and the Secrets.
+# Three nodes for Kubernetes 1.31 or later. docs/operate/containers.md creates the namespace and the Secrets.
 # This file has not run on a real engine.
 apiVersion: v1
 kind: Service

@@ -1,6 +1,6 @@
 """Okta's telephony inline hook, relayed to Verdict: a call reads Okta's code out, and Okta checks it.
 
-NOT RUN AGAINST OKTA. It follows Okta's documentation, and is tested with a stand-in. See docs/okta.md.
+NOT RUN AGAINST OKTA. It follows Okta's documentation, and is tested with a stand-in. See docs/connect/identity-providers.md.
 """
 
 import hashlib

@@ -295,7 +295,7 @@ package struct ClusterSummary: Encodable, Sendable {
         return
             "\(silent) of \(voters.count) nodes cannot vote, and an election needs \(needed) voters: "
             + "put back their original data directories, or see \"Recover from a lost majority\" in "
-            + "docs/operations.md"
+            + "docs/operate/recover.md"
     }
 
     private func seconds(_ milliseconds: UInt64) -> String {

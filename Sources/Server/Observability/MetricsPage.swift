@@ -8,7 +8,7 @@ import Verification
 
 /// The body of `/metrics`, in which each metric is one statement that reads its value from its owner.
 ///
-/// `docs/metrics.md` is generated from this page.
+/// `docs/reference/metrics.md` is generated from this page.
 struct MetricsPage {
     private let node: NodeLoop
     let metrics: Metrics

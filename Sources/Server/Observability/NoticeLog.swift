@@ -356,7 +356,7 @@ struct NoticeLog {
                 """
                 a record is corrupt and no reachable node has a good copy; start the nodes that \
                 are down; if that does not help, see "A record that no node has" in \
-                docs/operations.md
+                docs/operate/recover.md
                 """,
                 fields
             )

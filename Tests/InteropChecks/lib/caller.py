@@ -1,4 +1,4 @@
-"""The caller's side of a recipe of docs/recipes.md, and the recipes' code blocks."""
+"""The caller's side of a recipe of docs/connect/your-own-ivr.md, and the recipes' code blocks."""
 
 import re
 import subprocess
@@ -14,7 +14,7 @@ OPENER_TOKEN = "token-of-the-recipes-pbx"
 
 
 def block(language: str) -> str:
-    pages = Path("docs/genesys-cloud.md").read_text() + Path("docs/asterisk.md").read_text()
+    pages = Path("docs/connect/your-own-ivr.md").read_text()
     return re.findall(rf"```{language}\n(.*?)\n```", pages, re.DOTALL)[0]
 
 

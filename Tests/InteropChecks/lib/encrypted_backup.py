@@ -11,7 +11,7 @@ from cluster import NODES, local_cluster, wait_until
 
 
 def main() -> None:
-    section = Path("docs/backups.md").read_text().split("## Encrypt a backup")[1].split("\n## ")[0]
+    section = Path("docs/operate/recover.md").read_text().split("## Encrypt a backup")[1].split("\n## ")[0]
     create_keys, encrypt, decrypt = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)
     with local_cluster() as cluster:
         work = cluster.directory / "work"

@@ -1,4 +1,4 @@
-"""The journeys of docs/integration.md and docs/okta.md, with the programs that a reader runs."""
+"""The journeys of docs/start/backend.md and docs/connect/identity-providers.md, with the programs that a reader runs."""
 
 import base64
 import contextlib

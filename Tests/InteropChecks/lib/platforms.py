@@ -354,7 +354,7 @@ def has_level_four(cluster: Cluster) -> bool:
 
 
 def main() -> None:
-    (page,) = re.findall(r"(?s)```xml\n(<\?xml.*?)```", Path("docs/platforms.md").read_text())
+    (page,) = re.findall(r"(?s)```xml\n(<\?xml.*?)```", Path("docs/connect/other-platforms.md").read_text())
     VoiceXML.validate(page.encode())
     with local_cluster() as cluster:
         platforms = [kind(cluster.file["providers"].get(kind.name, {})) for kind in PLATFORMS]

@@ -64,9 +64,9 @@ struct DocumentationTests {
         }
     }
 
-    @Test("docs/http-api.md names every route", arguments: RouteKind.allCases)
+    @Test("docs/reference/http-api.md names every route", arguments: RouteKind.allCases)
     func prose(kind: RouteKind) throws {
-        #expect(try document("http-api.md").contains(kind.template))
+        #expect(try document("reference/http-api.md").contains(kind.template))
     }
 
     @Test("both documents list every problem, and openapi.yaml no other")
@@ -76,7 +76,7 @@ struct DocumentationTests {
                 ? line.split(separator: ":").last.map(String.init) : nil
         }
         #expect(Set(listed) == Set(Problem.Kind.all.map(\.name)))
-        let prose = try document("errors.md")
+        let prose = try document("reference/errors.md")
         for kind in Problem.Kind.all {
             #expect(prose.contains("| `\(kind.name)` | \(kind.status) | \(kind.title) |"))
         }

@@ -14,7 +14,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Fewer than a majority of the voters are ready, so nothing new may be decided."
-          runbook_url: docs/troubleshooting.md#requests-fail
+          runbook_url: docs/operate/troubleshoot-calls.md#requests-fail
 
       - alert: VerdictNodeDown
         expr: up{job=~"verdict.*"} == 0
@@ -22,14 +22,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not respond to scrapes."
-          runbook_url: docs/troubleshooting-nodes.md#a-node-exits
+          runbook_url: docs/operate/troubleshoot-nodes.md#a-node-exits
 
       - alert: VerdictNodeRestarting
         expr: changes(process_start_time_seconds{job=~"verdict.*"}[30m]) > 2
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} restarted {{ $value }} times in 30 minutes."
-          runbook_url: docs/troubleshooting-nodes.md#a-node-exits
+          runbook_url: docs/operate/troubleshoot-nodes.md#a-node-exits
 
       - alert: VerdictNodeNotReady
         expr: verdict_ready == 0
@@ -37,7 +37,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot commit."
-          runbook_url: docs/troubleshooting.md#requests-fail
+          runbook_url: docs/operate/troubleshoot-calls.md#requests-fail
 
       - alert: VerdictNodeUnhealthy
         expr: verdict_node_condition{condition!~"healthy|quarantined"} == 1
@@ -45,7 +45,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is {{ $labels.condition }}."
-          runbook_url: docs/troubleshooting-nodes.md#node-conditions
+          runbook_url: docs/operate/troubleshoot-nodes.md#node-conditions
 
       - alert: VerdictPeerDisconnected
         expr: verdict_peer_connected == 0
@@ -53,14 +53,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has no link to node {{ $labels.peer }}."
-          runbook_url: docs/troubleshooting-nodes.md#network
+          runbook_url: docs/operate/troubleshoot-nodes.md#network
 
       - alert: VerdictLeaderUnstable
         expr: increase(verdict_raft_leader_changes_total[15m]) > 6
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} saw more than 6 leader changes in 15 minutes."
-          runbook_url: docs/troubleshooting-nodes.md#network
+          runbook_url: docs/operate/troubleshoot-nodes.md#network
 
   - name: verdict-requests
     rules:
@@ -74,7 +74,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests."
-          runbook_url: docs/troubleshooting.md#requests-fail
+          runbook_url: docs/operate/troubleshoot-calls.md#requests-fail
 
       - alert: VerdictSignaturesFailing
         expr: |
@@ -84,7 +84,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses the signature of {{ $value | humanizePercentage }} of platform callbacks."
-          runbook_url: docs/troubleshooting.md#requests-fail
+          runbook_url: docs/operate/troubleshoot-calls.md#requests-fail
 
       - alert: VerdictCommitsSlow
         expr: histogram_quantile(0.99, rate(verdict_commit_duration_seconds_bucket[5m])) > 1
@@ -92,14 +92,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} for a commit at the 99th percentile."
-          runbook_url: docs/troubleshooting-nodes.md#network
+          runbook_url: docs/operate/troubleshoot-nodes.md#network
 
       - alert: VerdictConnectionsRefused
         expr: increase(verdict_http_connections_refused_total[10m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has reached its connection limit."
-          runbook_url: docs/troubleshooting.md#requests-fail
+          runbook_url: docs/operate/troubleshoot-calls.md#requests-fail
 
   - name: verdict-outcomes
     interval: 1m
@@ -133,14 +133,14 @@ groups:
           summary: >-
             The verified share of flow {{ $labels.flow }} (platform: {{ $labels.platform }}) has fallen to
             {{ $value | humanizePercentage }}.
-          runbook_url: docs/troubleshooting.md#fewer-attempts-are-verified
+          runbook_url: docs/operate/troubleshoot-calls.md#fewer-attempts-are-verified
 
       - alert: VerdictFraudReported
         expr: sum by (job, flow) (increase(verdict_fraud_reports_total[15m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "A caller reported fraud in flow {{ $labels.flow }}."
-          runbook_url: docs/troubleshooting.md#fraud-is-reported
+          runbook_url: docs/operate/troubleshoot-calls.md#fraud-is-reported
 
   - name: verdict-dialing
     rules:
@@ -150,14 +150,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Calls are refused, because the cluster has reached dialing.max_calls_per_hour."
-          runbook_url: docs/troubleshooting.md#calls-are-not-placed
+          runbook_url: docs/operate/troubleshoot-calls.md#calls-are-not-placed
 
       - alert: VerdictNumberLimitReached
         expr: sum by (job) (increase(verdict_refusals_total{reason="dial_limit_number"}[10m])) > 0
         labels: {severity: warning}
         annotations:
           summary: "Calls to a number are refused, because it has reached dialing.max_calls."
-          runbook_url: docs/troubleshooting.md#calls-are-not-placed
+          runbook_url: docs/operate/troubleshoot-calls.md#calls-are-not-placed
 
       # A few refusals are normal, since people mistype numbers.
       - alert: VerdictCarrierFailing
@@ -169,7 +169,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the dials through {{ $labels.carrier }} are refused or unknown."
-          runbook_url: docs/troubleshooting.md#calls-are-not-placed
+          runbook_url: docs/operate/troubleshoot-calls.md#calls-are-not-placed
 
       # An unknown dial has no failover, so a smaller share matters.
       - alert: VerdictDialsUnknown
@@ -181,7 +181,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the dials through {{ $labels.carrier }} may have placed no call."
-          runbook_url: docs/troubleshooting.md#calls-are-not-placed
+          runbook_url: docs/operate/troubleshoot-calls.md#calls-are-not-placed
 
   - name: verdict-checkers
     rules:
@@ -195,7 +195,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the checks by {{ $labels.checker }} fail."
-          runbook_url: docs/troubleshooting.md#checks-fail-or-are-slow
+          runbook_url: docs/operate/troubleshoot-calls.md#checks-fail-or-are-slow
 
       # A second is half of the default timeout_ms. A single slow check leaves the window before the alert fires.
       - alert: VerdictCheckerSlow
@@ -205,7 +205,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "5% of the checks by {{ $labels.checker }} take over {{ $value | humanizeDuration }}."
-          runbook_url: docs/troubleshooting.md#checks-fail-or-are-slow
+          runbook_url: docs/operate/troubleshoot-calls.md#checks-fail-or-are-slow
 
   - name: verdict-storage
     rules:
@@ -215,28 +215,28 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has no space for another log segment."
-          runbook_url: docs/troubleshooting-nodes.md#disks
+          runbook_url: docs/operate/troubleshoot-nodes.md#disks
 
       - alert: VerdictDiskStalled
         expr: verdict_disk_stalled == 1 or increase(verdict_disk_stalls_total[10m]) > 2
         labels: {severity: warning}
         annotations:
           summary: "Writes hang on the disk of {{ $labels.instance }}."
-          runbook_url: docs/troubleshooting-nodes.md#disks
+          runbook_url: docs/operate/troubleshoot-nodes.md#disks
 
       - alert: VerdictCorruptionFound
         expr: increase(verdict_journal_damages_total[1h]) > 0 or increase(verdict_scrub_damages_total[1h]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} found corruption on its disk."
-          runbook_url: docs/troubleshooting-nodes.md#disks
+          runbook_url: docs/operate/troubleshoot-nodes.md#disks
 
       - alert: VerdictCheckpointFailed
         expr: increase(verdict_state_failures_total[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} could not write a checkpoint or compact its state."
-          runbook_url: docs/troubleshooting-nodes.md#disks
+          runbook_url: docs/operate/troubleshoot-nodes.md#disks
 
       # An erasure makes older files due at once, so a value that has lately changed gets two days.
       - alert: VerdictErasureOverdue
@@ -247,7 +247,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is late in rewriting data files that may hold erased bytes."
-          runbook_url: docs/troubleshooting-nodes.md#erased-data-remains
+          runbook_url: docs/operate/troubleshoot-nodes.md#erased-data-remains
 
       - alert: VerdictLogIncomplete
         expr: verdict_log_missing_entries > 0 and delta(verdict_log_missing_entries[10m]) >= 0
@@ -255,35 +255,35 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot fetch {{ $value }} missing log entries."
-          runbook_url: docs/troubleshooting-nodes.md#disks
+          runbook_url: docs/operate/troubleshoot-nodes.md#disks
 
       - alert: VerdictIntakeOld
         expr: verdict_intake_oldest_seconds > 60
         labels: {severity: warning}
         annotations:
           summary: "Acknowledged callbacks exist only on {{ $labels.instance }}."
-          runbook_url: docs/troubleshooting-nodes.md#intake
+          runbook_url: docs/operate/troubleshoot-nodes.md#intake
 
       - alert: VerdictCallbacksLost
         expr: increase(verdict_intake_damages_total[1h]) > 0 or increase(verdict_intake_not_recorded_total[1h]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} may have lost an acknowledged status callback."
-          runbook_url: docs/troubleshooting-nodes.md#intake
+          runbook_url: docs/operate/troubleshoot-nodes.md#intake
 
       - alert: VerdictNodeDiverged
         expr: verdict_node_condition{condition="quarantined"} == 1
         labels: {severity: critical}
         annotations:
           summary: "The state of {{ $labels.instance }} differs from the majority's."
-          runbook_url: docs/troubleshooting-nodes.md#a-node-has-diverged
+          runbook_url: docs/operate/troubleshoot-nodes.md#a-node-has-diverged
 
       - alert: VerdictStateDisputed
         expr: increase(verdict_digest_disputes_total[15m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "No majority of the nodes agrees on the state."
-          runbook_url: docs/troubleshooting-nodes.md#a-node-has-diverged
+          runbook_url: docs/operate/troubleshoot-nodes.md#a-node-has-diverged
 
       - alert: VerdictClockSkew
         expr: abs(verdict_clock_correction_seconds) > 0 or abs(verdict_peer_clock_offset_seconds) > 1
@@ -291,7 +291,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The clock of {{ $labels.instance }} differs from a peer's by {{ $value | humanizeDuration }}."
-          runbook_url: docs/troubleshooting-nodes.md#clocks
+          runbook_url: docs/operate/troubleshoot-nodes.md#clocks
 
   - name: verdict-credentials
     rules:
@@ -300,21 +300,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} has less than 21 days left."
-          runbook_url: docs/troubleshooting.md#certificates-and-clients
+          runbook_url: docs/operate/troubleshoot-calls.md#certificates-and-clients
 
       - alert: VerdictCertificateExpiryImminent
         expr: verdict_certificate_expiry_timestamp_seconds - time() < 3 * 86400
         labels: {severity: critical}
         annotations:
           summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} has less than 3 days left."
-          runbook_url: docs/troubleshooting.md#certificates-and-clients
+          runbook_url: docs/operate/troubleshoot-calls.md#certificates-and-clients
 
       - alert: VerdictClientExpiring
         expr: min by (job, client) (verdict_client_expiry_timestamp_seconds) - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: "Client {{ $labels.client }} has less than 14 days left."
-          runbook_url: docs/troubleshooting.md#certificates-and-clients
+          runbook_url: docs/operate/troubleshoot-calls.md#certificates-and-clients
 
       - alert: VerdictReloadFailed
         expr: verdict_last_reload_successful == 0
@@ -322,7 +322,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} refused its new secrets or certificates, and may fail to restart."
-          runbook_url: docs/troubleshooting.md#certificates-and-clients
+          runbook_url: docs/operate/troubleshoot-calls.md#certificates-and-clients
 
       - alert: VerdictPeerHandshakesFailing
         expr: rate(verdict_tls_handshake_failures_total{port="peer"}[5m]) > 0
@@ -330,7 +330,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "TLS handshakes with peers keep failing at {{ $labels.instance }}."
-          runbook_url: docs/troubleshooting.md#certificates-and-clients
+          runbook_url: docs/operate/troubleshoot-calls.md#certificates-and-clients
 
   - name: verdict-webhooks
     rules:
@@ -340,7 +340,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Webhook {{ $labels.webhook }} is more than 2000 items behind."
-          runbook_url: docs/troubleshooting.md#webhooks
+          runbook_url: docs/operate/troubleshoot-calls.md#webhooks
 
       - alert: VerdictWebhookFailing
         expr: max by (job, webhook) (verdict_webhook_retries) > 0
@@ -348,14 +348,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Deliveries to webhook {{ $labels.webhook }} keep failing."
-          runbook_url: docs/troubleshooting.md#webhooks
+          runbook_url: docs/operate/troubleshoot-calls.md#webhooks
 
       - alert: VerdictWebhookDeadLetters
         expr: max by (job, webhook) (verdict_webhook_dead_letters) > 0
         labels: {severity: warning}
         annotations:
           summary: "Webhook {{ $labels.webhook }} has items that are no longer retried."
-          runbook_url: docs/troubleshooting.md#webhooks
+          runbook_url: docs/operate/troubleshoot-calls.md#webhooks
 
       - alert: VerdictWebhookPaused
         expr: max by (job, webhook) (verdict_webhook_paused) == 1
@@ -363,11 +363,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Webhook {{ $labels.webhook }} has been paused for an hour."
-          runbook_url: docs/troubleshooting.md#webhooks
+          runbook_url: docs/operate/troubleshoot-calls.md#webhooks
 
       - alert: VerdictWebhookSkipping
         expr: delta(max by (job, webhook) (verdict_webhook_skipped)[1h:1m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "Items were forgotten before they reached webhook {{ $labels.webhook }}."
-          runbook_url: docs/troubleshooting.md#webhooks
+          runbook_url: docs/operate/troubleshoot-calls.md#webhooks
