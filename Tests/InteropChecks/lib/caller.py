@@ -1,4 +1,4 @@
-"""The caller's side of a recipe of docs/connect/your-own-ivr.md, and the recipes' code blocks."""
+"""The caller's side of a recipe in docs/connect, and the recipes' code blocks."""
 
 import re
 import subprocess
@@ -14,8 +14,11 @@ OPENER_TOKEN = "token-of-the-recipes-pbx"
 
 
 def block(language: str) -> str:
-    pages = Path("docs/connect/your-own-ivr.md").read_text()
-    return re.findall(rf"```{language}\n(.*?)\n```", pages, re.DOTALL)[0]
+    """The recipes' only code block in this language."""
+    _, asterisk = Path("docs/connect/asterisk.md").read_text().split("## Asterisk on the JSON API")
+    recipes = Path("docs/connect/your-own-ivr.md").read_text() + asterisk
+    (code,) = re.findall(rf"```{language}\n(.*?)\n```", recipes, re.DOTALL)
+    return code
 
 
 def origins(cluster: Cluster) -> list[str]:

@@ -1,4 +1,4 @@
-"""Runs the consumer of docs/build/receive-outcomes.md against a cluster, and kills it and the nodes while outcomes arrive."""
+"""Runs the consumer of docs/build/receive-outcomes.md, and kills it and the nodes while outcomes arrive."""
 
 import contextlib
 import http.client

@@ -1,4 +1,4 @@
-"""Serves a payment target with the proof example of docs/build/prove-an-outcome.md. Each refused proof differs in one thing."""
+"""Serves a payment target with the example of docs/build/prove-an-outcome.md. Each refused proof has one fault."""
 
 import contextlib
 import http.client

@@ -1,4 +1,4 @@
-"""Plays callers through each recipe of docs/connect/your-own-ivr.md, and compares what they are told with the attempts."""
+"""Plays callers through each recipe in docs/connect, and compares what they are told with the attempts."""
 
 import functools
 import itertools
