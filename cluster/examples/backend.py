@@ -21,7 +21,7 @@ from xml.sax.saxutils import escape
 import jwt
 from flask import Flask, Response, abort, request
 from flask.typing import ResponseReturnValue
-from verdict_client import Refused, Unavailable, Verdict
+from verdict_client import Refused, Unavailable, Verdict, attempt_id
 
 NODES = os.environ["VERDICT_NODES"].split()
 CLUSTER = os.environ["VERDICT_CLUSTER"]
@@ -30,8 +30,9 @@ TWILIO_TOKEN = os.environ["TWILIO_AUTH_TOKEN"]
 ORIGIN = os.environ["BACKEND_URL"]
 API_TOKEN = os.environ["BACKEND_TOKEN"]
 DATABASE = os.environ["BACKEND_DATABASE"]
-if not (TWILIO_TOKEN.strip() and API_TOKEN.strip()):
-    sys.exit("TWILIO_AUTH_TOKEN and BACKEND_TOKEN must not be empty.")
+ID_KEY = os.environ["ATTEMPT_ID_KEY"]
+if not (TWILIO_TOKEN.strip() and API_TOKEN.strip() and ID_KEY.strip()):
+    sys.exit("TWILIO_AUTH_TOKEN, BACKEND_TOKEN and ATTEMPT_ID_KEY must not be empty.")
 # The number to call comes from your records, never from the request that it is to approve.
 PHONES = {"1001": "+12025550101", "1002": "+12025550102"}
 SCHEMA = """
@@ -189,7 +190,7 @@ def identify() -> Response:
     targets = {"verified": f"{ORIGIN}/ivr/account", "rejected": f"{ORIGIN}/ivr/agent"}
     try:
         # The attempt's ID comes from the call's, so Twilio's retry opens no second one.
-        open_attempt(f"pin-{call}", customer, {}, flow="pin", call=call, targets=targets)
+        open_attempt(attempt_id("pin", ID_KEY, call), customer, {}, flow="pin", call=call, targets=targets)
     except (Refused, Unavailable) as error:
         app.logger.warning("no PIN check for %s: %s", call, error)
         return agent()

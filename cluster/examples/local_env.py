@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Prints the examples' settings for a local cluster: eval "$(cluster/examples/local_env.py [DIR])"."""
 
+import hmac
 import json
 import re
 import shlex
@@ -21,6 +22,8 @@ settings = {
     "VERDICT_OPEN_TOKEN": cluster["tokens"]["ingest"],
     "VERDICT_READ_TOKEN": cluster["tokens"]["read"],
     "TWILIO_AUTH_TOKEN": cluster["providers"]["twilio"]["secret"],
+    # Derived, so that every terminal gets the same key. In production, draw a random one.
+    "ATTEMPT_ID_KEY": hmac.digest(cluster["tokens"]["ingest"].encode(), b"attempt IDs", "sha256").hex(),
     "BACKEND_URL": backend,
     # A new cluster has a new feed, which an old cursor does not fit.
     "BACKEND_DATABASE": str(directory / f"backend-{name}.db"),

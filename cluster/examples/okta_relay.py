@@ -1,20 +1,21 @@
 """Okta's telephony inline hook, relayed to Verdict: a call reads Okta's code out, and Okta checks it.
 
-NOT RUN AGAINST OKTA. It follows Okta's documentation, and is tested with a stand-in. See docs/connect/identity-providers.md.
+NOT RUN AGAINST OKTA. It follows Okta's documentation, and is tested with a stand-in.
+See docs/connect/identity-providers.md.
 """
 
-import hashlib
 import hmac
 import os
 import sys
 
 from flask import Flask, abort, request
 from flask.typing import ResponseReturnValue
-from verdict_client import Refused, Unavailable, Verdict
+from verdict_client import Refused, Unavailable, Verdict, attempt_id
 
 SECRET = os.environ["OKTA_HOOK_SECRET"]
-if not SECRET.strip():
-    sys.exit("OKTA_HOOK_SECRET must not be empty.")
+ID_KEY = os.environ["ATTEMPT_ID_KEY"]
+if not (SECRET.strip() and ID_KEY.strip()):
+    sys.exit("OKTA_HOOK_SECRET and ATTEMPT_ID_KEY must not be empty.")
 
 app = Flask(__name__)
 app.config["MAX_CONTENT_LENGTH"] = 65536
@@ -41,8 +42,8 @@ def telephony() -> ResponseReturnValue:
         message = event["data"]["messageProfile"]
         if message["deliveryChannel"] != "CALL":
             return decline("Verdict delivers only voice calls")
-        # One attempt per event, so that a repeat never rings twice. An event's ID may have any characters.
-        attempt = "okta-" + hashlib.sha256(event["eventId"].encode()).hexdigest()[:32]
+        # One attempt per event, so that a repeat never rings twice. An event's ID can lead to the user.
+        attempt = attempt_id("okta", ID_KEY, event["eventId"])
         body = {
             "flow": "otp",
             "subject": event["data"]["userProfile"]["userId"],

@@ -3,12 +3,18 @@
 For a private CA, set SSL_CERT_FILE to its ca.pem.
 """
 
+import hmac
 import json
 import time
 from http.client import HTTPException
 from typing import Any
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
+
+
+def attempt_id(prefix: str, key: str, source: str) -> str:
+    """An attempt's ID survives erasure. Without the key, this one cannot be matched to its source, such as a call."""
+    return f"{prefix}-{hmac.digest(key.encode(), source.encode(), 'sha256').hex()[:32]}"
 
 
 class Refused(Exception):

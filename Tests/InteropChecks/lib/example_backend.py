@@ -1,4 +1,4 @@
-"""The journeys of docs/start/backend.md and docs/connect/identity-providers.md, with the programs that a reader runs."""
+"""The journeys of docs/start/backend.md and docs/connect/identity-providers.md, with a reader's programs."""
 
 import base64
 import contextlib
@@ -83,6 +83,9 @@ class Trial:
     def attempt(self, attempt: str) -> Any:
         headers = {"Authorization": f"Bearer {self.environment['VERDICT_READ_TOKEN']}"}
         return json.loads(send(self.base + 3, "GET", f"/v1/attempts/{attempt}", "", headers)[1])
+
+    def keyed_hash(self, text: str) -> str:
+        return hmac.digest(self.environment["ATTEMPT_ID_KEY"].encode(), text.encode(), "sha256").hex()[:32]
 
     def payment(self, method: str, name: str, body: object = None) -> tuple[int, Any]:
         headers = {"Authorization": "Bearer trial"}
@@ -184,6 +187,15 @@ def pins(trial: Trial) -> str:
     return re.findall(r"--call (CA\w+)", passed)[0]
 
 
+def pin_ids(trial: Trial, call: str) -> None:
+    """An attempt's ID survives erasure, and a call's ID leads to the phone number."""
+    before = trial.rows("SELECT id FROM attempts")
+    assert call not in str(before), before
+    assert trial.attempt(f"pin-{trial.keyed_hash(call)}")["state"] == "verified"
+    assert "/v1/callbacks/twilio" in trial.twilio("/ivr/customer", CallSid=call, Digits="1001")[1]
+    assert trial.rows("SELECT id FROM attempts") == before
+
+
 def proofs(trial: Trial, pin_call: str) -> None:
     def proof(attempt: str, call: str) -> str:
         headers = {"Authorization": f"Bearer {trial.environment['VERDICT_OPEN_TOKEN']}"}
@@ -195,7 +207,7 @@ def proofs(trial: Trial, pin_call: str) -> None:
         return trial.twilio(f"/ivr/{page}?verdict_proof={token}", CallSid=call)
 
     pay_call = trial.attempt("pay-p2")["dials"][0]["call"]
-    pin, pay = proof(f"pin-{pin_call}", pin_call), proof("pay-p2", pay_call)
+    pin, pay = proof(f"pin-{trial.keyed_hash(pin_call)}", pin_call), proof("pay-p2", pay_call)
     for own, other, token, call in (("account", "approved", pin, pin_call), ("approved", "account", pay, pay_call)):
         first = present(own, token, call)
         assert first[0] == 200 and present(own, token, call) == first, first
@@ -231,6 +243,7 @@ def okta(trial: Trial) -> None:
     first = wait_until("the relay accepts", lambda: "PENDING" in (response := hook("e/1"))[1] and response)
     assert wait_until("it accepts again", lambda: "PENDING" in (response := hook("e/1"))[1] and response) == first
     attempt = json.loads(first[1])["commands"][0]["value"][0]["transactionId"]
+    assert attempt == "okta-" + trial.keyed_hash("e/1")
     heard = trial.heard("the call has ended")
     assert re.search(r"0\W+7\W+5\W+3\W+1\W+6", heard) and heard.count("rings:") == 1, heard
     assert len(trial.attempt(attempt)["dials"]) == 1
@@ -249,7 +262,9 @@ with tempfile.TemporaryDirectory(prefix="verdict-interop-") as temporary:
     try:
         start(trial)
         payments(trial)
-        proofs(trial, pins(trial))
+        verified_call = pins(trial)
+        pin_ids(trial, verified_call)
+        proofs(trial, verified_call)
         effects(trial)
         okta(trial)
     except BaseException:

@@ -73,8 +73,9 @@ def verify(name: str, **changes: object) -> str:
 
 
 def empty_secrets() -> None:
-    for name in ("BACKEND_TOKEN", "TWILIO_AUTH_TOKEN", "OKTA_HOOK_SECRET"):
-        command = [sys.executable, "-m", "okta_relay" if "OKTA" in name else "backend"]
+    cases = [("backend", name) for name in ("BACKEND_TOKEN", "TWILIO_AUTH_TOKEN", "ATTEMPT_ID_KEY")]
+    for program, name in (*cases, ("okta_relay", "OKTA_HOOK_SECRET"), ("okta_relay", "ATTEMPT_ID_KEY")):
+        command = [sys.executable, "-m", program]
         done = subprocess.run(command, env=os.environ | {name: ""}, capture_output=True, text=True, check=False)
         assert done.returncode == 1 and "must not be empty" in done.stderr, done
 
@@ -124,7 +125,7 @@ with tempfile.TemporaryDirectory(prefix="verdict-interop-", ignore_cleanup_error
     origin = f"http://127.0.0.1:{server.server_port}"
     os.environ.update(VERDICT_NODES=origin, BACKEND_URL=origin, BACKEND_DATABASE=f"{directory}/db", no_proxy="*")
     settings = "VERDICT_CLUSTER VERDICT_OPEN_TOKEN VERDICT_READ_TOKEN TWILIO_AUTH_TOKEN BACKEND_TOKEN"
-    os.environ.update(dict.fromkeys(settings.split(), "trial"))
+    os.environ.update(dict.fromkeys(settings.split(), "trial"), OKTA_HOOK_SECRET="hook", ATTEMPT_ID_KEY="key")
     backend = importlib.import_module("backend")
     for case in (empty_secrets, refusals, bookings, error_pages, removed_key):
         case()
