@@ -30,7 +30,7 @@ TWILIO_TOKEN = os.environ["TWILIO_AUTH_TOKEN"]
 ORIGIN = os.environ["BACKEND_URL"]
 API_TOKEN = os.environ["BACKEND_TOKEN"]
 DATABASE = os.environ["BACKEND_DATABASE"]
-ID_KEY = os.environ["ATTEMPT_ID_KEY"]
+ID_KEY = os.environ.get("ATTEMPT_ID_KEY", API_TOKEN)
 if not (TWILIO_TOKEN.strip() and API_TOKEN.strip() and ID_KEY.strip()):
     sys.exit("TWILIO_AUTH_TOKEN, BACKEND_TOKEN and ATTEMPT_ID_KEY must not be empty.")
 # The number to call comes from your records, never from the request that it is to approve.
