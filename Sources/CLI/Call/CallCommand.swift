@@ -67,7 +67,7 @@ package enum CallCommand {
         let given = try CallArguments(arguments)
         let file = try ClusterFile.load(arguments)
         let platform = try file.platform(named: given.provider)
-        let transcript = CallTranscript(isJSON: arguments.has("--json"))
+        let transcript = CallTranscript(arguments)
         let transport = CallTransport(file, options: given.transport, note: transcript.add)
         let backend = CallBackend(transport: transport)
 

@@ -16,13 +16,15 @@ final class CallTranscript {
         var transcript: [CallNote] = []
     }
 
-    private let isJSON: Bool
+    private let arguments: Arguments
     private var notes: [CallNote] = []
 
-    init(isJSON: Bool) { self.isJSON = isJSON }
+    private var isJSON: Bool { arguments.has("--json") }
+
+    init(_ arguments: Arguments) { self.arguments = arguments }
 
     func add(_ note: CallNote) {
-        if isJSON { notes.append(note) } else { print(note.who, Self.text(of: note)) }
+        if isJSON { notes.append(note) } else { print(note.who, text(of: note)) }
     }
 
     func finish(_ summary: Summary) throws(CommandFailure) {
@@ -34,14 +36,18 @@ final class CallTranscript {
         var text = summary.state
         if let reason = summary.reason { text += " (\(reason))" }
         if summary.state == "verified", !summary.passed { text += ", but not for this call" }
-        print("outcome", "\(text); details: verdict attempt timeline \(summary.attempt)")
+        print("outcome", "\(text); \(details(summary.attempt))")
     }
 
     private func print(_ who: String, _ text: String) {
         Terminal.print("\(who.padded(to: 10))  \(text.escapingControls())")
     }
 
-    private static func text(of note: CallNote) -> String {
+    private func details(_ attempt: String) -> String {
+        "details: \(arguments.suggestedCommand("attempt", "timeline", attempt))"
+    }
+
+    private func text(of note: CallNote) -> String {
         let text = note.text ?? ""
         let node = "node \(note.node ?? 0) \(note.region ?? "")"
         func request(_ text: String) -> String {
@@ -61,7 +67,7 @@ final class CallTranscript {
         case .fetched: "requests \(text)"
         case .returned: "returns \(text) to the calling page"
         case .rings: "rings: \(text)"
-        case .ended: "the call has ended; details: verdict attempt timeline \(text)"
+        case .ended: "the call has ended; \(details(text))"
         }
     }
 }

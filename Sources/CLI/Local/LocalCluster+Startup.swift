@@ -1,5 +1,6 @@
 import Client
 import Configuration
+import FoundationEssentials
 import Glibc
 import HTTP
 
@@ -179,19 +180,31 @@ extension LocalCluster {
               \(verdict) --help
             """
         )
-        if file.checker != nil {
-            Terminal.print(
-                """
-
-                A PIN, with the example checker (pip install pyotp standardwebhooks):
-                  echo 4829 | cluster/examples/checker.py enrol ann --cluster \(clusterFile)
-                  cluster/examples/checker.py serve --cluster \(clusterFile) &
-                  \(verdict) call --flow pin --subject ann --keys '1111#,4829#' --cluster \(clusterFile)
-                """
-            )
-        }
+        if file.checker != nil { Terminal.print("\n" + checkerAdvice(command: verdict)) }
         if let advice = UpgradeSummary(ClusterSummary(asking: file, within: .seconds(1))).advice {
             Terminal.print("\nNote: \(advice)")
         }
+    }
+
+    private func checkerAdvice(command verdict: String) -> String {
+        let call =
+            "\(verdict) call --flow pin --subject ann --keys '1111#,4829#' --cluster \(clusterFile)"
+        // A clone and the packages have the example; a bare binary does not.
+        let example = ["cluster", "/usr/share/doc/verdict", "/usr/local/share/doc/verdict"]
+            .map { "\($0)/examples/checker.py" }
+            .first { FileManager.default.fileExists(atPath: $0) }
+        guard let example else {
+            return """
+                A PIN needs your checker, with the address and secret under "checker" in \(clusterFile).
+                Verdict's sources and packages have an example. Once it runs:
+                  \(call)
+                """
+        }
+        return """
+            A PIN, with the example checker (pip install pyotp standardwebhooks):
+              echo 4829 | \(example) enrol ann --cluster \(clusterFile)
+              \(example) serve --cluster \(clusterFile) &
+              \(call)
+            """
     }
 }

@@ -35,9 +35,10 @@ struct InboundCall {
     }
 
     /// Returns when the call has ended.
-    func play(_ caller: any Caller, options: CallPlayer.Options) throws(CommandFailure) {
+    func play(_ arguments: Arguments, options: CallPlayer.Options) throws(CommandFailure) {
+        let caller: any Caller = try arguments.caller() ?? TerminalCaller()
         let id = "CA\(randomHex(bytes: 16))"
-        let transcript = CallTranscript(isJSON: false)
+        let transcript = CallTranscript(arguments)
         transcript.add(
             CallNote(kind: .rings, who: CallNote.phone, text: "\(Self.from) calls \(Self.to)")
         )
@@ -56,6 +57,7 @@ struct InboundCall {
             urls: urls,
             backend: backend
         ).play(caller)
-        Terminal.print("phone       the call has ended; details: verdict attempt find --call \(id)")
+        let details = arguments.suggestedCommand("attempt", "find", "--call", id)
+        Terminal.print("phone       the call has ended; details: \(details)")
     }
 }

@@ -44,7 +44,7 @@ package enum PhoneCommand {
                 throw CommandFailure(.usage, "--inbound makes one call, so it excludes --calls")
             }
             try InboundCall(to: url, file, backend: local.backend(of: file))
-                .play(try arguments.caller() ?? TerminalCaller(), options: options)
+                .play(arguments, options: options)
             return .done
         }
         guard let line = try PhoneLine(file, at: arguments.clusterPath) else {
@@ -57,7 +57,7 @@ package enum PhoneCommand {
         Terminal.error(
             "Waiting for calls at \(file.phone?.api ?? ""). Open an attempt that dials \(TrialCarrier.handset)."
         )
-        let transcript = CallTranscript(isJSON: false)
+        let transcript = CallTranscript(arguments)
         var status = ExitStatus.done
         while callsLeft > 0 {
             guard let call = line.nextCall() else { continue }

@@ -79,11 +79,11 @@ package enum DemoCommand {
 
     private static func printHints(_ cluster: LocalCluster, _ file: ClusterFile, command: String) {
         let (first, last) = (file.nodes[0], file.nodes[file.nodes.count - 1])
-        let directory = quoted(cluster.directory)
+        let directory = cluster.directory.shellQuoted
         Terminal.print(
             """
             Console:       \(first.http)/console/
-            Its token:     \(quoted(command)) local token read --dir \(directory)
+            Its token:     \(command.shellQuoted) local token read --dir \(directory)
             Kill a node:   cluster/kill \(last.node) --data \(directory)
             Restart it:    cluster/start \(last.node) --data \(directory)
 
@@ -92,11 +92,5 @@ package enum DemoCommand {
 
             """
         )
-    }
-
-    /// A word as a shell needs it.
-    private static func quoted(_ word: String) -> String {
-        let isPlain = word.allSatisfy { $0.isLetter || $0.isNumber || "/._-".contains($0) }
-        return isPlain ? word : "'\(word.replacing("'", with: #"'\''"#))'"
     }
 }

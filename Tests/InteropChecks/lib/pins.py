@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import http.server
 import json
+import re
 import signal
 import subprocess
 import sys
@@ -11,6 +12,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
+from pathlib import Path
 
 import pyotp
 from standardwebhooks import Webhook
@@ -184,6 +186,20 @@ def check_kill(cluster: Cluster, checker: Checker, relay: Relay) -> None:
     assert relay.questions[-1].node == 1
 
 
+def check_advice(cluster: Cluster) -> None:
+    """Outside a clone, and without verdict on the PATH, the commands that Verdict suggests still exist."""
+
+    def output(*command: str) -> str:
+        return subprocess.check_output(command, cwd="/", text=True, env={"PATH": "/nowhere"})
+
+    binary = str(Path(cluster.binary).resolve())
+    welcome = output(binary, "local", "welcome", "--dir", str(cluster.directory))
+    assert "--flow pin" in welcome, welcome
+    assert all(Path("/", script).exists() for script in re.findall(r"\S+\.py", welcome)), welcome
+    transcript = output(binary, "call", "--cluster", str(cluster.directory / "cluster.json"))
+    assert "verified" in output("/bin/sh", "-c", transcript.split("details: ")[1])
+
+
 def main() -> None:
     with local_cluster("--checker") as cluster:
         checker = Checker(cluster)
@@ -195,6 +211,7 @@ def main() -> None:
         cluster.start(*NODES)
         with ThreadPoolExecutor(2) as pool:
             list(pool.map(checker.enrol, PLATFORMS))
+        check_advice(cluster)
         check_alone(checker)
         check_calls(cluster, checker)
         check_kill(cluster, checker, relay)

@@ -1,0 +1,16 @@
+extension Arguments {
+    /// A command for the same cluster that works when pasted, even if `verdict` is not on the `PATH`.
+    func suggestedCommand(_ words: String...) -> String {
+        let program = CommandLine.arguments.first ?? "verdict"
+        let cluster = value("--cluster").map { ["--cluster", $0] } ?? []
+        return ([program] + words + cluster).map(\.shellQuoted).joined(separator: " ")
+    }
+}
+
+extension String {
+    /// The text as one word of a shell command.
+    package var shellQuoted: String {
+        let isPlain = allSatisfy { $0.isLetter || $0.isNumber || "/._-".contains($0) }
+        return isPlain ? self : "'\(replacing("'", with: #"'\''"#))'"
+    }
+}
