@@ -10,7 +10,7 @@ extension ClusterTests {
             <!-- Generated from /metrics. To update it, run: UPDATE_DOCS=1 Tests/run --filter References -->
 
             This page lists the metrics that each node serves at `/metrics`, in the Prometheus text format.
-            [Operations](../operate/monitor.md#monitor) explains how to scrape them.
+            [Monitor a cluster](../operate/monitor.md) explains how to scrape them.
 
             A metric has no sample while its value is unknown, or while nothing that it describes is configured.
 
