@@ -33,6 +33,8 @@ extension LocalCluster {
         let node = try prepare()
         try start(node, joining: true)
         try members("add", "--node", "\(node)")
+        let roles = try view(of: leader()).nodes.filter { $0.node == node }.map(\.role)
+        #expect(roles == ["follower"] || roles == ["leader"])
     }
 
     /// Expects a refusal that leaves the cluster file as it was.

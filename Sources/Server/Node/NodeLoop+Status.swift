@@ -85,9 +85,16 @@ extension NodeLoop {
         body.configuration = configuration.fingerprints.merging(secrets.fingerprints) { $1 }
         // After a change the lists are only seeds, and may differ.
         if replica.raft.membership.index > .zero { body.configuration["peers"] = nil }
-        for at in body.nodes.indices
-        where replica.raft.membership[NodeID(body.nodes[at].node)]?.isVoter == false {
-            body.nodes[at].role = Role.learner.rawValue
+        // The membership says who votes. A peer's own report lags behind its promotion.
+        for at in body.nodes.indices {
+            guard let member = replica.raft.membership[NodeID(body.nodes[at].node)] else {
+                continue
+            }
+            if !member.isVoter {
+                body.nodes[at].role = Role.learner.rawValue
+            } else if body.nodes[at].role == Role.learner.rawValue {
+                body.nodes[at].role = Role.follower.rawValue
+            }
         }
         return body
     }
