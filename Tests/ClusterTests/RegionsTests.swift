@@ -58,6 +58,7 @@ extension ClusterTests {
             var leader: Int
             var best_leader: Int
             var regions: [Region]
+            var idle_repeats: Times
             var wrong: Int
         }
 
@@ -79,6 +80,7 @@ extension ClusterTests {
                     from: Data(run.output.utf8)
                 )
                 #expect(document.wrong == 0, "\(run.output)")
+                #expect(document.idle_repeats.count > 5)
                 #expect(document.leader == 1 && document.best_leader == 1)
                 #expect(document.regions.map(\.bound_ms) == [80, 80, 150])
                 for region in document.regions {

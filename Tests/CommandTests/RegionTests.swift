@@ -95,6 +95,7 @@ struct RegionTests {
                         repeated: Latencies([repeats * 1000])
                     )
                 },
+                idle: Latencies([400_000]),
                 failures: [],
                 wrong: infers ? wrong : []
             )
@@ -115,8 +116,19 @@ struct RegionTests {
         let slow = try report([86, 87, 159])
         #expect(!slow.meetsTargets)
         #expect(slow.isMet(0) && !slow.isMet(1) && slow.isMet(2))
-        #expect(try !report([80, 80, 150], repeats: 1001).meetsTargets)
-        #expect(try report([80, 80, 150], repeats: 1000).meetsTargets)
+    }
+
+    @Test("repeats are judged by the idle node's, so a slow machine passes")
+    func repeats() throws {
+        #expect(try report([80, 80, 150], repeats: 1200).meetsTargets)
+        #expect(try !report([80, 80, 150], repeats: 1201).meetsTargets)
+        var slow = try report([80, 80, 150], repeats: 5000)
+        slow.inferring.idle = Latencies([4 * millisecond])
+        #expect(slow.meetsTargets)
+        slow.inferring.regions[1].repeated = Latencies([5, 5, 80].map { $0 * millisecond })
+        #expect(!slow.meetsTargets, "some repeats waited for a round trip")
+        slow.inferring.idle = Latencies([])
+        #expect(!slow.repeatsAreMet(0))
     }
 
     @Test("a wrong answer is told, and nothing makes up for it")
@@ -157,6 +169,7 @@ struct RegionTests {
                 ],
                 bound: 1380 * millisecond,
                 lostRepeats: nil,
+                idle: Latencies([]),
                 dots: [(region: 1, at: 500_000_000, latency: 400_000_000)]
             )
         ]

@@ -50,6 +50,8 @@ package struct RegionFailover: Sendable {
     package var bound: UInt64
     /// Repeats that the lost region answered meanwhile, where its node runs.
     package var lostRepeats: Latencies?
+    /// Repeats at the idle node meanwhile.
+    package var idle: Latencies
     /// Decisions around the loss, for the picture: region, when (from the loss on), latency.
     package var dots: [(region: Int, at: Int64, latency: UInt64)]
 
@@ -59,6 +61,7 @@ package struct RegionFailover: Sendable {
         survivors: [Survivor],
         bound: UInt64,
         lostRepeats: Latencies?,
+        idle: Latencies,
         dots: [(region: Int, at: Int64, latency: UInt64)]
     ) {
         self.kind = kind
@@ -66,12 +69,13 @@ package struct RegionFailover: Sendable {
         self.survivors = survivors
         self.bound = bound
         self.lostRepeats = lostRepeats
+        self.idle = idle
         self.dots = dots
     }
 
     package var isMet: Bool {
         survivors.allSatisfy { $0.nextDecision.map { $0 <= bound } ?? false }
-            && (lostRepeats.map { ($0.p99 ?? .max) <= RegionReport.repeatLimit } ?? true)
+            && (lostRepeats?.isComparable(toIdle: idle) ?? true)
     }
 }
 

@@ -21,6 +21,9 @@ final class RegionLoad {
         var what: String
     }
 
+    /// The configuration line that the workload needs.
+    static let flows = #"flows: { login: { kind: "code", digits: 6, tries: 3 } },"#
+
     private let loop: HarnessLoop
     private var workload: BenchWorkload
     private let clients: [HarnessClient]
@@ -31,6 +34,7 @@ final class RegionLoad {
     private let settling: Int
     private var next = 1
     private var isRunning = false
+    private var onlyRepeats = false
 
     private(set) var samples: [Sample] = []
     private(set) var failures: [Failure] = []
@@ -74,6 +78,12 @@ final class RegionLoad {
         }
     }
 
+    /// Decides one attempt, and keeps repeating its callback.
+    func beginRepeatsOnly() {
+        (isRunning, onlyRepeats) = (true, true)
+        open(in: 0)
+    }
+
     /// Begins nothing new; what is under way goes on.
     func stop() { isRunning = false }
 
@@ -109,6 +119,10 @@ final class RegionLoad {
             }
             guard let self else { return nil }
             self.decided[region].append((attempt, response.body))
+            if self.onlyRepeats {
+                self.repeatNext(0, of: self.decided[region], in: region, at: self.loop.now)
+                return nil
+            }
             self.again(attempt, in: region, as: response.body)
             // The same callback at another node, once it must have heard of the decision.
             let other = (region + 1) % self.clients.count

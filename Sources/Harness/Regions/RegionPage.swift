@@ -98,7 +98,7 @@ extension RegionReport {
             "<table>\(rows)</table><p class=\"legend\">Milliseconds. Within: p50 of fresh decisions "
             + "at most 5 % + 2 ms above "
             + (matrix.count == 3 ? "the bound" : "what the protocol takes from that leader")
-            + ", p99 of repeats at most 1 ms.</p>"
+            + ", \(repeatTarget).</p>"
     }
 
     private var roundsPart: String {

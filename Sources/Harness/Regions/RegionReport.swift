@@ -13,6 +13,19 @@ package struct Latencies: Sendable {
     package var median: UInt64? { quantile(0.5) }
     package var p99: UInt64? { quantile(0.99) }
 
+    static let idleFactors: (median: UInt64, p99: UInt64) = (3, 10)
+
+    /// Whether these are about as fast as an idle node's.
+    ///
+    /// The tail has more room, since a few samples decide it.
+    func isComparable(toIdle idle: Latencies) -> Bool {
+        guard let median, let p99, let idleMedian = idle.median, let idleP99 = idle.p99 else {
+            return false
+        }
+        return median <= Self.idleFactors.median * idleMedian
+            && p99 <= Self.idleFactors.p99 * idleP99
+    }
+
     /// The least value that this share of all does not exceed.
     package func quantile(_ share: Double) -> UInt64? {
         guard !values.isEmpty else { return nil }
@@ -38,6 +51,8 @@ package struct RegionPass: Sendable {
     /// The node that led all the while, from 1; `nil` if leadership moved.
     package var leader: Int?
     package var regions: [Region]
+    /// Repeats at the idle node meanwhile.
+    package var idle: Latencies
     package var failures: [String]
     package var wrong: [String]
 
@@ -45,12 +60,14 @@ package struct RegionPass: Sendable {
         infers: Bool,
         leader: Int?,
         regions: [Region],
+        idle: Latencies,
         failures: [String],
         wrong: [String]
     ) {
         self.infers = infers
         self.leader = leader
         self.regions = regions
+        self.idle = idle
         self.failures = failures
         self.wrong = wrong
     }
@@ -100,8 +117,12 @@ package struct RegionReport: Sendable {
     package static func allowance(_ nanoseconds: UInt64) -> UInt64 {
         nanoseconds / 20 + 2_000_000
     }
-    /// Repeats are answered within this at p99.
-    package static let repeatLimit: UInt64 = 1_000_000
+    var repeatTarget: String {
+        let (idle, factors) = (inferring.idle, Latencies.idleFactors)
+        return
+            "repeats at most \(factors.median) times an idle node's p50 (\(Self.shown(idle.median)) ms) "
+            + "and \(factors.p99) times its p99 (\(Self.shown(idle.p99)) ms)"
+    }
 
     /// What a region's median is judged by: for three regions the bound, where the leader is at the
     /// best corner; elsewhere what the protocol takes with this leader.
@@ -115,8 +136,7 @@ package struct RegionReport: Sendable {
         return median <= target + RegionReport.allowance(target)
     }
     package func repeatsAreMet(_ region: Int) -> Bool {
-        guard let p99 = inferring.regions[region].repeated.p99 else { return false }
-        return p99 <= RegionReport.repeatLimit
+        inferring.regions[region].repeated.isComparable(toIdle: inferring.idle)
     }
 
     package var isRight: Bool {
@@ -171,7 +191,8 @@ extension RegionReport {
         text += """
             within: p50 of fresh decisions at most 5 % + 2 ms above \(
                 matrix.count == 3 ? "the bound" : "the expected latency with this leader"
-            ); p99 of repeats at most 1 ms
+            );
+            \(repeatTarget)
             """
         for pass in passes {
             let name = pass.infers ? "commit inference" : "plain forwarding"
@@ -233,6 +254,7 @@ extension RegionReport {
             var regions: [Region]
             var lost: String
             var repeats_of_lost: Times?
+            var idle_repeats: Times
             var is_met: Bool
         }
         var matrix: String
@@ -240,6 +262,7 @@ extension RegionReport {
         var leader: Int?
         var best_leader: Int?
         var regions: [Region]
+        var idle_repeats: Times
         var failed: Int
         var wrong: Int
         var meets_targets: Bool
@@ -282,6 +305,7 @@ extension RegionReport {
                 },
                 lost: matrix.regions[one.lost],
                 repeats_of_lost: one.lostRepeats.map { Document.Times($0) },
+                idle_repeats: Document.Times(one.idle),
                 is_met: one.isMet
             )
         }
@@ -292,6 +316,7 @@ extension RegionReport {
                 leader: inferring.leader,
                 best_leader: bestLeader,
                 regions: regions,
+                idle_repeats: Document.Times(inferring.idle),
                 failed: passes.reduce(0) { $0 + $1.failures.count },
                 wrong: passes.reduce(0) { $0 + $1.wrong.count },
                 meets_targets: meetsTargets,

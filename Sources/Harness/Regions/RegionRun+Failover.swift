@@ -5,9 +5,9 @@ import Replica
 
 extension RegionRun {
     /// Loses the leader's region in each of the ways that are asked for, each in a cluster of its own.
-    func failovers() throws -> [RegionFailover] {
+    func failovers(_ idle: IdleNode) throws -> [RegionFailover] {
         var all: [RegionFailover] = []
-        for kind in settings.losses { all.append(try failover(kind)) }
+        for kind in settings.losses { all.append(try failover(kind, idle)) }
         return all
     }
 
@@ -15,7 +15,7 @@ extension RegionRun {
     private static let before = 4
     private static let after = 6
 
-    private func failover(_ kind: RegionLoss) throws -> RegionFailover {
+    private func failover(_ kind: RegionLoss, _ idle: IdleNode) throws -> RegionFailover {
         let cluster = try start("failover-\(kind.rawValue)", infers: true)
         guard let leader = cluster.monitor.leader else {
             throw CommandFailure(.no, "there is no leader")
@@ -55,6 +55,7 @@ extension RegionRun {
                         $0.kind == .repeated && $0.region == leader - 1 && $0.sent >= lostAt
                     }.map(\.latency)
                 ) : nil,
+            idle: idle.repeats(sentIn: lostAt..<loop.now),
             dots: decided.map {
                 (
                     region: $0.region, at: Int64($0.ended) - Int64(lostAt), latency: $0.latency

@@ -49,8 +49,10 @@ final class RegionRun: HarnessRun {
     func tearDown() { current?.tearDown() }
 
     func result() throws -> RegionReport {
-        let inferring = try pass(infers: true)
-        let plain = settings.isPlainMeasured ? try pass(infers: false) : nil
+        let idle = try IdleNode(beside: self)
+        defer { idle.stop() }
+        let inferring = try pass(infers: true, idle)
+        let plain = settings.isPlainMeasured ? try pass(infers: false, idle) : nil
         var report = RegionReport(
             matrix: settings.matrix,
             seconds: settings.seconds,
@@ -59,7 +61,8 @@ final class RegionRun: HarnessRun {
             plain: plain,
             command: settings.command
         )
-        report.failovers = try failovers()
+        report.failovers = try failovers(idle)
+        idle.stop()
         report.rounds = try rounds()
         return report
     }
@@ -90,7 +93,7 @@ final class RegionRun: HarnessRun {
         }
         // To the best place leadership moves by itself; it need not take its time.
         let lines = """
-              flows: { login: { kind: "code", digits: 6, tries: 3 } },
+              \(RegionLoad.flows)
               timers: { commit_inference: \(infers) },
               placement: { move_leader: \(settings.leader == .best), stable_seconds: 2 },
             """
@@ -178,7 +181,7 @@ final class RegionRun: HarnessRun {
 
     // MARK: Measuring
 
-    private func pass(infers: Bool) throws -> RegionPass {
+    private func pass(infers: Bool, _ idle: IdleNode) throws -> RegionPass {
         let name = infers ? "commit inference" : "plain forwarding"
         Terminal.error("\(settings.matrix.name), \(name): starting \(settings.matrix.count) nodes")
         let cluster = try start(infers ? "inferring" : "plain", infers: infers)
@@ -216,6 +219,7 @@ final class RegionRun: HarnessRun {
             infers: infers,
             leader: stayed ? leader : nil,
             regions: regions,
+            idle: idle.repeats(sentIn: began..<ended),
             failures: failures,
             wrong: wrong
         )
