@@ -20,9 +20,9 @@ extension FlowSettings {
             )
         }
         if call.drawnDigits > 0, definition.fraudKey ?? "9" != "9" {
-            fields.document.warn(
-                fields.path.appending("fraud_key"),
-                "should be 9 with drawn_digits, which can end in any other digit; a person who types along would report fraud"
+            fields.report(
+                "fraud_key",
+                "must be 9 with drawn_digits, which can end in any other digit; a person who types along would report fraud"
             )
         }
         call.hasFullPrompt = fields.flag("full_prompt", default: false)

@@ -51,6 +51,7 @@ struct ConfigurationPromptTests {
     @Test(
         "a setting that would let a recording pass, or strand a person, is refused",
         arguments: [
+            ("'approve', drawn_digits: 3, fraud_key: '7'", "fraud_key: must be 9"),
             ("'approve', drawn_digits: 5", "drawn_digits: must be"),
             ("'code', drawn_digits: 3", "drawn_digits: needs a flow of kind approve or speak"),
             (
