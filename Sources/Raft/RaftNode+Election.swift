@@ -1,8 +1,11 @@
 extension RaftNode {
     /// Draws the next election time-out: the minimum, this node's turn, and some chance (§3.4).
     mutating func resetElectionDeadline(at now: Instant) {
+        // Without a leader, the node waits for votes or for the winner, and both take a round trip.
+        let extra = leader == nil ? campaignExtension : 0
         electionDeadline = now.advanced(
-            nanoseconds: electionNanoseconds + timing.turn + random.below(timing.spread)
+            nanoseconds: electionNanoseconds + extra + timing.turn
+                + random.below(timing.spread + extra)
         )
     }
 
@@ -209,7 +212,10 @@ extension RaftNode {
             guard willing.isEmpty else { return }
             electionDeadline = min(
                 electionDeadline,
-                now.advanced(nanoseconds: timing.turn + random.below(electionNanoseconds / 4))
+                now.advanced(
+                    nanoseconds: timing.turn
+                        + random.below(electionNanoseconds / 4 + campaignExtension)
+                )
             )
         }
     }

@@ -143,7 +143,7 @@ extension RaftNode {
         var counted = 1
         var active = 1
         for peer in peers where peer.isVoter {
-            guard now.nanoseconds(since: peer.lastReply) < electionNanoseconds else { continue }
+            guard now.nanoseconds(since: peer.lastReply) < timing.replyTimeout else { continue }
             active += 1
             if peer.counts { counted += 1 }
         }
@@ -171,7 +171,7 @@ extension RaftNode {
     /// cluster a round trip where stepping down would cost it an election time-out. Once an
     /// election time-out at most: no member can keep the cluster busy that way.
     mutating func overtaken(by term: Term, at now: Instant, into actions: inout [Action]) {
-        guard !hasCommittedInTerm || now.nanoseconds(since: officeSince) >= electionNanoseconds
+        guard !hasCommittedInTerm || now.nanoseconds(since: officeSince) >= timing.replyTimeout
         else { return }
         becomeFollower(term: term, leader: nil, at: now, into: &actions)
         guard !isDiskStuck, !isReluctant else { return }

@@ -18,6 +18,12 @@ package struct ElectionTiming: Hashable, Sendable {
     package var transfer: UInt64
     /// Whose turn comes first when this node, as leader, hears from nobody any more.
     package var heir: NodeID?
+    /// How long the farthest voter may need to reply, in nanoseconds.
+    package var slowestReply: UInt64 = 0
+
+    /// How long to wait for a reply, since the election timeout may be configured below a round trip.
+    package var replyTimeout: UInt64 { max(electionTimeout, slowestReply) }
+    package var transferTimeout: UInt64 { max(transfer, 2 * slowestReply) }
 
     package init(
         electionTimeout: UInt64,
@@ -50,6 +56,8 @@ package struct ElectionTiming: Hashable, Sendable {
 
 extension RaftNode {
     var electionNanoseconds: UInt64 { timing.electionTimeout }
+    /// Added to a campaign's wait, and to its random part, since distant candidates split the vote more easily.
+    var campaignExtension: UInt64 { timing.replyTimeout - timing.electionTimeout }
     var heartbeatNanoseconds: UInt64 { timing.heartbeat }
 
     /// Changes the pace from here on; a time-out that is drawn already stays.
@@ -72,14 +80,14 @@ extension RaftNode {
             isVoter, !isSilent, log.lastID > request.lastEntry, !hasLiveLeader(at: now)
         else { return }
         if isReluctant {
-            guard now.nanoseconds(since: leaderHeard) >= 10 * electionNanoseconds else { return }
+            guard now.nanoseconds(since: leaderHeard) >= 10 * timing.replyTimeout else { return }
             isLastResort = true
         }
         // Others may have heard the same question: who all stand at once split the votes, and whoever asked asks again in
         // the same beat.
         electionDeadline = min(
             electionDeadline,
-            now.advanced(nanoseconds: random.below(electionNanoseconds / 4))
+            now.advanced(nanoseconds: random.below(timing.replyTimeout / 4))
         )
     }
 

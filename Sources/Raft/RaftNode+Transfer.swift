@@ -46,7 +46,7 @@ extension RaftNode {
         guard peers[peer].counts else { return .noTarget }
         transfer = Transfer(
             target: successor,
-            deadline: now.advanced(nanoseconds: timing.transfer)
+            deadline: now.advanced(nanoseconds: timing.transferTimeout)
         )
         finish(at: now, into: &actions)
         return nil

@@ -69,7 +69,7 @@ final class Cluster {
     var backupPieces: [UInt64: Result<[UInt8], JournalError>] = [:]
     private var nextContext: UInt64 = 1
 
-    static let latency = Duration.milliseconds(5)
+    var latency = Duration.milliseconds(5)
     static let diskTime = Duration.milliseconds(2)
     static let electionTimeout = Duration.milliseconds(300)
     static let startOfTime: UInt64 = 1_700_000_000_000
@@ -382,7 +382,7 @@ final class Cluster {
         var bytes: [UInt8] = []
         PeerFrame.message(message).encode(into: &bytes)
         let event = Event.arrive(from: from, to: to, epoch: epoch[from][to], bytes)
-        schedule(event, after: Cluster.latency)
+        schedule(event, after: latency)
     }
 
     private func carryOut(_ event: Event) {

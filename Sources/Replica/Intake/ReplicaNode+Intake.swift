@@ -78,7 +78,7 @@ extension ReplicaNode {
     /// Whether no majority could be reached for so long that it is more than an election.
     package func isWithoutQuorum(at now: Instant) -> Bool {
         guard let since = cannotCommitSince else { return false }
-        return since.advanced(nanoseconds: 4 * raft.timing.electionTimeout) <= now
+        return since.advanced(nanoseconds: 4 * raft.timing.replyTimeout) <= now
     }
 
     /// All that was ever taken in here is in the log, as far as this node's disk gives it back.

@@ -21,13 +21,27 @@ package struct DerivedTiming: Hashable, Sendable {
     /// trip until the sender's system takes it for lost (RFC 8985), and a round trip for its repeat.
     package static func electionTimeout(longest: UInt64, _ settings: TimingSettings) -> UInt64 {
         if let fixed = settings.fixedElectionTimeout { return fixed.nanosecondCount }
-        let derived = 100 * millisecond + longest + longest / 4
+        let derived = replyTime(roundTrip: longest)
         let bounded = min(
             max(derived, settings.least.nanosecondCount),
             settings.most.nanosecondCount
         )
         // A heartbeat that is set must fit in four times.
         return max(bounded, 4 * (settings.fixedHeartbeat?.nanosecondCount ?? 0))
+    }
+
+    /// A round trip with a margin for queues and disks.
+    static func replyTime(roundTrip: UInt64) -> UInt64 {
+        100 * millisecond + roundTrip + roundTrip / 4
+    }
+
+    /// Needs neither settings nor all round trips, so it also holds with fixed timers or while a voter is down.
+    static func slowestReply(of voters: [PeerState], at now: Instant) -> UInt64 {
+        let trips = voters.filter { $0.isReachable(at: now) }.compactMap {
+            $0.meter.least ?? $0.roundTrip
+        }
+        // An early sample can include a pause of either process.
+        return trips.max().map { min(replyTime(roundTrip: $0), 5000 * millisecond) } ?? 0
     }
 
     /// An eighth of the time-out, from 25 to 150 ms.

@@ -219,7 +219,7 @@ extension ReplicaNode {
         guard let peer = peers[voter] else { return nil }
         // One that was never heard has been silent since this process began.
         let heard = peer.lastHeardAt ?? startedAt
-        let patience = raft.timing.electionTimeout
+        let patience = raft.timing.replyTimeout
         if now.nanoseconds(since: heard) >= patience { return heard }
         // It is heard, and says that it does not hear this node.
         guard let silence = peer.freshReport(at: now)?[node]?.silence else { return nil }
@@ -241,6 +241,12 @@ extension ReplicaNode {
 
     /// Derives the pace of elections from the round trips.
     private mutating func followRoundTrips(at now: Instant) {
+        var before = raft.timing
+        before.slowestReply = DerivedTiming.slowestReply(
+            of: voters.compactMap { peers[$0] },
+            at: now
+        )
+        if before != raft.timing { raft.setTiming(before, at: now) }
         guard let settings = configuration.timing else { return }
         let trips = roundTrips
         guard trips.isComplete, voters.count > 1, let own = voters.firstIndex(of: node) else {
@@ -260,8 +266,8 @@ extension ReplicaNode {
             names: voters,
             settings
         )
+        timing.slowestReply = before.slowestReply
         // Small changes are noise.
-        let before = raft.timing
         let difference =
             timing.electionTimeout > before.electionTimeout
             ? timing.electionTimeout - before.electionTimeout

@@ -37,7 +37,7 @@ extension NodeLoop {
         }
         // The leader's own time limit, and time for the request and the news to travel.
         let timing = replica.raft.timing
-        let deadline = now.advanced(nanoseconds: timing.transfer + timing.electionTimeout)
+        let deadline = now.advanced(nanoseconds: timing.transferTimeout + timing.replyTimeout)
         exchange.step = .awaitingLeader(target, until: deadline)
         needsTurn = true
     }

@@ -13,7 +13,7 @@ extension WorldPlan {
         return """
             \(nodes) nodes\(members.map { " of which \($0.founders) found the cluster" } ?? ""), \
             \(network)\(isEncoded ? ", encoded" : ""), election time-out \
-            \(electionTimeout / WorldPlan.millisecond) ms, \(attempts.count) attempts, \
+            \((shortTimeout ?? electionTimeout) / WorldPlan.millisecond) ms, \(attempts.count) attempts, \
             \(dials.attempts.count) dialled ones, \(pins.attempts.count) with PINs, \
             \(faults.count) faults of: \(kinds)\(story.map { "; story \($0)" } ?? "")\(kept)\
             \(upkeep.map { "; upkeep every \($0.upkeepSeconds) s" } ?? "")\

@@ -17,6 +17,8 @@ enum FaultStory: Sendable {
     case lastLog
     /// A node is away for longer than the log is kept: it comes in by a checkpoint, and fetches what is left of the log.
     case longAbsence
+    /// The election timeout is configured below the round trip between regions.
+    case shortTimeout
 }
 
 extension WorldPlan {
@@ -33,7 +35,8 @@ extension WorldPlan {
         if nodes > 3 { return hasDirectories && random.chance(percent: 40) ? .wrongSource : nil }
         guard nodes == 3 else { return nil }
         if random.chance(percent: 15) { return .lastLog }
-        return random.chance(percent: 15) ? .longAbsence : nil
+        if random.chance(percent: 15) { return .longAbsence }
+        return random.chance(percent: 15) ? .shortTimeout : nil
     }
 
     /// In a half of the runs, from a stream of its own.
@@ -46,6 +49,10 @@ extension WorldPlan {
         case .nearRefusal: bringTogether(&random)
         case .wrongSource: digestInterval = 10 * WorldPlan.second
         case .fullStart: break
+        case .shortTimeout:
+            // Such a timeout takes a late heartbeat for a lost leader, as its operator has asked.
+            (isOrdered, loss, duplication, reordering) = (true, 0, 0, 0)
+            return spreadOut(&random)
         case .longAbsence:
             let from = random.between(chaosEnds / 40, chaosEnds / 8)
             let until = chaosEnds - random.between(chaosEnds / 20, chaosEnds / 8)
@@ -61,7 +68,7 @@ extension WorldPlan {
             let node = random.below(nodes)
             let peer = (node + 1 + random.below(nodes - 1)) % nodes
             switch story {
-            case .forming, .longAbsence: break
+            case .forming, .longAbsence, .shortTimeout: break
             case .fullStart:
                 // Long enough for callbacks to come to it.
                 let length = random.between(8, 30) * WorldPlan.second

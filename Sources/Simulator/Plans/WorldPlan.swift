@@ -27,8 +27,8 @@ package struct WorldPlan: Sendable {
     var loss: UInt64 = 0
     /// Replaces `loss` at the start of the run.
     var earlyLoss: (perMillion: UInt64, until: UInt64) = (0, 0)
-    private(set) var duplication: UInt64 = 0
-    private(set) var reordering: UInt64 = 0
+    var duplication: UInt64 = 0
+    var reordering: UInt64 = 0
     /// Messages pass through the wire format.
     package private(set) var isEncoded: Bool
     /// Encoded messages of which a bit is flipped, per million.
@@ -40,6 +40,8 @@ package struct WorldPlan: Sendable {
     /// Which nodes, when they lead, let their followers infer commits.
     private(set) var infers: [Bool]
     private(set) var electionTimeout: UInt64
+    /// Configured in place of `electionTimeout`, by which the oracles still judge.
+    private(set) var shortTimeout: UInt64?
     private(set) var heartbeat: UInt64
     private(set) var turnDelay: UInt64
     /// When a node that has more to do gets its next turn.
@@ -180,6 +182,7 @@ package struct WorldPlan: Sendable {
         addHungReads(seed)
         addLostPages(seed)
         drawPlacement(options)
+        if story == .shortTimeout { shortenTimeout(seed) }
         drawRetention(seed)
         drawWrongClock(seed)
         drawPace(seed)
@@ -334,6 +337,14 @@ package struct WorldPlan: Sendable {
             settings.least = .milliseconds(Int(random.between(150, 400)))
             timing = settings
         }
+    }
+
+    private mutating func shortenTimeout(_ seed: UInt64) {
+        var random = SeededRandom(seed: seed, stream: "short timeout")
+        let timeout = random.between(100, 200) * WorldPlan.millisecond
+        (shortTimeout, heartbeat) = (timeout, timeout / 2)
+        timing?.fixedElectionTimeout = .nanoseconds(Int64(timeout))
+        timing?.fixedHeartbeat = .nanoseconds(Int64(heartbeat))
     }
 
     /// What happens to directories and states, in some runs.

@@ -12,7 +12,7 @@ extension World {
             membership: foundingMembership(of: host),
             seed: host.random.next()
         )
-        raft.electionTimeout = .nanoseconds(Int64(plan.electionTimeout))
+        raft.electionTimeout = .nanoseconds(Int64(plan.shortTimeout ?? plan.electionTimeout))
         raft.heartbeatInterval = .nanoseconds(Int64(plan.heartbeat))
         raft.commitInference = plan.infers[Int(host.id.number) - 1]
         raft.maxAppendBytes = plan.maxAppendBytes
@@ -361,7 +361,7 @@ extension World {
         host.leadsStalledSince = since
         // A successor has the time of a hand-over to take over, which follows the round trips: those of when it began.
         let timing = process.replica.raft.timing
-        host.stallPatience = max(host.stallPatience, timing.electionTimeout, timing.transfer)
+        host.stallPatience = max(host.stallPatience, timing.replyTimeout, timing.transferTimeout)
         let limit = plan.diskStall + host.stallPatience + WorldPlan.second / 2
         guard now - since > limit else { return }
         checker.fail(
