@@ -25,16 +25,19 @@ private struct Services {
 }
 
 extension ClusterTests {
-    /// The fixtures were made by commit 90838736, the release of level 3.
+    /// The fixtures were made by commit 90838736 for level 3, and by commit defb77a7 for level 4.
     ///
     /// The recorded requests include reads of the attempts with their dials, of timelines and of subjects.
-    /// No answer depends on the date: the log sets a retention of 100 years, the guess lock has no end,
+    /// No answer depends on the date: the log sets a retention of 100 years, the guess locks have no end,
     /// and the fraud locks ended during the recording.
-    @Suite("upgrades from level 3")
+    ///
+    /// Level 4 has its additions twice: attempts named `*_1` are in the directory's checkpoint, and `*_2` in the log
+    /// after it. `spanning` is open in the checkpoint. `f0` to `f37` keep the first index file from being merged.
+    @Suite("upgrades from level 3 and later")
     struct UpgradesFromLevel3 {
-        private let old = OldRelease(level: 3)
+        static let releases = [OldRelease(level: 3), OldRelease(level: 4)]
 
-        private func prepare(_ cluster: LocalCluster) throws -> Services {
+        private func prepare(_ cluster: LocalCluster, for old: OldRelease) throws -> Services {
             try old.adopt(cluster)
             // A refused open is not in the log, so its repeat needs the flow.
             try cluster.add(flows: "guarded: { kind: 'code', max_failures: 2, lock_seconds: 0 }")
@@ -46,16 +49,16 @@ extension ClusterTests {
             String(page.drop(while: { $0 != "[" }).prefix(while: { $0 != "]" }))
         }
 
-        private func recordedItems(_ name: String) throws -> String {
+        private func recordedItems(_ name: String, of old: OldRelease) throws -> String {
             items(of: String(decoding: try old.fixture(name), as: UTF8.self))
         }
 
-        private func expectState(_ cluster: LocalCluster, at node: Int) throws {
+        private func expectState(of old: OldRelease, _ cluster: LocalCluster, at node: Int) throws {
             let feed = items(of: try cluster.get("/v1/feed", at: node).text)
-            let recordedFeed = try recordedItems("feed.json")
+            let recordedFeed = try recordedItems("feed.json", of: old)
             #expect(feed.hasPrefix(recordedFeed), "\(feed)")
             let alerts = items(of: try cluster.get("/v1/alerts", at: node).text)
-            let recordedAlerts = try recordedItems("alerts.json")
+            let recordedAlerts = try recordedItems("alerts.json", of: old)
             #expect(alerts == recordedAlerts)
 
             // This attempt's subject was erased after the directory's checkpoint.
@@ -67,23 +70,29 @@ extension ClusterTests {
             #expect(leftOpen.contains(dials), "\(leftOpen)")
         }
 
-        @Test("a data directory keeps its answers through the upgrade, and sends nothing again")
-        func directory() throws {
+        @Test(
+            "a data directory keeps its answers through the upgrade, and sends nothing again",
+            arguments: releases
+        )
+        func directory(old: OldRelease) throws {
             try withCluster(nodes: 1, starts: false) { cluster in
-                let services = try prepare(cluster)
+                let services = try prepare(cluster, for: old)
                 try old.upgradeDirectory(cluster) { node, _ in
-                    try expectState(cluster, at: node)
+                    try expectState(of: old, cluster, at: node)
                     try services.expectNoRequests()
                 }
             }
         }
 
-        @Test("a backup is restored at its level, and keeps the same through the upgrade")
-        func backup() throws {
+        @Test(
+            "a backup is restored at its level, and keeps the same through the upgrade",
+            arguments: releases
+        )
+        func backup(old: OldRelease) throws {
             try withCluster(starts: false) { cluster in
-                let services = try prepare(cluster)
+                let services = try prepare(cluster, for: old)
                 try old.upgradeBackup(cluster) { node, _ in
-                    try expectState(cluster, at: node)
+                    try expectState(of: old, cluster, at: node)
                     try services.expectNoRequests()
                 }
             }
@@ -91,8 +100,9 @@ extension ClusterTests {
 
         @Test("the new settings wait for the upgrade, and a checker does not")
         func newSettings() throws {
+            let old = OldRelease(level: 3)
             try withCluster(nodes: 1, starts: false) { cluster in
-                let checker = try prepare(cluster).checker
+                let checker = try prepare(cluster, for: old).checker
                 try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
                 let flows = """
                     drawn: { kind: 'approve', drawn_digits: 3 }, spoken: { kind: 'speak', drawn_digits: 2 },
@@ -121,8 +131,37 @@ extension ClusterTests {
             }
         }
 
-        @Test("an evidence file of that release still verifies")
-        func evidence() throws {
+        @Test("the index files of level 4 stay in use, and its failed checks still count")
+        func indexAndFailedChecks() throws {
+            let old = OldRelease(level: 4)
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let checker = try prepare(cluster, for: old).checker
+                try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
+                try cluster.start(
+                    flows:
+                        "full_pin: { kind: 'code', checker: 'bank', max_failures: 1, lock_seconds: 0 }"
+                )
+                // Startup removes what it cannot use, and so small a state gets no new index.
+                // So a written file replaces a loaded one, as happens some weeks after an erasure.
+                try eventually("both index files are in use") {
+                    try cluster.files(of: 1).count { $0.hasPrefix("INDEX-") } == 2
+                        || cluster.log(1).contains("index file written")
+                }
+
+                // No response shows the three failed checks of this subject. The fourth locks it.
+                let body = #"{"flow":"full_pin","subject":"counted"}"#
+                try #require(try cluster.open("fourth", at: 1, body: body).status == 201)
+                let phone = Phone(cluster, "fourth", call: "CA900")
+                try phone.post()
+                try phone.press("000000") { try checker.next().answer(500, "") }
+                #expect(
+                    try cluster.open("fifth", at: 1, body: body).problem?.name == "subject-locked"
+                )
+            }
+        }
+
+        @Test("an evidence file of that release still verifies", arguments: releases)
+        func evidence(old: OldRelease) throws {
             try withCluster(nodes: 1, starts: false) { cluster in
                 try old.expectRecordedEvidence(cluster)
             }

@@ -15,6 +15,7 @@ struct ClusterDocument: Decodable {
     struct Providers: Decodable {
         struct Twilio: Decodable { var secret: String }
         var twilio: Twilio
+        var asterisk: Twilio?
     }
     var nodes: [Node]
     var tokens: Tokens

@@ -123,15 +123,18 @@ struct OldRelease {
         -> Response
     {
         var headers: [(String, String)] = (recorded.headers ?? [:]).map { ($0.key, $0.value) }
-        let isTwilio = recorded.target.contains("/twilio")
-        if isTwilio {
+        let providers = cluster.document.providers
+        let isPlatform = recorded.target.contains(/\/(twilio|asterisk)/)
+        if isPlatform {
+            let signer =
+                recorded.target.contains("/asterisk") ? providers.asterisk : providers.twilio
             // The signature covers the node's port, so it cannot be recorded.
             let origin = try cluster.member(node).public
             let form = recorded.body.split(separator: "&").map { $0.split(separator: "=") }
             let signature = TwilioSignature.sign(
                 url: origin + recorded.target,
                 form: form.map { (String($0[0]), String($0[1])) },
-                authToken: cluster.document.providers.twilio.secret
+                authToken: try #require(signer).secret
             )
             headers.append(("Content-Type", "application/x-www-form-urlencoded"))
             headers.append(("X-Twilio-Signature", signature))
@@ -141,7 +144,7 @@ struct OldRelease {
             recorded.method,
             recorded.target,
             at: node,
-            token: isTwilio ? nil : token,
+            token: isPlatform ? nil : token,
             headers: headers,
             body: recorded.isRead ? nil : recorded.body
         )

@@ -51,10 +51,11 @@ def check_signatures(file: bytes, keys: tlog.Keys) -> None:
     assert is_refused(tlog.verify, majority + line(name, signature[:-1] + bytes([signature[-1] ^ 1])), keys)
 
 
-def check_level_two() -> None:
-    keys = tlog.parse_keys((FIXTURES / "level-2-keys.txt").read_text())
-    timeline = tlog.verify((FIXTURES / "level-2-evidence.txt").read_bytes(), keys).timeline
-    assert timeline and timeline.wording is None and list(timeline.variables) == ["amount", "payee"], timeline
+def check_recorded(level: int) -> None:
+    keys = tlog.parse_keys((FIXTURES / f"level-{level}-keys.txt").read_text())
+    timeline = tlog.verify((FIXTURES / f"level-{level}-evidence.txt").read_bytes(), keys).timeline
+    assert timeline and list(timeline.variables) == ["amount", "payee"], timeline
+    assert (timeline.wording is None) == (level == 2), timeline
 
 
 def check(cluster: Cluster) -> None:
@@ -124,7 +125,8 @@ def check(cluster: Cluster) -> None:
 
 
 if __name__ == "__main__":
-    check_level_two()
+    for level in (2, 3, 4):
+        check_recorded(level)
     with local_cluster() as local:
         local.start(*NODES)
         check(local)
