@@ -4,8 +4,9 @@ import Verification
 
 /// Responses are recomputed, not stored, so an edit of the rules could change the answers of old attempts.
 ///
-/// The hashes are those of the rules of commit 90838736, one for each scenario. Change them only together with the
-/// explorer's events or scenarios, and take the new ones before you touch a rule.
+/// The hashes are those of the rules of commit 90838736, and for level 4 of commit defb77a7, one for each scenario.
+/// Change them only together with the explorer's events or scenarios, and take the new ones before you touch
+/// a rule.
 @Suite("the released levels keep their responses and state digests")
 struct PinnedBehaviorTests {
     #if DEBUG
@@ -46,9 +47,26 @@ struct PinnedBehaviorTests {
 
     @Test("every sequence of events gives the pinned bytes", arguments: [FeatureLevel.two, .three])
     func pinned(level: FeatureLevel) {
-        let found = Scenario.all(at: level).map {
-            Exploration($0, depth: Self.depth, playsHonestPerson: false).hash
-        }
-        #expect(found == Self.hashes[level])
+        #expect(explore(level, depth: Self.depth) == Self.hashes[level])
+    }
+
+    /// Less deep in both builds, because CI has no time for more.
+    @Test("every sequence of three events gives the pinned bytes at level 4")
+    func pinnedAtLevelFour() {
+        let hashes: [UInt64] = [
+            0x63de_affa_4f1c_e8fa, 0x1785_d107_5c7b_de97, 0x13e4_26cf_6042_79c3,
+            0xc80e_ab4b_c7eb_e2a4, 0x1655_543d_94f4_c374, 0x7bd6_df39_c6ae_8963,
+            0x08df_2f9c_4b23_6c23, 0x8140_c260_e9a0_60e0, 0x6176_a449_2117_f15a,
+            0x088e_807e_7715_9adc, 0xee14_fc37_f32f_6998, 0xddbd_bc7f_0a39_6e5a,
+            0x3c50_57b2_2b2b_c674, 0xc717_dbc7_f2fb_730c, 0x822b_f3fd_40cf_787b,
+            0xd294_0c82_47c2_799d, 0x4f58_a3df_df6a_3c4f, 0x1ac9_b04b_7b35_ce40,
+            0xb50c_4a34_f230_41bf, 0xe86c_089d_7490_0116, 0x442e_4fea_85fb_1f7d,
+            0xdf4e_c72f_f075_4903, 0x2ad6_94d7_a3e7_713a,
+        ]
+        #expect(explore(.four, depth: 3) == hashes)
+    }
+
+    private func explore(_ level: FeatureLevel, depth: Int) -> [UInt64] {
+        Scenario.all(at: level).map { Exploration($0, depth: depth, playsHonestPerson: false).hash }
     }
 }
