@@ -23,6 +23,7 @@ package struct RunOptions: Hashable, Sendable {
     package var minutes = 10
     /// Instead of what the seed draws.
     package var nodes: Int?
+    package var scenario: FaultStory?
     /// Numbers of planned faults that do not happen.
     package var droppedFaults: Set<Int> = []
     /// Numbers of planned attempts that do not happen.
@@ -36,6 +37,7 @@ package struct RunOptions: Hashable, Sendable {
         var words = ["--seed", "\(seed)"]
         if minutes != 10 { words += ["--minutes", "\(minutes)"] }
         if let nodes { words += ["--nodes", "\(nodes)"] }
+        if let scenario { words += ["--scenario", scenario.rawValue] }
         if !droppedFaults.isEmpty {
             words += ["--drop-faults", RunOptions.list(droppedFaults)]
         }

@@ -29,6 +29,7 @@ package enum SimulateCommand {
                 value: "N",
                 help: "number of nodes (default: chosen by the seed)"
             ),
+            .init(name: "--scenario", value: "NAME", help: "play this scenario in every run"),
             .init(name: "--keep-going", help: "do not stop at the first violation"),
             .init(name: "--corpus", value: "FILE", help: "run the seeds of a file instead"),
             .init(name: "--trace", help: "print a trace of events"),
@@ -117,6 +118,7 @@ package enum SimulateCommand {
         var options = RunOptions(seed: UInt64(seed))
         options.minutes = try arguments.integer("--minutes", 1...100_000) ?? 10
         options.nodes = try arguments.integer("--nodes", 1...9)
+        options.scenario = try scenario(arguments)
         options.droppedFaults = try list("--drop-faults", arguments)
         options.droppedAttempts = try list("--drop-attempts", arguments)
         for name in (arguments.value("--without") ?? "").split(separator: ",") {
@@ -126,6 +128,21 @@ package enum SimulateCommand {
             options.without.insert(ambient)
         }
         return options
+    }
+
+    private static func scenario(_ arguments: Arguments) throws(CommandFailure) -> FaultStory? {
+        guard let name = arguments.value("--scenario") else {
+            return arguments.has("--nodes")
+                ? nil : arguments.value("--mutant").flatMap { Mutants.scenarios[$0] }
+        }
+        guard let scenario = FaultStory(rawValue: name) else {
+            let names = FaultStory.allCases.map(\.rawValue).joined(separator: ", ")
+            throw arguments.failure("--scenario: \"\(name)\" is not one of \(names)")
+        }
+        guard !arguments.has("--nodes") else {
+            throw arguments.failure("--scenario sets the number of nodes, so it excludes --nodes")
+        }
+        return scenario
     }
 
     private static func list(_ name: String, _ arguments: Arguments) throws(CommandFailure)

@@ -4,6 +4,8 @@ import Simulator
 
 /// Known bugs, planted one at a time: the simulator has to find each.
 enum SimulateMutants {
+    private static let scenarioRuns: UInt64 = 50
+
     static func run(
         _ search: SimulateSearch,
         from first: UInt64,
@@ -14,10 +16,16 @@ enum SimulateMutants {
         }
         var rows: [[String]] = []
         var missed = 0
+        // Most mutants fall to the same few seeds, so each control run is made once.
+        var clean: Set<RunOptions> = []
         // The simulator has no dialogue; `verdict explore` finds those.
         for name in Mutants.names where !name.hasPrefix("promise-") {
             var search = search
             search.extra = ["--mutant", name]
+            if search.options.scenario == nil, search.options.nodes == nil {
+                search.options.scenario = Mutants.scenarios[name]
+            }
+            let runs = search.options.scenario == nil ? runs : min(runs, scenarioRuns)
             var found: RunReport?
             var tried: UInt64 = 0
             try search.run(from: first, runs: runs) { report in
@@ -27,11 +35,14 @@ enum SimulateMutants {
             }
             var options = search.options
             options.seed = found?.seed ?? first
-            if found != nil, try SimulateSearch.once(options).violation != nil {
+            if found != nil, !clean.contains(options),
+                try SimulateSearch.once(options).violation != nil
+            {
                 missed += 1
                 rows.append([name, "FAILS WITHOUT IT", "\(tried)", "\(options.seed)"])
                 Terminal.print("\(name): seed \(options.seed) also fails without the mutant")
             } else if let found, let violation = found.violation {
+                clean.insert(options)
                 rows.append([name, violation.checker, "\(tried)", "\(found.seed)"])
                 Terminal.print("\(name): \(violation.checker), \(tried) seeds: \(violation.what)")
             } else {

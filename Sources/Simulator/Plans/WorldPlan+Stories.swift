@@ -1,26 +1,5 @@
 internal import Replica
 
-/// Faults that belong together, in some worlds.
-///
-/// Single faults drawn at random seldom meet in the one order that wakes a bug: what happens while a cluster is formed,
-/// a start on a full disk with callbacks in the intake. Each story once was such a bug of ours, and draws around it.
-enum FaultStory: Sendable {
-    /// Words are lost, or links break again and again, while the members meet for the first time.
-    case forming
-    /// A node takes callbacks in alone, its disk fills up, and it starts on that.
-    case fullStart
-    /// A leader's state becomes another one, and a second node needs a state just then.
-    case wrongSource
-    /// After a blackout a node that may not vote sits next to a candidate, and the voter is far away.
-    case nearRefusal
-    /// Only a node that lost its state has a whole log: nobody else can win, and it is to avoid office.
-    case lastLog
-    /// A node is away for longer than the log is kept: it comes in by a checkpoint, and fetches what is left of the log.
-    case longAbsence
-    /// The election timeout is configured below the round trip between regions.
-    case shortTimeout
-}
-
 extension WorldPlan {
     private func drawStory(_ options: RunOptions, _ random: inout SeededRandom) -> FaultStory? {
         guard nodes > 1 else { return nil }
@@ -39,16 +18,31 @@ extension WorldPlan {
         return random.chance(percent: 15) ? .shortTimeout : nil
     }
 
+    private func drawRareStory(_ random: inout SeededRandom) -> FaultStory? {
+        let story: FaultStory = random.pick([
+            .duplicateVotes, .hungReads, .hungLog, .divergedBackup, .lostChange,
+        ])
+        return story.nodes == nodes && random.chance(percent: 30) ? story : nil
+    }
+
     /// In a half of the runs, from a stream of its own.
     mutating func addStory(_ options: RunOptions) {
         var random = SeededRandom(seed: options.seed, stream: "stories")
-        guard let story = drawStory(options, &random) else { return }
+        guard let story = options.scenario ?? drawStory(options, &random) ?? drawRareStory(&random)
+        else { return }
         self.story = story
         switch story {
         case .forming: addForming(&random)
         case .nearRefusal: bringTogether(&random)
-        case .wrongSource: digestInterval = 10 * WorldPlan.second
+        case .wrongSource, .divergedBackup:
+            digestInterval = 10 * WorldPlan.second
+            // Other damage keeps a state from being made to diverge.
+            if random.chance(percent: 50) { (faults, faultKinds) = ([], []) }
         case .fullStart: break
+        case .lostChange: return spreadOut(&random)
+        case .duplicateVotes:
+            spreadOut(&random)
+            (isOrdered, loss, duplication, reordering) = (false, 0, 300_000, 0)
         case .shortTimeout:
             // Such a timeout takes a late heartbeat for a lost leader, as its operator has asked.
             (isOrdered, loss, duplication, reordering) = (true, 0, 0, 0)
@@ -57,7 +51,7 @@ extension WorldPlan {
             let from = random.between(chaosEnds / 40, chaosEnds / 8)
             let until = chaosEnds - random.between(chaosEnds / 20, chaosEnds / 8)
             return add(.isolate, from, until - from, random.below(nodes))
-        case .lastLog:
+        case .lastLog, .hungReads, .hungLog:
             // Nothing else has anybody start anew.
             faults = []
             faultKinds = []
@@ -68,7 +62,33 @@ extension WorldPlan {
             let node = random.below(nodes)
             let peer = (node + 1 + random.below(nodes - 1)) % nodes
             switch story {
-            case .forming, .longAbsence, .shortTimeout: break
+            case .forming, .longAbsence, .shortTimeout, .lostChange: break
+            case .duplicateVotes:
+                // Two nodes on their own must not win, however often they hear each other.
+                add(.split, at, 10 * WorldPlan.second, node, amount: 1 << node | 1 << peer)
+            case .hungReads:
+                add(.hungReads, at, 60 * WorldPlan.second, node, aimsAtLeader: true)
+                at += 60 * WorldPlan.second
+            case .hungLog:
+                for start in [at, at + 7 * WorldPlan.second, at + 14 * WorldPlan.second] {
+                    add(.hungLog, start, diskStall, node, aimsAtLeader: true)
+                    add(
+                        .powerCut,
+                        start + diskStall / 8 * 7,
+                        WorldPlan.second,
+                        node,
+                        aimsAtLeader: true
+                    )
+                }
+            case .divergedBackup:
+                add(.corruptState, at, WorldPlan.second, node)
+                add(
+                    .backup,
+                    at + WorldPlan.millisecond,
+                    0,
+                    node,
+                    amount: Int64(random.below(1 << 32))
+                )
             case .fullStart:
                 // Long enough for callbacks to come to it.
                 let length = random.between(8, 30) * WorldPlan.second
@@ -82,7 +102,11 @@ extension WorldPlan {
             case .wrongSource:
                 add(.corruptState, at, WorldPlan.second, node, aimsAtLeader: true)
                 let soon = random.below(2 * WorldPlan.second)
-                add(.failRead, at + soon, 6 * WorldPlan.second, peer, amount: 30)
+                if random.chance(percent: 50) {
+                    add(.rebuild, at + WorldPlan.second + soon, 0, peer)
+                } else {
+                    add(.failRead, at + soon, 6 * WorldPlan.second, peer, amount: 30)
+                }
             case .nearRefusal:
                 let down = random.between(1, 300) * WorldPlan.millisecond
                 add(.bitRot, at, down, near.rotten, amount: 1)
@@ -169,7 +193,7 @@ extension WorldPlan {
             isOrdered = false
             // Availability is checked only without loss, so the loss has to end.
             loss = 0
-            earlyLoss = (perMillion: 600_000, until: 3 * WorldPlan.second)
+            earlyLoss = (perMillion: random.pick([600_000, 900_000]), until: 3 * WorldPlan.second)
             return
         }
         let span = random.between(200, 3000) * WorldPlan.millisecond
@@ -225,6 +249,7 @@ extension WorldPlan {
             keepsLog = true
             state.checkpointBytes = min(state.checkpointBytes, 4000)
         }
+        if story == .hungLog { state.checkpointBytes = 100 }
         if story == .nearRefusal {
             // Corruption stops a node from voting only if no checkpoint covers it.
             state.checkpointBytes = max(state.checkpointBytes, 40_000)

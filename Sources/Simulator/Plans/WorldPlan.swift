@@ -108,7 +108,7 @@ package struct WorldPlan: Sendable {
         // Of an even size in few worlds, from a stream of its own.
         var sizes = SeededRandom(seed: seed, stream: "an even number")
         if sizes.chance(percent: 3) { nodes = sizes.pick([2, 2, 4]) }
-        if let wanted = options.nodes { nodes = wanted }
+        if let wanted = options.nodes ?? options.scenario?.nodes { nodes = wanted }
         // The last part is for healing; what is left undone by then is never done.
         endsAt = total
         chaosEnds = total > 200 * WorldPlan.second ? total - 150 * WorldPlan.second : total / 4
@@ -176,6 +176,9 @@ package struct WorldPlan: Sendable {
         addDirectoryFaults(options)
         addRunFaults(seed)
         addStory(options)
+        if !isOrdered, jitter > 0, story == .duplicateVotes {
+            maxAppendBytes = max(maxAppendBytes, 2000)
+        }
         addInferredLoss(seed)
         addBackups(seed)
         addLogFaults(seed)
@@ -186,8 +189,9 @@ package struct WorldPlan: Sendable {
         drawRetention(seed)
         drawWrongClock(seed)
         drawPace(seed)
-        upgrade = UpgradePlan(seed: seed, nodes: nodes, until: chaosEnds, mayRestart: story == nil)
-        if story == nil, upgrade.finishAt != nil, !faults.contains(where: \.countsFromLeader) {
+        let hasOperators = story == nil || story == .lostChange
+        upgrade = UpgradePlan(seed: seed, nodes: nodes, until: chaosEnds, mayRestart: hasOperators)
+        if hasOperators, upgrade.finishAt != nil, !faults.contains(where: \.countsFromLeader) {
             members = MembershipPlan(seed: seed, nodes: nodes)
         }
         attempts = WorkloadPlan.draw(options, nodes: nodes, until: chaosEnds, hasTime: forgets)
@@ -274,7 +278,10 @@ package struct WorldPlan: Sendable {
             maxCachedBytes = 4000
             return
         }
-        guard random.chance(percent: 40) else { return }
+        // No state is made to diverge while retention is short.
+        guard story != .wrongSource, story != .divergedBackup, random.chance(percent: 40) else {
+            return
+        }
         // Nodes may be configured differently, and then each leader has its own way.
         let isSame = random.chance(percent: 70)
         let forgets = random.chance(percent: 50)

@@ -329,12 +329,15 @@ extension World {
         }
     }
 
-    /// A state that is right is built anew, where all others have theirs.
+    /// A state that is right is built anew, where enough others have theirs.
     func rebuildSound(_ host: Host) {
         let areOthersSound = hosts.allSatisfy {
             !$0.isCorrupt && !$0.isOut && !$0.disk.isStateDamaged && !isMending($0)
         }
-        guard areOthersSound, let process = host.process,
+        let isMajoritySound =
+            plan.story == .wrongSource && !host.isCorrupt && !host.isOut && !isMending(host)
+            && speechless(but: host) < tolerance
+        guard areOthersSound || isMajoritySound, let process = host.process,
             process.replica.rebuild(at: instant) == .begun
         else { return }
         host.rebuildBegan = now

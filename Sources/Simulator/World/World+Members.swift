@@ -168,6 +168,7 @@ extension World {
             if membership.index > before, membership[target.id] == nil, isReachable != true {
                 memberOperator.losesIntake = true
             }
+            if membership.index > before, plan.story == .lostChange { mayIsolate(leader) }
         }
         switch process.replica.changeMembers(
             change,
@@ -184,6 +185,23 @@ extension World {
         case .needsStop: process.replica.requestStop(of: target.id)
         case .refused, .blocked, .waiting, .catchingUp, .needsProbe: break
         }
+    }
+
+    /// Lets the others elect a leader that lacks the change.
+    private func mayIsolate(_ leader: Host) {
+        guard memberOperator.random.chance(percent: 60) else { return }
+        let fault = Fault(
+            kind: .isolate,
+            at: now,
+            duration: 6 * plan.electionTimeout,
+            node: leader.number,
+            peer: 0,
+            amount: 0
+        )
+        // A number that no planned fault has.
+        let number = plan.faults.count + 1 + aimed.count
+        aimed[number] = fault
+        begin(fault, number)
     }
 
     private func retire(_ host: Host) {
