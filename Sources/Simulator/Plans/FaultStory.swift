@@ -27,6 +27,8 @@ package enum FaultStory: String, CaseIterable, Sendable {
     case divergedBackup = "diverged-backup"
     /// A leader is cut off just after it has appended a membership change.
     case lostChange = "lost-change"
+    /// Attempts expire while a checkpoint of them is written.
+    case slowCheckpoint = "slow-checkpoint"
 
     /// The size of the cluster when the scenario is asked for.
     var nodes: Int {

@@ -1,4 +1,5 @@
 internal import Replica
+internal import Store
 
 extension WorldPlan {
     private func drawStory(_ options: RunOptions, _ random: inout SeededRandom) -> FaultStory? {
@@ -20,7 +21,7 @@ extension WorldPlan {
 
     private func drawRareStory(_ random: inout SeededRandom) -> FaultStory? {
         let story: FaultStory = random.pick([
-            .duplicateVotes, .hungReads, .hungLog, .divergedBackup, .lostChange,
+            .duplicateVotes, .hungReads, .hungLog, .divergedBackup, .lostChange, .slowCheckpoint,
         ])
         return story.nodes == nodes && random.chance(percent: 30) ? story : nil
     }
@@ -39,6 +40,7 @@ extension WorldPlan {
             // Other damage keeps a state from being made to diverge.
             if random.chance(percent: 50) { (faults, faultKinds) = ([], []) }
         case .fullStart: break
+        case .slowCheckpoint: return
         case .lostChange: return spreadOut(&random)
         case .duplicateVotes:
             spreadOut(&random)
@@ -62,7 +64,7 @@ extension WorldPlan {
             let node = random.below(nodes)
             let peer = (node + 1 + random.below(nodes - 1)) % nodes
             switch story {
-            case .forming, .longAbsence, .shortTimeout, .lostChange: break
+            case .forming, .longAbsence, .shortTimeout, .lostChange, .slowCheckpoint: break
             case .duplicateVotes:
                 // Two nodes on their own must not win, however often they hear each other.
                 add(.split, at, 10 * WorldPlan.second, node, amount: 1 << node | 1 << peer)
@@ -248,6 +250,12 @@ extension WorldPlan {
         if story == .longAbsence {
             keepsLog = true
             state.checkpointBytes = min(state.checkpointBytes, 4000)
+        }
+        if story == .slowCheckpoint {
+            // Rare enough for an attempt to be decided and to expire between two.
+            (state.checkpointBytes, state.checkpointAttempts) = (20_000, 100_000)
+            state.encodedPerTurn = 1
+            state.merge.maxSmallRuns = 2
         }
         if story == .hungLog { state.checkpointBytes = 100 }
         if story == .nearRefusal {

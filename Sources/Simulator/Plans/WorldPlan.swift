@@ -278,6 +278,11 @@ package struct WorldPlan: Sendable {
             maxCachedBytes = 4000
             return
         }
+        if story == .slowCheckpoint {
+            let settings = RetentionSettings(retentionSeconds: 20, forgetAfterSeconds: nil)
+            retentions = [RetentionSettings](repeating: settings, count: nodes)
+            return
+        }
         // No state is made to diverge while retention is short.
         guard story != .wrongSource, story != .divergedBackup, random.chance(percent: 40) else {
             return
@@ -304,8 +309,11 @@ package struct WorldPlan: Sendable {
     /// while a checkpoint is made, one attempt a turn perhaps.
     private mutating func drawPace(_ seed: UInt64) {
         var random = SeededRandom(seed: seed, stream: "pace")
-        guard !retentions.isEmpty, random.chance(percent: 50) else { return }
-        turnAgain = 3 * WorldPlan.millisecond
+        if story == .slowCheckpoint {
+            turnAgain = 30 * WorldPlan.millisecond
+        } else if !retentions.isEmpty, random.chance(percent: 50) {
+            turnAgain = 3 * WorldPlan.millisecond
+        }
     }
 
     /// In some runs one clock is wrong by as much as a clock that was never set, from a stream of its own.

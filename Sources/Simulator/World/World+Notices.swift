@@ -96,7 +96,7 @@ extension World {
             // Not only at a start: what is wrong in one the next may have right. What is written while its time ends may be
             // right one entry later.
             let isLookedAt = index.number % (plan.retentions.isEmpty ? 8 : 2) == 0
-            if isLookedAt, let process = host.process {
+            if isLookedAt || plan.story == .slowCheckpoint, let process = host.process {
                 compareCheckpoint(host, process.replica.configuration)
             }
         case .merged(let before, let after):
