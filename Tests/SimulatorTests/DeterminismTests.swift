@@ -94,6 +94,19 @@ struct FreshWorldTests {
         #expect(total.checkRequests > 0 && total.indexRewrites > 0)
     }
 
+    @Test(
+        "a scenario that is asked for is played, and breaks nothing",
+        arguments: FaultStory.allCases
+    )
+    func scenario(story: FaultStory) {
+        var options = RunOptions(seed: 61)
+        (options.scenario, options.minutes) = (story, 4)
+        #expect(WorldPlan(options).summary.contains("story \(story)"))
+        #expect(options.arguments.suffix(2) == ["--scenario", story.rawValue])
+        let result = World(options).run()
+        #expect(result.violation == nil && result.statistics.committed > 10)
+    }
+
     @Test("subjects are erased, and the disks are searched for them")
     func erases() {
         let result = run(281, minutes: 4)
