@@ -2,10 +2,10 @@ extension RaftNode {
     /// Draws the next election time-out: the minimum, this node's turn, and some chance (§3.4).
     mutating func resetElectionDeadline(at now: Instant) {
         // Without a leader, the node waits for votes or for the winner, and both take a round trip.
-        let extra = leader == nil ? campaignExtension : 0
+        let (extra, spread) = leader == nil ? (campaignExtension, campaignSpread) : (0, 0)
         electionDeadline = now.advanced(
             nanoseconds: electionNanoseconds + extra + timing.turn
-                + random.below(timing.spread + extra)
+                + random.below(timing.spread + spread)
         )
     }
 
@@ -20,7 +20,7 @@ extension RaftNode {
     mutating func loseLeader(at now: Instant) {
         leader = nil
         guard mayCampaign else { return }
-        let jitter = random.below(configuration.lostLeaderJitter.wholeNanoseconds)
+        let jitter = random.below(configuration.lostLeaderJitter.wholeNanoseconds + campaignSpread)
         electionDeadline = min(
             electionDeadline,
             now.advanced(nanoseconds: timing.turn + jitter)
@@ -214,7 +214,7 @@ extension RaftNode {
                 electionDeadline,
                 now.advanced(
                     nanoseconds: timing.turn
-                        + random.below(electionNanoseconds / 4 + campaignExtension)
+                        + random.below(electionNanoseconds / 4 + campaignSpread)
                 )
             )
         }

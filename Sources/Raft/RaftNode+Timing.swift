@@ -56,8 +56,12 @@ package struct ElectionTiming: Hashable, Sendable {
 
 extension RaftNode {
     var electionNanoseconds: UInt64 { timing.electionTimeout }
-    /// Added to a campaign's wait, and to its random part, since distant candidates split the vote more easily.
+    /// Added to the election timeout while there is no leader.
     var campaignExtension: UInt64 { timing.replyTimeout - timing.electionTimeout }
+    /// Widens the random waits where no stagger keeps distant candidates from splitting the vote.
+    var campaignSpread: UInt64 {
+        timing.heir == nil ? min(3 * campaignExtension, 1_000_000_000) : 0
+    }
     var heartbeatNanoseconds: UInt64 { timing.heartbeat }
 
     /// Changes the pace from here on; a time-out that is drawn already stays.

@@ -40,6 +40,20 @@ struct ShortTimeoutTests {
         try cluster.perform(Example.open("a"), at: first)
     }
 
+    @Test("settles soon after the round trip has grown", arguments: Setting.allCases)
+    func slowerRoute(setting: Setting) throws {
+        let cluster = try regions(setting, 150, starting: [0, 1, 2])
+        cluster.latency = .milliseconds(1)
+        cluster.run(for: .seconds(15))
+        cluster.latency = .milliseconds(110)
+        cluster.crash(try cluster.awaitLeader())
+        cluster.run(for: .seconds(7))
+        let leader = try #require(cluster.leader)
+        let term = cluster.look(leader) { $0.raft.currentTerm }
+        cluster.run(for: .seconds(5))
+        #expect(cluster.leader == leader && cluster.look(leader) { $0.raft.currentTerm } == term)
+    }
+
     @Test("elects a leader although one round trip is unknown", arguments: Setting.allCases)
     func oneNodeDown(setting: Setting) throws {
         let cluster = try regions(setting, 100, starting: [0, 1])

@@ -38,7 +38,7 @@ package struct DerivedTiming: Hashable, Sendable {
     /// Needs neither settings nor all round trips, so it also holds with fixed timers or while a voter is down.
     static func slowestReply(of voters: [PeerState], at now: Instant) -> UInt64 {
         let trips = voters.filter { $0.isReachable(at: now) }.compactMap {
-            $0.meter.least ?? $0.roundTrip
+            $0.meter.recent
         }
         // An early sample can include a pause of either process.
         return trips.max().map { min(replyTime(roundTrip: $0), 5000 * millisecond) } ?? 0

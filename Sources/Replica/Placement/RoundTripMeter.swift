@@ -23,6 +23,11 @@ package struct RoundTripMeter: Hashable, Sendable {
         next = (next + 1) % RoundTripMeter.window
     }
 
+    /// The least of the newest samples, which follows a slower route within seconds.
+    var recent: UInt64? {
+        (samples[next...] + samples[..<next]).suffix(RoundTripMeter.enough).min()
+    }
+
     /// In nanoseconds; `nil` until enough were measured.
     package var least: UInt64? {
         samples.count < RoundTripMeter.enough ? nil : samples.min()

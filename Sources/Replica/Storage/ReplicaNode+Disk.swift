@@ -258,7 +258,10 @@ extension ReplicaNode {
         }
         guard let successor else { return }
         // Proposals wait while it is tried, so it is not tried all the time.
-        diskWatch.asksSuccessorAt = now.advanced(by: configuration.raft.electionTimeout * 5)
+        diskWatch.asksSuccessorAt = now.advanced(
+            nanoseconds: 5
+                * max(configuration.raft.electionTimeout.nanosecondCount, raft.timing.slowestReply)
+        )
         _ = transferLeadership(to: successor, at: now)
     }
 
