@@ -36,8 +36,11 @@ final class IdleNode {
         load.beginRepeatsOnly()
     }
 
-    func repeats(sentIn span: Range<UInt64>) -> Latencies {
-        Latencies(
+    func repeats(sentIn span: Range<UInt64>) throws(CommandFailure) -> Latencies {
+        if let problem = load.wrong.first ?? load.failures.first?.what {
+            throw CommandFailure(.no, "the idle node failed (\(problem)):\n\(cluster.lastLines)")
+        }
+        return Latencies(
             load.samples.filter { $0.kind == .repeated && span.contains($0.sent) }.map(\.latency)
         )
     }

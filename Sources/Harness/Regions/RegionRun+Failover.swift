@@ -55,7 +55,7 @@ extension RegionRun {
                         $0.kind == .repeated && $0.region == leader - 1 && $0.sent >= lostAt
                     }.map(\.latency)
                 ) : nil,
-            idle: idle.repeats(sentIn: lostAt..<loop.now),
+            idle: try idle.repeats(sentIn: lostAt..<loop.now),
             dots: decided.map {
                 (
                     region: $0.region, at: Int64($0.ended) - Int64(lostAt), latency: $0.latency

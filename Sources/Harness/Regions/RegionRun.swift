@@ -219,7 +219,7 @@ final class RegionRun: HarnessRun {
             infers: infers,
             leader: stayed ? leader : nil,
             regions: regions,
-            idle: idle.repeats(sentIn: began..<ended),
+            idle: try idle.repeats(sentIn: began..<ended),
             failures: failures,
             wrong: wrong
         )
