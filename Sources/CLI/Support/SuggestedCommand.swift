@@ -3,7 +3,10 @@ extension Arguments {
     func suggestedCommand(_ words: String...) -> String {
         let program = CommandLine.arguments.first ?? "verdict"
         let cluster = value("--cluster").map { ["--cluster", $0] } ?? []
-        return ([program] + words + cluster).map(\.shellQuoted).joined(separator: " ")
+        // Scripts take the ID from the end of the line.
+        var all = [program] + words
+        all.insert(contentsOf: cluster, at: min(3, all.count))
+        return all.map(\.shellQuoted).joined(separator: " ")
     }
 }
 
