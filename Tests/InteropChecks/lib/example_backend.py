@@ -157,7 +157,7 @@ def payments(trial: Trial) -> None:
     assert trial.payment("PUT", "p1", PAYMENT)[1]["state"] == "verified"
     assert trial.payment("PUT", "p1", PAYMENT | {"amount": "999 euros"})[0] == 409
     trial.enter(wait_until("p2 is opened", lambda: trial.payment("PUT", "p2", PAYMENT)[1].get("code")))
-    assert trial.heard("timeline pay-p2").count("rings:") == 2
+    assert trial.heard(" pay-p2\n").count("rings:") == 2
     assert len(trial.attempt("pay-p1")["dials"]) == 1
 
     trial.phone("")
