@@ -1,5 +1,6 @@
 internal import Replica
 internal import Store
+internal import Verification
 
 extension WorldPlan {
     private func drawStory(_ options: RunOptions, _ random: inout SeededRandom) -> FaultStory? {
@@ -245,6 +246,32 @@ extension WorldPlan {
         forwardRetry = 200 * WorldPlan.millisecond
     }
 
+    /// Replaces the drawn timers and retention where the scenario needs its own.
+    mutating func applyScenarioSettings(_ seed: UInt64) {
+        switch story {
+        case .shortTimeout:
+            var random = SeededRandom(seed: seed, stream: "short timeout")
+            let timeout = random.between(100, 200) * WorldPlan.millisecond
+            (shortTimeout, heartbeat) = (timeout, timeout / 2)
+            timing?.fixedElectionTimeout = .nanoseconds(Int64(timeout))
+            timing?.fixedHeartbeat = .nanoseconds(Int64(heartbeat))
+        case .longAbsence:
+            // Some of what the node missed has expired when it returns, and some outlasts the run.
+            setRetention(seconds: 260)
+            segmentSize = 8 * 1024
+            maxCachedBytes = 4000
+        case .slowCheckpoint: setRetention(seconds: 20)
+        // No state is made to diverge while retention is short.
+        case .wrongSource, .divergedBackup: retentions = []
+        default: break
+        }
+    }
+
+    private mutating func setRetention(seconds: UInt64) {
+        let settings = RetentionSettings(retentionSeconds: seconds, forgetAfterSeconds: nil)
+        retentions = [RetentionSettings](repeating: settings, count: nodes)
+    }
+
     /// What a story needs of how states are kept.
     mutating func settleStory() {
         if story == .longAbsence {
@@ -255,6 +282,7 @@ extension WorldPlan {
             // Rare enough for an attempt to be decided and to expire between two.
             (state.checkpointBytes, state.checkpointAttempts) = (20_000, 100_000)
             state.encodedPerTurn = 1
+            turnAgain = 30 * WorldPlan.millisecond
             state.merge.maxSmallRuns = 2
         }
         if story == .hungLog { state.checkpointBytes = 100 }

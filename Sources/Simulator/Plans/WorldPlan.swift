@@ -41,17 +41,17 @@ package struct WorldPlan: Sendable {
     private(set) var infers: [Bool]
     private(set) var electionTimeout: UInt64
     /// Configured in place of `electionTimeout`, by which the oracles still judge.
-    private(set) var shortTimeout: UInt64?
-    private(set) var heartbeat: UInt64
+    var shortTimeout: UInt64?
+    var heartbeat: UInt64
     private(set) var turnDelay: UInt64
     /// When a node that has more to do gets its next turn.
-    private(set) var turnAgain: UInt64 = 1000
+    var turnAgain: UInt64 = 1000
     private(set) var diskWrite: UInt64
     private(set) var diskSync: UInt64
-    private(set) var segmentSize: Int
+    var segmentSize: Int
     private(set) var maxAppendBytes: Int
     var maxInflightAppends: Int
-    private(set) var maxCachedBytes: Int
+    var maxCachedBytes: Int
     private(set) var maxUncommittedBytes: Int
     private(set) var maxPendingBytes: Int
     /// A batch that takes longer makes a disk count as stalled.
@@ -72,7 +72,7 @@ package struct WorldPlan: Sendable {
     private(set) var clockOffsets: [Int64]
     /// Whether leadership moves to where it is best, and timers follow the round trips.
     private(set) var placement: PlacementSettings?
-    private(set) var timing: TimingSettings?
+    var timing: TimingSettings?
 
     package internal(set) var faultKinds: [FaultKind]
     package internal(set) var faults: [Fault] = []
@@ -185,8 +185,8 @@ package struct WorldPlan: Sendable {
         addHungReads(seed)
         addLostPages(seed)
         drawPlacement(options)
-        if story == .shortTimeout { shortenTimeout(seed) }
         drawRetention(seed)
+        applyScenarioSettings(seed)
         drawWrongClock(seed)
         drawPace(seed)
         let hasOperators = story == nil || story == .lostChange
@@ -270,23 +270,7 @@ package struct WorldPlan: Sendable {
     /// its own.
     private mutating func drawRetention(_ seed: UInt64) {
         var random = SeededRandom(seed: seed, stream: "retention")
-        if story == .longAbsence {
-            // Some of what the node missed is gone when it is back, and some is still to be kept in the end.
-            let settings = RetentionSettings(retentionSeconds: 260, forgetAfterSeconds: nil)
-            retentions = [RetentionSettings](repeating: settings, count: nodes)
-            segmentSize = 8 * 1024
-            maxCachedBytes = 4000
-            return
-        }
-        if story == .slowCheckpoint {
-            let settings = RetentionSettings(retentionSeconds: 20, forgetAfterSeconds: nil)
-            retentions = [RetentionSettings](repeating: settings, count: nodes)
-            return
-        }
-        // No state is made to diverge while retention is short.
-        guard story != .wrongSource, story != .divergedBackup, random.chance(percent: 40) else {
-            return
-        }
+        guard random.chance(percent: 40) else { return }
         // Nodes may be configured differently, and then each leader has its own way.
         let isSame = random.chance(percent: 70)
         let forgets = random.chance(percent: 50)
@@ -309,9 +293,7 @@ package struct WorldPlan: Sendable {
     /// while a checkpoint is made, one attempt a turn perhaps.
     private mutating func drawPace(_ seed: UInt64) {
         var random = SeededRandom(seed: seed, stream: "pace")
-        if story == .slowCheckpoint {
-            turnAgain = 30 * WorldPlan.millisecond
-        } else if !retentions.isEmpty, random.chance(percent: 50) {
+        if !retentions.isEmpty, random.chance(percent: 50) {
             turnAgain = 3 * WorldPlan.millisecond
         }
     }
@@ -352,14 +334,6 @@ package struct WorldPlan: Sendable {
             settings.least = .milliseconds(Int(random.between(150, 400)))
             timing = settings
         }
-    }
-
-    private mutating func shortenTimeout(_ seed: UInt64) {
-        var random = SeededRandom(seed: seed, stream: "short timeout")
-        let timeout = random.between(100, 200) * WorldPlan.millisecond
-        (shortTimeout, heartbeat) = (timeout, timeout / 2)
-        timing?.fixedElectionTimeout = .nanoseconds(Int64(timeout))
-        timing?.fixedHeartbeat = .nanoseconds(Int64(heartbeat))
     }
 
     private mutating func applyExclusions(_ options: RunOptions) {
