@@ -176,9 +176,8 @@ package struct WorldPlan: Sendable {
         addDirectoryFaults(options)
         addRunFaults(seed)
         addStory(options)
-        if !isOrdered, jitter > 0, story == .duplicateVotes {
-            maxAppendBytes = max(maxAppendBytes, 2000)
-        }
+        // The scenario may have made the network unordered.
+        if !isOrdered, jitter > 0 { maxAppendBytes = max(maxAppendBytes, 2000) }
         addInferredLoss(seed)
         addBackups(seed)
         addLogFaults(seed)
