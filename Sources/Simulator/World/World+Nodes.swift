@@ -104,7 +104,10 @@ extension World {
             \(process.replica.raft.lastIndex), applied \(process.replica.appliedIndex)
             """
         )
-        started(host, from: checkpoint)
+        let isSetAside = process.replica.output.notices.contains {
+            if case .checkpointSetAside = $0 { true } else { false }
+        }
+        started(host, from: isSetAside ? nil : checkpoint)
         checker.recovered(node, &process.replica, at: now)
         for peer in hosts.indices where peer != node && hosts[peer].process != nil {
             queue.schedule(.connect(node, peer), at: now + 1000)
