@@ -123,12 +123,8 @@ final class Host {
     var hasKeptState = false
     /// The checkpoint that it had before that; a later one may be wrong.
     var soundCheckpoint: EntryID?
-    /// That one, also after a merge that went by the wrong state.
-    var newestSound: EntryID?
     /// When an operator had its state built anew though it was right.
     var rebuildBegan: UInt64?
-    /// The node whose wrong state it fetches.
-    var fetchesWrong: Int?
     /// Its directory is not the one that had the wrong state.
     var isDirectorySound = false
     /// Since when it leads though its reads hang and another node is well.

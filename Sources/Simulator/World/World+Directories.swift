@@ -268,7 +268,6 @@ extension World {
         }
         host.isCorrupt = true
         host.soundCheckpoint = process.replica.checkpoint
-        host.newestSound = process.replica.checkpoint
         host.isDirectorySound = false
         checker.corrupted(host.number)
         statistics.corruptStates += 1

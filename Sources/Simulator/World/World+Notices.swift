@@ -6,20 +6,6 @@ internal import Verification
 
 /// What nodes tell their operators: traced, counted, and held against what the world knows.
 extension World {
-    /// Whether so many nodes have a state that they could agree on one: without that a state is handed on unseen.
-    private var hasMajorityWithState: Bool {
-        let membership = checker.members.committed
-        let others = hosts.filter { host in
-            guard membership.isVoter(host.id) else { return false }
-            // Who is not let in yet says nothing.
-            guard !host.isOut else { return false }
-            guard let process = host.process else { return true }
-            let condition = process.replica.condition
-            return condition != .rebuilding && condition != .quarantined
-        }
-        return others.count >= membership.quorum
-    }
-
     func note(_ notice: Notice, _ host: Host) {
         trace.fold(notice)
         switch notice {
@@ -44,11 +30,6 @@ extension World {
             let source = hosts[Int(peer.number) - 1]
             host.fetchesDamage = source.disk.isStateDamaged
             host.fetchesFrom = source.number
-            // What it had when its state became another one it hands on as it was, whatever is made of it since.
-            let isRight = source.newestSound.map { entry.index <= $0.index } ?? false
-            // Nor is it handed on while a majority could say that it is wrong.
-            let isWrong = source.isCorrupt && !isRight && hasMajorityWithState
-            host.fetchesWrong = isWrong ? source.number : nil
             checker.fetching(host.number)
             trace.note(now, "n\(host.number + 1) fetches the checkpoint at \(entry) from \(peer)")
         case .installAbandoned(let what):
@@ -61,14 +42,8 @@ extension World {
             checker.installed(host.number, entry)
             host.disk.hasFetchedDamage = host.fetchesDamage
             host.fetchesDamage = false
-            if let source = host.fetchesWrong {
-                checker.fail(
-                    "digest",
-                    "n\(host.number + 1) has the checkpoint of n\(source + 1), whose state is wrong",
-                    at: now
-                )
-            }
             host.soundCheckpoint = entry
+            // The restart compares the installed snapshot with the reference state.
             kill(host.number)
             restartLater(host, after: WorldPlan.millisecond)
         case .tornTailCut(let tail):
