@@ -104,6 +104,7 @@ extension World {
             \(process.replica.raft.lastIndex), applied \(process.replica.appliedIndex)
             """
         )
+        // A node that rejected its snapshot keeps nothing of the diverged state.
         let isSetAside = process.replica.output.notices.contains {
             if case .checkpointSetAside = $0 { true } else { false }
         }
