@@ -144,6 +144,7 @@ struct Witness: Hashable {
         to call: Int,
         of attempt: Int,
         after entry: Entry?,
+        isRetry: Bool = false,
         _ scenario: Scenario
     ) {
         var visit = visits[attempt][call]
@@ -159,7 +160,7 @@ struct Witness: Hashable {
         // The response to a held key is that of its commit, which may have come before the detection.
         if page.says(.code), let entry {
             require(entry.isAnswer, else: .unpromptedKey)
-            require(!visit.isMachine, else: .unentitledCall)
+            checkReading(to: call, of: attempt, isRetry: isRetry)
         }
         let hasPassed =
             states[attempt] == .verified && visit.hasEarnedOutcome && !visit.hasReportedFraud
@@ -197,6 +198,12 @@ struct Witness: Hashable {
         if isAsked { visit.hasHeardPrompt = true }
         if page.says(.code) { visit.hasHeardCode = true }
         visits[attempt][call] = visit
+    }
+
+    /// A machine gets the code only in a retry, which must have the same bytes and tells it nothing new.
+    mutating func checkReading(to call: Int, of attempt: Int, isRetry: Bool) {
+        let visit = visits[attempt][call]
+        require(!visit.isMachine || isRetry && visit.hasHeardCode, else: .unentitledCall)
     }
 
     /// A queued key has been committed, so Verdict has decided to read the code out, whether or not the call is still there.

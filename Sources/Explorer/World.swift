@@ -327,7 +327,7 @@ struct World {
         guard case .decided(let decision) = applied, decision.answer.spokenCode != nil else {
             return
         }
-        witness.require(!witness.isMachine(call, of: attempt), else: .unentitledCall)
+        witness.checkReading(to: call, of: attempt, isRetry: decision.disposition == .repeated)
         witness.grantCode(to: call, of: attempt)
     }
 
@@ -345,9 +345,9 @@ struct World {
         if isRecorded { (calls[call].lastRequest, lastResponses[call]) = (request, response.body) }
         let page = Page(response)
         calls[call].page = page
+        let after = node.machine.attempt(Scenario.ids[attempt])
         // A silence or a repeat only brings what the call was given before the lock.
         if isLocked, scenario.needsPrompt, page.says(.first) || page.says(.code) {
-            let after = node.machine.attempt(Scenario.ids[attempt])
             witness.require(
                 after?.counts.callbacks == before?.counts.callbacks,
                 else: .lockedCallAsked
@@ -355,7 +355,6 @@ struct World {
         }
         if page.target == Scenario.agent {
             let (id, name) = (Scenario.ids[attempt], Scenario.calls[call])
-            let after = node.machine.attempt(id)
             witness.require(
                 after?.state == before?.state && after?.triesLeft == before?.triesLeft,
                 else: .transferDecides
@@ -366,7 +365,9 @@ struct World {
             witness.require(isShown == true, else: .transferNotRecorded)
         }
         witness.observe(attempt, after: entry, node.machine, scenario)
-        witness.play(page, to: call, of: attempt, after: entry, scenario)
+        // A call that returns from the agent starts over, and so can send an earlier request again.
+        let isRetry = after?.counts.repeated != before?.counts.repeated
+        witness.play(page, to: call, of: attempt, after: entry, isRetry: isRetry, scenario)
     }
 
     /// Goes on with an entry that the checker was asked about: commits a result, or without one a retry.
