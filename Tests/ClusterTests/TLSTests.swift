@@ -33,7 +33,8 @@ extension ClusterTests {
             let connection = try BlockingConnection(
                 to: HostPort(host: "127.0.0.1", port: port),
                 tls: context,
-                timeout: .seconds(20)
+                // For the whole transfer, which can take a minute in a debug build.
+                timeout: .seconds(200)
             )
             connection.send(bytes)
             var received: [UInt8] = []
