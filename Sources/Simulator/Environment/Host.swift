@@ -123,6 +123,8 @@ final class Host {
     var hasKeptState = false
     /// The checkpoint that it had before that; a later one may be wrong.
     var soundCheckpoint: EntryID?
+    /// Another node's snapshot, until the next start compares it with the reference state.
+    var installedSnapshot: EntryID?
     /// When an operator had its state built anew though it was right.
     var rebuildBegan: UInt64?
     /// Its directory is not the one that had the wrong state.

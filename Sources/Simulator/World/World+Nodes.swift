@@ -119,7 +119,10 @@ extension World {
 
     /// The checkpoint on a disk is the state as it was at its entry.
     func compareCheckpoint(_ host: Host, _ configuration: ReplicaConfiguration) {
-        guard !checker.records[host.number].isRotten, !host.isCorrupt else { return }
+        // A faulty node's own snapshot may be wrong, but not one that it has just received.
+        let isFaulty = checker.records[host.number].isRotten || host.isCorrupt
+        let installed = host.installedSnapshot.take()
+        guard !isFaulty || installed != nil else { return }
         var disk = host.disk
         disk.clearFaults()
         let found: (entry: EntryID, fingerprint: UInt64)?
@@ -131,7 +134,8 @@ extension World {
                 remembering: &checker.canonical
             )
         } catch {
-            guard !host.disk.isStateDamaged, !host.mayHaveRottenIndex("\(error)") else { return }
+            guard !isFaulty, !host.disk.isStateDamaged, !host.mayHaveRottenIndex("\(error)")
+            else { return }
             checker.fail(
                 "state store",
                 "n\(host.number + 1) has a checkpoint that cannot be used: \(error)",
@@ -139,7 +143,7 @@ extension World {
             )
             return
         }
-        guard let found else { return }
+        guard let found, !isFaulty || found.entry == installed else { return }
         checker.compareCheckpoint(
             host.number,
             found.entry.index.number,

@@ -43,7 +43,7 @@ extension World {
             host.disk.hasFetchedDamage = host.fetchesDamage
             host.fetchesDamage = false
             host.soundCheckpoint = entry
-            // The restart checks the snapshot against the reference, unless this node is corrupt.
+            host.installedSnapshot = entry
             kill(host.number)
             restartLater(host, after: WorldPlan.millisecond)
         case .tornTailCut(let tail):
