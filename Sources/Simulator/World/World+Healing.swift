@@ -76,7 +76,10 @@ extension World {
         }
         // A deadline may pass at the very end, and its entry be with one node sooner than with another.
         if lastSoundAt == now { return finish() }
-        guard healedAt != nil, now < plan.endsAt + 10 * WorldPlan.second else {
+        let backlog = members.reduce(0) {
+            $0 + ($1.process?.replica.intakeDepth(wall: $1.wall(at: now)).records ?? 0)
+        }
+        guard !healingDeadline.hasPassed(at: now, backlog: backlog) else {
             checker.fail("heals", "the cluster has not healed: \(ailment)\(standing)", at: now)
             return
         }

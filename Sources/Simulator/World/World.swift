@@ -25,6 +25,7 @@ package final class World {
     var isHealing = false
     /// When it was healed; from then on nothing is wrong any more, and little happens.
     var healedAt: UInt64?
+    var healingDeadline = HealingDeadline()
     /// When the last look found nothing wrong.
     var lastSoundAt: UInt64 = 0
     var isDone = false
