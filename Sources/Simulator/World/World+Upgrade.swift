@@ -15,6 +15,12 @@ extension World {
     /// Restarts a node with another release.
     func install(_ release: Release, on host: Host) {
         guard host.release != release else { return }
+        // It would start as the founder of a new cluster, which may activate its level without an operator.
+        if release == .current, checker.allowedLevel < .newest, host.standing == .member,
+            !host.hasLost, checker.records[host.number].durable.log.lastID.index == .zero
+        {
+            return queue.schedule(.install(node: host.number, release), at: now + WorldPlan.second)
+        }
         trace.note(now, "n\(host.number + 1) gets release \(release.version)")
         host.release = release
         guard host.process != nil else { return }
