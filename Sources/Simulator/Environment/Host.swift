@@ -68,6 +68,9 @@ final class Host {
     /// When the next turn is due; later ones in the queue are stale.
     var turnAt = UInt64.max
     var isPaused = false
+    var slowness = LastingFaultPlan.Slowness()
+    /// A starved process still completes a handshake within its time slices.
+    var acceptsConnections: Bool { !isPaused || slowness.starvation > 0 }
     /// Turns in a row that were due at once and did nothing.
     var idleTurns = 0
     /// What happened while the process was paused.

@@ -101,10 +101,14 @@ struct Network {
     }
 
     /// When a message sent now arrives, after all that were sent before it.
-    mutating func orderedArrival(_ from: Int, _ to: Int, at now: UInt64, _ plan: WorldPlan)
-        -> UInt64
-    {
-        let arrival = max(now + delay(from, to, plan), lastArrival[from][to])
+    mutating func orderedArrival(
+        _ from: Int,
+        _ to: Int,
+        at now: UInt64,
+        transmission: UInt64 = 0,
+        _ plan: WorldPlan
+    ) -> UInt64 {
+        let arrival = max(now + delay(from, to, plan), lastArrival[from][to]) + transmission
         lastArrival[from][to] = arrival
         return arrival
     }

@@ -29,11 +29,17 @@ package enum FaultStory: String, CaseIterable, Sendable {
     case lostChange = "lost-change"
     /// Attempts expire while a checkpoint of them is written.
     case slowCheckpoint = "slow-checkpoint"
+    /// Some disks stay slow, and leaders are lost.
+    case slowDisks = "slow-disks"
+    /// A follower catches up behind links with little bandwidth.
+    case thinLink = "thin-link"
+    /// Slow disks, slow or thin links and starved nodes stay, in any mix, and minorities are lost.
+    case lastingFaults = "lasting-faults"
 
     /// The size of the cluster when the scenario is asked for.
     var nodes: Int {
         switch self {
-        case .wrongSource, .duplicateVotes, .lostChange: 5
+        case .wrongSource, .duplicateVotes, .lostChange, .lastingFaults: 5
         default: 3
         }
     }

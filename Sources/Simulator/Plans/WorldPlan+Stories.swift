@@ -24,7 +24,9 @@ extension WorldPlan {
         let story: FaultStory = random.pick([
             .duplicateVotes, .hungReads, .hungLog, .divergedBackup, .lostChange, .slowCheckpoint,
         ])
-        return story.nodes == nodes && random.chance(percent: 30) ? story : nil
+        if story.nodes == nodes, random.chance(percent: 30) { return story }
+        guard nodes > 2, random.chance(percent: 25) else { return nil }
+        return random.pick([.slowDisks, .thinLink, .lastingFaults, .lastingFaults, .lastingFaults])
     }
 
     /// In a half of the runs, from a stream of its own.
@@ -41,7 +43,7 @@ extension WorldPlan {
             // Other damage keeps a state from being made to diverge.
             if random.chance(percent: 50) { (faults, faultKinds) = ([], []) }
         case .fullStart: break
-        case .slowCheckpoint: return
+        case .slowCheckpoint, .slowDisks, .thinLink, .lastingFaults: return
         case .lostChange: return spreadOut(&random)
         case .duplicateVotes:
             spreadOut(&random)
@@ -65,7 +67,9 @@ extension WorldPlan {
             let node = random.below(nodes)
             let peer = (node + 1 + random.below(nodes - 1)) % nodes
             switch story {
-            case .forming, .longAbsence, .shortTimeout, .lostChange, .slowCheckpoint: break
+            case .forming, .longAbsence, .shortTimeout, .lostChange, .slowCheckpoint, .slowDisks,
+                .thinLink, .lastingFaults:
+                break
             case .duplicateVotes:
                 // Two nodes on their own must not win, however often they hear each other.
                 add(.split, at, 10 * WorldPlan.second, node, amount: 1 << node | 1 << peer)

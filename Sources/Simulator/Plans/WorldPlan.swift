@@ -77,6 +77,7 @@ package struct WorldPlan: Sendable {
     package internal(set) var faultKinds: [FaultKind]
     package internal(set) var faults: [Fault] = []
     var story: FaultStory?
+    private(set) var lasting: LastingFaultPlan?
     private(set) var upgrade = UpgradePlan()
     private(set) var outcomes = OutcomePlan()
     private(set) var dials = DialPlan()
@@ -195,6 +196,8 @@ package struct WorldPlan: Sendable {
         }
         attempts = WorkloadPlan.draw(options, nodes: nodes, until: chaosEnds, hasTime: forgets)
         drawStateSettings(options.seed)
+        lasting = LastingFaultPlan(story, seed: seed, nodes: nodes)
+        if lasting != nil { useProductionSettings() }
         restAttempts = attempts.count
         attempts += WorkloadPlan.drawRest(
             options,
@@ -228,6 +231,22 @@ package struct WorldPlan: Sendable {
         if options.without.contains(.dials) { dials = DialPlan() }
         if options.without.contains(.pins) { pins = PINPlan() }
         applyExclusions(options)
+    }
+
+    /// The bound on progress is for a server's default timers and TCP, without other faults.
+    private mutating func useProductionSettings() {
+        (faults, faultKinds, retentions) = ([], [], [])
+        (isOrdered, loss, duplication, reordering, corruption) = (true, 0, 0, 0, 0)
+        (electionTimeout, heartbeat) = (WorldPlan.second, 100 * WorldPlan.millisecond)
+        (timing, placement) = (TimingSettings(), PlacementSettings())
+        (diskStall, forwardRetry) = (2 * WorldPlan.second, WorldPlan.second)
+        // Longer than a commit takes on the slowest disks.
+        requestHold = 31 * WorldPlan.second
+        // Backlogs are small here, and must still take several appends.
+        (maxAppendBytes, maxInflightAppends) = (32 << 10, 64)
+        (maxUncommittedBytes, maxPendingBytes, segmentSize) = (16 << 20, 64 << 20, 512 << 10)
+        keepsLog = true
+        upgrade = UpgradePlan()
     }
 
     /// From a stream of its own, so that what else a seed draws stays as it is.

@@ -23,6 +23,10 @@ enum Event {
     case restart(node: Int, run: Int)
     case fault(Int)
     case faultEnds(Int)
+    case lastingPhase(Int)
+    case starve(node: Int)
+    case probeProgress
+    case probe(node: Int)
     /// The healing begins.
     case heal
     /// Whole states are compared; after the healing began, whether all is well.
@@ -66,7 +70,7 @@ enum Event {
         case .turn(let node, _), .linkUp(let node, _, _), .linkDown(let node, _, _, _),
             .diskRead(let node, _, _), .batchDone(let node, _, _, _, _),
             .webhookEnded(let node, _, _), .dialPost(let node, _, _), .dialEnded(let node, _, _, _),
-            .pinPost(let node, _), .pinEvent(let node, _, _):
+            .pinPost(let node, _), .pinEvent(let node, _, _), .probe(let node):
             node
         case .arrive(let parcel): parcel.to
         default: nil

@@ -26,14 +26,15 @@ extension World {
 
     private func scheduleStep(_ name: DiskQueue.Name, _ host: Host, _ process: Process) {
         guard let operation = host[name].operation else { return }
-        var delay = plan.diskWrite
+        var (delay, slowness): (UInt64, UInt64) = (plan.diskWrite, 0)
         switch operation {
-        case .sync, .syncDirectory: delay = plan.diskSync
+        case .sync, .syncDirectory: (delay, slowness) = (plan.diskSync, host.slowness.sync)
         default: break
         }
         delay = (delay / 2 + host.random.below(delay + 1)) * host.slowFactor
         // Every disk has its slow moments.
         if name == .log, host.random.chance(perMillion: 2000) { delay *= 20 }
+        if slowness > 0 { delay += host.random.between(slowness / 4 * 3, slowness / 4 * 5) }
         queue.schedule(.diskStep(node: host.number, run: process.run, name), at: now + delay)
     }
 

@@ -10,6 +10,7 @@ extension World {
         isHealing = true
         calmSince = now
         activeFaults = 0
+        progress = nil
         trace.note(now, "HEALING begins")
         network.unblockAll()
         lookAtClocks()
@@ -18,6 +19,7 @@ extension World {
         for host in hosts {
             host.disk.clearFaults()
             host.slowFactor = 1
+            host.slowness = .init()
             host.secret = secret
             resume(host)
             unhang(host)

@@ -41,7 +41,18 @@ extension World {
             network.held[from][to].append(parcel)
             return
         }
-        let arrival = network.orderedArrival(from, to, at: now, plan)
+        let (sender, receiver) = (hosts[from].slowness, hosts[to].slowness)
+        let size = parcel.bytes.count
+        let arrival = network.orderedArrival(
+            from,
+            to,
+            at: now + sender.latency + receiver.latency,
+            transmission: max(
+                sender.transmissionTime(bytes: size),
+                receiver.transmissionTime(bytes: size)
+            ),
+            plan
+        )
         queue.schedule(.arrive(parcel), at: arrival)
     }
 
@@ -197,7 +208,7 @@ extension World {
         // A node that starts tries by itself.
         guard hosts[a].process != nil, hosts[b].process != nil else { return }
         guard !network.isBlocked(from: a, to: b), !network.isBlocked(from: b, to: a),
-            !hosts[a].isPaused, !hosts[b].isPaused
+            hosts[a].acceptsConnections, hosts[b].acceptsConnections
         else {
             reconnectLater(a, b)
             return

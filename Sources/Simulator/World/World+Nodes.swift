@@ -326,6 +326,7 @@ extension World {
             guard host.process === process else { return }
         }
         for completion in output.completions {
+            if case .applied = completion.result { progress?.decided(at: now) }
             resume(completion.context, .completed(completion.result), process)
         }
         for read in output.reads where !checkOperatorRead(read, process) {

@@ -10,7 +10,10 @@ extension World {
         trace.fold(notice)
         switch notice {
         case .roleChanged(let change):
-            if change.role == .leader { leaderSince = now }
+            if change.role == .leader {
+                leaderSince = now
+                progress?.leaderElected(at: now)
+            }
             trace.fold(change.term.number << 8 | UInt64(host.number))
             trace.note(
                 now,

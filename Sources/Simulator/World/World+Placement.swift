@@ -11,6 +11,7 @@ extension World {
             moved(host)
         case .movesToReach(let node, let other):
             trace.note(now, "\(name) hands over to \(node), which hears \(other)")
+            progress?.transferredForReach()
             moved(host)
         case .electionTimeout(let timeout):
             trace.note(now, "\(name)'s election time-out is \(timeout)")

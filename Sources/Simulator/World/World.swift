@@ -26,6 +26,8 @@ package final class World {
     /// When it was healed; from then on nothing is wrong any more, and little happens.
     var healedAt: UInt64?
     var healingDeadline = HealingDeadline()
+    /// Set while faults last.
+    var progress: ProgressOracle?
     /// When the last look found nothing wrong.
     var lastSoundAt: UInt64 = 0
     var isDone = false
@@ -114,6 +116,7 @@ package final class World {
             queue.schedule(.operateMembers, at: 5 * WorldPlan.second)
         }
         for host in hosts { queue.schedule(.restart(node: host.number, run: 0), at: 0) }
+        if plan.lasting != nil { queue.schedule(.lastingPhase(0), at: LastingFaultPlan.beginsAt) }
         scheduleUpgrade()
         scheduleDialledAttempts()
         schedulePINAttempts()
@@ -202,6 +205,10 @@ package final class World {
         case .restart(let node, let run): restart(node, run: run)
         case .fault(let number): begin(plan.faults[number], number)
         case .faultEnds(let number): end(aimed[number] ?? plan.faults[number])
+        case .lastingPhase(let phase): beginLastingPhase(phase)
+        case .starve(let node): starve(hosts[node])
+        case .probeProgress: probeProgress()
+        case .probe(let node): probe(hosts[node])
         case .heal: heal()
         case .inspect: inspect()
         case .post(let attempt, let post, let tries): self.post(attempt, post, tries: tries)
