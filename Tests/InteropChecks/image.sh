@@ -47,6 +47,13 @@ enter() {
 }
 cli() { (enter "$PWD/root-1" verdict "$@"); }
 
+# healthy NODE: runs Compose's health command in the node's root.
+healthy() {
+    local health
+    mapfile -t health <"verdict-$1.health"
+    (enter "$PWD/root-$1" "${health[@]}")
+}
+
 # try_example NAME BLOCK: creates the files with the page's sh block of that number, and runs the nodes.
 try_example() {
     local port host files n hosts=()
@@ -98,6 +105,19 @@ try_example() {
     if cli status --cluster /public.json; then return 1; fi
     cat prod/ca.pem >>root-1/etc/ssl/certs/ca-certificates.crt
     cli status --cluster /public.json
+
+    if [ "$1" = compose ]; then
+        for n in 1 2 3; do eventually healthy "$n"; done
+        # With an empty volume, node 3 is excluded while the cluster has a leader.
+        kill "$(node_of $!)" && wait $!
+        find root-3/var/lib/verdict -mindepth 1 -delete
+        enter "$PWD/root-3" "${command[@]}" 2>node-3.log &
+        eventually request 3 /livez
+        for n in 1 2; do eventually healthy "$n"; done
+        if healthy 3; then return 1; fi
+        eventually cli readmit 3 --cluster cluster.json
+        eventually healthy 3
+    fi
 
     local nodes
     nodes=$(jobs -pr)

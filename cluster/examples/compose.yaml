@@ -14,24 +14,35 @@ x-node: &node
   restart: unless-stopped
   # Above timers.drain_ms plus timers.shutdown_ms.
   stop_grace_period: 30s
-  # Passes while the cluster has a leader. No node may wait for another: a new cluster needs all three to form.
-  healthcheck:
-    test: [CMD, verdict, status, --cluster, cluster.json]
-    interval: 10s
-    start_period: 60s
+
+# Each test is a search at the container's own node, which answers only with a majority and once it has caught up.
+# No node may wait for another: a new cluster needs all three to form.
+x-health: &health
+  interval: 10s
+  timeout: 5s
+  start_period: 60s
 
 services:
   verdict-1:
     <<: *node
     ports: ["127.0.0.1:8441:8443"]
     volumes: ["./prod/node-1:/etc/verdict:ro", "data-1:/var/lib/verdict"]
+    healthcheck:
+      <<: *health
+      test: [CMD, verdict, attempt, find, --call, health, --cluster, cluster.json, --node, "1"]
   verdict-2:
     <<: *node
     ports: ["127.0.0.1:8442:8443"]
     volumes: ["./prod/node-2:/etc/verdict:ro", "data-2:/var/lib/verdict"]
+    healthcheck:
+      <<: *health
+      test: [CMD, verdict, attempt, find, --call, health, --cluster, cluster.json, --node, "2"]
   verdict-3:
     <<: *node
     ports: ["127.0.0.1:8443:8443"]
     volumes: ["./prod/node-3:/etc/verdict:ro", "data-3:/var/lib/verdict"]
+    healthcheck:
+      <<: *health
+      test: [CMD, verdict, attempt, find, --call, health, --cluster, cluster.json, --node, "3"]
 
 volumes: {data-1: {}, data-2: {}, data-3: {}}

@@ -25,9 +25,10 @@ spec:
   replicas: 3
   # The pod verdict-N is node N.
   ordinals: {start: 1}
-  # A new cluster needs all three nodes to form. Updates still replace one pod at a time.
+  # A new cluster needs all three nodes to form.
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  # A rolling update ignores the disruption budget, and can stop a second node. Evict the pods instead.
+  updateStrategy: {type: OnDelete}
   selector: {matchLabels: {app: verdict}}
   template:
     metadata: {labels: {app: verdict}}
@@ -53,7 +54,7 @@ spec:
           image: registry.example/verdict:0.4.0
           env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
           ports: [{name: https, containerPort: 8443}, {name: peer, containerPort: 9443}]
-          resources: {requests: {cpu: 250m, memory: 1Gi}}
+          resources: {requests: {cpu: 250m, memory: 2Gi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:
             # Each container sees only its own node's keys.
@@ -69,10 +70,12 @@ spec:
             httpGet: {path: /livez, port: https, scheme: HTTPS}
             timeoutSeconds: 5
             failureThreshold: 30
-          # Updates and evictions wait until the last restarted node can commit.
+          # Evictions wait until the other nodes have caught up. No traffic follows this probe, so it can be strict.
           readinessProbe:
             httpGet: {path: /readyz, port: https, scheme: HTTPS}
             periodSeconds: 2
+            failureThreshold: 1
+            successThreshold: 5
       volumes:
         - name: files
           projected:

@@ -1,9 +1,11 @@
 """Compares a container example with the image and the documented files, and prints each node's host and directory.
 
-Usage: containers.py EXAMPLE IMAGE-CONFIGURATION, in the directory that holds prod.
+Usage: containers.py EXAMPLE IMAGE-CONFIGURATION, in the directory that holds prod. Compose's health commands are
+written to HOST.health, one argument a line.
 """
 
 import json
+import re
 import sys
 from pathlib import Path
 
@@ -22,10 +24,13 @@ if example.stem == "compose":
         mounts = {mount.split(":")[1]: mount.split(":")[0] for mount in service["volumes"]}
         assert service["image"] == "localhost" + tag, service["image"]
         volumes.append(mounts[data])
+        form, *health = service["healthcheck"]["test"]
+        assert form == "CMD", "the image has no shell"
+        Path(f"{host}.health").write_text("\n".join(health))
         print(host, mounts[image["WorkingDir"]])
     assert volumes == list(documents[0]["volumes"]), volumes
 else:
-    service, _, stateful_set = documents
+    service, budget, stateful_set = documents
     metadata, spec = stateful_set["metadata"], stateful_set["spec"]
     pod = spec["template"]["spec"]
     (container,) = pod["containers"]
@@ -33,6 +38,17 @@ else:
     assert [mount["mountPath"] for mount in container["volumeMounts"]] == [image["WorkingDir"], data]
     assert {f"{port['containerPort']}/tcp" for port in container["ports"]} == set(image["ExposedPorts"])
     assert spec["serviceName"] == service["metadata"]["name"]
+    # Only evictions respect the budget, and the budget counts ready pods.
+    assert spec["updateStrategy"] == {"type": "OnDelete"}
+    assert budget["spec"] == {"maxUnavailable": 1, "selector": spec["selector"]}
+    assert container["readinessProbe"]["httpGet"]["path"] == "/readyz"
+    assert container["readinessProbe"]["failureThreshold"] == 1
+    manual = example.parents[2] / "docs/operate"
+    commands = "".join((manual / "containers.md").read_text().split("```")[1::2])
+    assert f"/namespaces/{budget['metadata']['namespace']}/pods/{metadata['name']}-$n/eviction" in commands
+    assert not re.search(r"kubectl.* (rollout|delete) ", commands)
+    smallest = re.findall(r"(?m)^\| [\d,]+ \| \d+ \| (\d+) GB \|", (manual / "deploy.md").read_text())[0]
+    assert container["resources"]["requests"]["memory"] == f"{smallest}Gi"
     # Lays the Secrets out as the kubelet would.
     volume = pod["volumes"][0]["projected"]
     for source in volume["sources"]:
