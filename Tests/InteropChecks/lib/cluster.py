@@ -13,7 +13,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 NODES = (1, 2, 3)
 
@@ -62,7 +62,7 @@ class Cluster:
         self.environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
         self.binary = os.environ["VERDICT_BINARY"]
         init = ["local", "init", "--tls", "--dir", str(directory), "--base-port", str(self.port), *options]
-        subprocess.run([self.binary, *init], check=True)
+        subprocess.run([self.binary, *init], stdout=subprocess.DEVNULL, check=True)
         self.file = json.loads((directory / "cluster.json").read_text())
         self.secrets = (directory / "secrets.json5").read_text()
         self.addresses = {f"10.0.{n}.1:8443": f"127.0.0.1:{self.port + n}" for n in NODES}
@@ -83,10 +83,12 @@ class Cluster:
         with (self.directory / f"{name}.log").open("ab") as log:
             self.processes[name] = subprocess.Popen(command, stdout=log, stderr=log, env=self.environment)
 
+    def launch(self, node: int) -> None:
+        self.run(f"node-{node}", self.binary, "serve", "--config", self.directory / f"node-{node}.json5")
+
     def start(self, *nodes: int) -> None:
         for node in nodes:
-            configuration = self.directory / f"node-{node}.json5"
-            self.run(f"node-{node}", self.binary, "serve", "--config", configuration)
+            self.launch(node)
         wait_until("all nodes are ready", lambda: all(self.get(n, "/readyz")[0] == 200 for n in NODES))
 
     def stop(self, node: int, signal: int) -> int:
@@ -98,19 +100,33 @@ class Cluster:
         return self.request(node, "GET", path)
 
     def request(self, node: int, method: str, path: str, body: object = None, role: str = "") -> tuple[int, bytes]:
+        with contextlib.closing(self.connection(node)) as connection:
+            return self.exchange(connection, method, path, body, role)
+
+    def connection(self, node: int) -> http.client.HTTPConnection:
+        return http.client.HTTPSConnection("127.0.0.1", self.port + node, timeout=10, context=self.tls)
+
+    def exchange(
+        self, connection: http.client.HTTPConnection, method: str, path: str, body: object, role: str
+    ) -> tuple[int, bytes]:
         headers = {"Authorization": f"Bearer {self.file['tokens'][role]}"} if role else {}
-        connection = http.client.HTTPSConnection("127.0.0.1", self.port + node, timeout=10, context=self.tls)
-        with contextlib.closing(connection):
-            connection.request(method, path, None if body is None else json.dumps(body), headers)
-            response = connection.getresponse()
-            return response.status, response.read()
+        connection.request(method, path, None if body is None else json.dumps(body), headers)
+        response = connection.getresponse()
+        return response.status, response.read()
+
+
+AnyCluster = TypeVar("AnyCluster", bound=Cluster)
+
+
+def local_cluster(*options: str) -> contextlib.AbstractContextManager[Cluster]:
+    return temporary(lambda directory: Cluster(directory, *options))
 
 
 @contextlib.contextmanager
-def local_cluster(*options: str) -> Iterator[Cluster]:
+def temporary(create: Callable[[Path], AnyCluster]) -> Iterator[AnyCluster]:
     """Yields a cluster that is not started yet. Prints the ends of all logs after a failure."""
     with tempfile.TemporaryDirectory(prefix="verdict-interop-") as directory:
-        cluster = Cluster(Path(directory), *options)
+        cluster = create(Path(directory))
         try:
             yield cluster
         except BaseException:
