@@ -6,9 +6,11 @@ package struct RaftConfiguration: Sendable {
     /// An election starts after a silence drawn at random from one to two of these.
     package var electionTimeout: Duration = .milliseconds(1000)
     package var heartbeatInterval: Duration = .milliseconds(100)
-    /// Cost of entries in one AppendEntries, at most (but at least one entry).
+    /// Cost of entries in one batch for a follower, at most (but at least one entry).
     package var maxAppendBytes: Int = 256 * 1024
-    /// AppendEntries with entries under way to one follower, at most.
+    /// A batch is sent as messages of about this cost, since a thin link is silent while it carries one.
+    package var messageBytes: Int = 16 * 1024
+    /// Batches under way to one follower, at most.
     package var maxInflightAppends: Int = 64
     /// Cost of entries under way to one follower, at most.
     package var maxInflightBytes: Int = 4 * 1024 * 1024

@@ -9,6 +9,16 @@ extension RaftNode {
         )
     }
 
+    /// Nobody knows of this node's vote yet, so the election has not had its time.
+    var isWritingVote: Bool { leader == nil && votedFor != nil && !writes.isHardStateDurable }
+
+    /// Starts the wait for the result of an election, once this node's vote is durable.
+    mutating func awaitElection(at now: Instant) {
+        // Added to the usual wait, which keeps the stagger between the voters.
+        let extra = backoff.lengthen(timing.replyTimeout, from: now) - timing.replyTimeout
+        resetElectionDeadline(at: now.advanced(nanoseconds: extra))
+    }
+
     /// This node leads, or heard from a leader within the minimum election time-out: an election
     /// now could only disturb (§4.2.3, §6.4.1).
     func hasLiveLeader(at now: Instant) -> Bool {
@@ -34,7 +44,10 @@ extension RaftNode {
         at now: Instant,
         into actions: inout [Action]
     ) {
-        if term > currentTerm { adopt(term) }
+        if term > currentTerm {
+            adopt(term)
+            backoff.termBegan(at: now)
+        }
         if role == .leader { leaveOffice(at: now, into: &actions) }
         role = restingRole
         leader = newLeader
@@ -98,6 +111,10 @@ extension RaftNode {
         granted = []
         voterLogs = []
         refused = []
+        requestVotes(isTransfer: isTransfer, at: now, into: &actions)
+    }
+
+    mutating func requestVotes(isTransfer: Bool, at now: Instant, into actions: inout [Action]) {
         resetElectionDeadline(at: now)
         let request = VoteRequest(lastEntry: log.lastID, isTransfer: isTransfer)
         for peer in peers where peer.isVoter {
@@ -115,7 +132,7 @@ extension RaftNode {
     ) {
         let grant =
             term > currentTerm && isUpToDate(request) && !hasLiveLeader(at: now)
-            && !isDiskStuck && mayVote
+            && !isDiskStuck && !isWritingVote && mayVote
         if !grant, term > currentTerm { takeTurn(instead: request, of: peerIDs[peer], at: now) }
         send(
             .preVoteReply(VoteReply(granted: grant)),
@@ -166,12 +183,13 @@ extension RaftNode {
             term == currentTerm && mayVote && role != .candidate && leader == nil
             && (votedFor == nil || votedFor == candidate) && isUpToDate(request)
         if grant {
-            role = restingRole
+            // A repeated request changes nothing, or a candidate that cannot hear would hold up its voters.
             if votedFor == nil {
+                role = restingRole
                 votedFor = candidate
                 writes.changeHardState()
+                resetElectionDeadline(at: now)
             }
-            resetElectionDeadline(at: now)
         }
         send(
             .requestVoteReply(VoteReply(granted: grant, lastEntry: grant ? log.lastID : .zero)),
@@ -210,12 +228,10 @@ extension RaftNode {
             // way off is waited for: it may be just the vote that is missing, where a member close by
             // that catches up refuses each one.
             guard willing.isEmpty else { return }
+            let spread = backoff.lengthen(electionNanoseconds, from: now) / 4 + campaignSpread
             electionDeadline = min(
                 electionDeadline,
-                now.advanced(
-                    nanoseconds: timing.turn
-                        + random.below(electionNanoseconds / 4 + campaignSpread)
-                )
+                now.advanced(nanoseconds: timing.turn + random.below(spread))
             )
         }
     }

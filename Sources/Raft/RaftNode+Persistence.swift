@@ -29,7 +29,9 @@ extension RaftNode {
         at now: Instant,
         into actions: inout [Action]
     ) {
+        let wasWritingVote = isWritingVote
         guard writes.persisted(number) else { return }
+        if wasWritingVote, !isWritingVote { awaitElection(at: now) }
         evict()
         let free = held.prefix { $0.gate <= number }
         for (_, message) in free { actions.append(.send(message)) }

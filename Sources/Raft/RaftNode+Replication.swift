@@ -58,9 +58,10 @@ extension RaftNode {
         readRound += 1
         peers[peer].probedRound = readRound
         let next = peers[peer].nextIndex
+        let limit = min(configuration.maxAppendBytes, configuration.messageBytes)
         let batch =
             next > log.evicted && next <= lastIndex
-            ? log.batch(from: next, maxBytes: configuration.maxAppendBytes) : []
+            ? log.batch(from: next, maxBytes: limit) : []
         sendAppend(batch, to: peer, into: &actions)
         peers[peer].probeSent = true
     }
@@ -71,9 +72,18 @@ extension RaftNode {
         into actions: inout [Action]
     ) {
         guard let last = entries.last else { return }
-        sendAppend(entries, to: peer, into: &actions)
-        var bytes = 0
-        for entry in entries { bytes += entry.cost }
+        var (start, bytes, sentBytes) = (0, 0, 0)
+        for end in entries.indices {
+            if bytes - sentBytes >= configuration.messageBytes {
+                // Heartbeats queue behind the batch, so each part starts a round, which is answered at once.
+                readRound += 1
+                sendAppend(Array(entries[start..<end]), to: peer, into: &actions)
+                peers[peer].nextIndex = entries[end].index
+                (start, sentBytes) = (end, bytes)
+            }
+            bytes += entries[end].cost
+        }
+        sendAppend(start == 0 ? entries : Array(entries[start...]), to: peer, into: &actions)
         peers[peer].sent(through: last.index, bytes: bytes)
     }
 

@@ -59,6 +59,7 @@ package struct RaftNode: ~Copyable {
     // Elections.
     package internal(set) var timing: ElectionTiming
     var electionDeadline: Instant
+    var backoff = ElectionBackoff()
     /// When the leader was last heard from, or this node left that office.
     var leaderHeard: Instant
     /// Votes, or pre-votes, of the campaign under way.
@@ -260,7 +261,12 @@ package struct RaftNode: ~Copyable {
         if role == .leader {
             if now >= heartbeatDeadline { heartbeat(at: now, into: &actions) }
         } else if mayCampaign, now >= electionDeadline {
-            if isDiskStuck {
+            if isWritingVote {
+                resetElectionDeadline(at: now)
+            } else if role == .candidate, refused.isEmpty {
+                // A new term would void the votes that slow disks are still writing.
+                requestVotes(isTransfer: false, at: now, into: &actions)
+            } else if isDiskStuck {
                 // It could not win: let somebody else try.
                 becomeFollower(term: currentTerm, leader: nil, at: now, into: &actions)
                 resetElectionDeadline(at: now)
@@ -374,6 +380,7 @@ package struct RaftNode: ~Copyable {
             }
         }
         commitIndex = index
+        backoff.committed()
         noteCommitIndex()
     }
 }

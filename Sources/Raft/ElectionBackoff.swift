@@ -1,0 +1,18 @@
+/// Makes each wait of an election last as long as the elections since the last commit have taken.
+///
+/// The waits thus double with each fruitless term, and fit a slow majority after one. A healthy failover is over
+/// within one timeout, so it is not affected.
+struct ElectionBackoff {
+    /// Bounds the cost of a candidate that dies after a long outage, in nanoseconds.
+    private static let longest: UInt64 = 10_000_000_000
+
+    private var firstTermBegan: Instant?
+
+    mutating func termBegan(at now: Instant) { firstTermBegan = firstTermBegan ?? now }
+    mutating func committed() { firstTermBegan = nil }
+
+    /// Lengthens a wait of `nanoseconds` that begins at `start`.
+    func lengthen(_ nanoseconds: UInt64, from start: Instant) -> UInt64 {
+        max(nanoseconds, min(start.nanoseconds(since: firstTermBegan ?? start), Self.longest))
+    }
+}

@@ -1,0 +1,87 @@
+import Raft
+import Testing
+
+@Suite("Elections among slow voters")
+struct SlowElectionTests {
+    private let request = VoteRequest(lastEntry: .zero, isTransfer: false)
+
+    private func candidate() -> Solo {
+        let node = Solo()
+        node.waitForDeadline()
+        node.receive(.preVoteReply(VoteReply(granted: true)), term: 1)
+        return node
+    }
+
+    @Test("a candidate keeps its term while votes are written, and asks again")
+    func lateVote() {
+        let node = candidate()
+        for _ in 0..<3 { node.waitForDeadline() }
+        node.persist()
+        #expect(node.sent.map(\.body) == [.requestVote(request), .requestVote(request)])
+        node.waitForDeadline()
+        #expect(node.sent(to: n2).map(\.body) == [.requestVote(request)])
+        node.receive(.requestVoteReply(VoteReply(granted: true)), term: 1)
+        let (role, term) = (node.raft.role, node.raft.currentTerm)
+        #expect(role == .leader && term == Term(1))
+    }
+
+    @Test(
+        "a voter helps no rival while it writes its vote, and a repeated request does not hold it up"
+    )
+    func voter() {
+        let node = Solo()
+        node.receive(.requestVote(request), term: 1)
+        node.receive(.preVote(request), from: n3, term: 2)
+        node.persist()
+        #expect(node.sent(to: n3).map(\.body) == [.preVoteReply(VoteReply(granted: false))])
+        let before = node.raft.nextDeadline
+        node.wait(milliseconds: 900)
+        node.receive(.requestVote(request), term: 1)
+        let after = node.raft.nextDeadline
+        #expect(node.granted == [n2] && after == before)
+    }
+
+    @Test("a voter's wait grows with each fruitless term up to a limit, until a commit")
+    func backoff() {
+        let node = Solo()
+        func secondsAfterVote(in term: UInt64) -> UInt64 {
+            let last = EntryID(term: Term(term - 1), index: LogIndex(term - 1))
+            node.receive(.requestVote(VoteRequest(lastEntry: last, isTransfer: true)), term: term)
+            node.persist()
+            defer { node.waitForDeadline() }
+            return node.raft.nextDeadline.nanoseconds(since: node.now) / 1_000_000_000
+        }
+        let waits = (1...7).map(secondsAfterVote)
+        #expect(
+            waits == waits.sorted() && waits[0] == 1 && waits.suffix(2) == [10, 10],
+            "\(waits)"
+        )
+        node.append(after: .zero, [7], commit: 1, term: 7)
+        #expect(secondsAfterVote(in: 8) == 1)
+    }
+
+    @Test("a new leader waits for its first replies as long as its election took")
+    func firstQuorumCheck() {
+        let node = candidate()
+        node.wait(milliseconds: 5000)
+        node.persist()
+        node.receive(.requestVoteReply(VoteReply(granted: true)), term: 1)
+        let roles = [4800, 300].map { milliseconds in
+            node.wait(milliseconds: milliseconds)
+            return node.raft.role
+        }
+        #expect(roles == [.leader, .follower])
+    }
+
+    @Test("a large batch is sent in contiguous parts, each of which asks for a reply")
+    func parts() {
+        let node = Solo { $0.messageBytes = 2000 }
+        node.becomeLeader()
+        node.accept(durable: 1)
+        _ = node.propose(Array(repeating: String(repeating: "x", count: 1000), count: 5))
+        let parts = node.appends(to: n2)
+        #expect(parts.map(\.previous.index.number) == [1, 3, 5])
+        #expect(parts.map(\.entries.count) == [2, 2, 1])
+        #expect(parts[0].readRound < parts[1].readRound)
+    }
+}
