@@ -13,6 +13,8 @@ package final class ByteStream {
     /// After a TLS failure, transfers end with `.failed` and this has the reason.
     package private(set) var tls: TLSSession?
     package private(set) lazy var remoteAddress = Socket.remoteAddress(descriptor)
+    /// Also grows while a TLS record is incomplete.
+    package private(set) var socketBytesRead = 0
     private var ciphertext = OutputBuffer(keptCapacity: 16 * 1024)
     private let descriptor: FileDescriptor
     private let poller: Poller
@@ -52,11 +54,12 @@ package final class ByteStream {
 
     /// Reads once; with TLS the buffer must be larger than a record, and no plaintext stays behind.
     package func read(into buffer: inout [UInt8]) -> Transfer {
-        guard let tls else { return Socket.read(descriptor, into: &buffer) }
-        guard !tls.hasEnded else { return .closed }
-        let limit = buffer.count - TLSSession.maxRecordBytes
+        guard tls?.hasEnded != true else { return .closed }
+        let limit = buffer.count - (tls == nil ? 0 : TLSSession.maxRecordBytes)
         let transfer = Socket.read(descriptor, into: &buffer, limit: limit)
         guard case .bytes(let count) = transfer else { return transfer }
+        socketBytesRead += count
+        guard let tls else { return transfer }
         let wasHandshaking = !tls.isEstablished
         let length = tls.decrypt(&buffer, count: count)
         tls.takeCiphertext(into: &ciphertext.bytes)

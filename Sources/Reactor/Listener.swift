@@ -10,11 +10,12 @@ package final class Listener {
     /// The port in use, which the kernel picked if 0 was asked for.
     package let port: UInt16
 
-    package init(on address: HostPort) throws(SystemError) {
+    package init(on address: HostPort, isWideArea: Bool = false) throws(SystemError) {
         guard let resolved = ResolvedAddress.numeric(address) else {
             throw SystemError("listen on \(address), which is not an IP address", code: EINVAL)
         }
         let opened = try resolved.openSocket()
+        if isWideArea { Socket.tuneForWideArea(opened) }
         let number = opened.number
         var on: Int32 = 1
         _ = unsafe setsockopt(

@@ -17,10 +17,12 @@ package enum Socket {
     /// Begins to connect; the descriptor becomes writable when that has ended, and
     /// `connectionError` tells how.
     package static func connect(
-        to address: ResolvedAddress
+        to address: ResolvedAddress,
+        isWideArea: Bool = false
     ) throws(SystemError) -> FileDescriptor {
         let descriptor = try address.openSocket()
         disableDelay(descriptor)
+        if isWideArea { tuneForWideArea(descriptor) }
         let number = descriptor.number
         let result = unsafe address.withPointer { unsafe Glibc.connect(number, $0, $1) }
         if result != 0, errno != EINPROGRESS {
@@ -47,6 +49,16 @@ package enum Socket {
             &on,
             socklen_t(MemoryLayout<Int32>.size)
         )
+    }
+
+    /// Prepares a socket for paths that drop packets; call it before `connect` or `listen`.
+    static func tuneForWideArea(_ descriptor: borrowing FileDescriptor) {
+        // A tunnel may drop larger packets without ICMP. These fit the least MTU of IPv6.
+        var size: Int32 = 1200
+        let length = socklen_t(MemoryLayout<Int32>.size)
+        _ = unsafe setsockopt(descriptor.number, Int32(IPPROTO_TCP), TCP_MAXSEG, &size, length)
+        // BBR does not take random loss for congestion. Where the kernel refuses it, the default stays.
+        _ = unsafe setsockopt(descriptor.number, Int32(IPPROTO_TCP), TCP_CONGESTION, "bbr", 3)
     }
 
     /// Reads what is there into a buffer, from its start; `limit` bytes at most.

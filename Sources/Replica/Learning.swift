@@ -1,5 +1,13 @@
 import Raft
 
+/// How a node's state compares with what its cluster has committed.
+package enum ReplicationLag: Hashable, Sendable {
+    case caughtUp
+    /// It has no leader, or has only just found one.
+    case unknown
+    case behind
+}
+
 /// How far this node has followed what its leader committed.
 ///
 /// A request that was handed on is finished when its entry is applied here. A node that applies nothing for a while (no
@@ -7,6 +15,10 @@ import Raft
 /// it is applied there, would append each copy. So what was handed on is sent again only once all that the leader had
 /// committed at a later time is applied here.
 struct Learning {
+    /// Covers the pause between two pings, and the time to apply a burst of entries.
+    private static let allowedLag = Duration.seconds(3)
+
+    private var followsSince = Instant(nanoseconds: 0)
     /// When the leader was asked, and what it had committed then, which is not applied here yet.
     private var answer: (askedAt: Instant, commit: LogIndex)?
     /// All that the leader had committed then is applied here.
@@ -24,6 +36,14 @@ struct Learning {
         self.answer = nil
     }
 
-    /// Since when something waits that the leader has committed.
-    var behindSince: Instant? { answer?.askedAt }
+    mutating func leaderChanged(at now: Instant) { followsSince = now }
+
+    /// Only an answer to this node's own ping proves that it has caught up: other messages may have queued for long.
+    func lag(behind leader: PeerState?, applied: LogIndex, at now: Instant) -> ReplicationLag {
+        let limit = Self.allowedLag.nanosecondCount + 2 * (leader?.meter.least ?? 0)
+        if through.nanoseconds > 0, now.nanoseconds(since: through) < limit { return .caughtUp }
+        guard let leader else { return .unknown }
+        let lacksEntries = leader.status?.commitIndex ?? .zero > applied
+        return lacksEntries || now.nanoseconds(since: followsSince) >= limit ? .behind : .unknown
+    }
 }

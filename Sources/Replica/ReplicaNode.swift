@@ -278,14 +278,15 @@ package struct ReplicaNode: ~Copyable {
     /// At most one batch is under way, whether it is the journal's or the registry's.
     private mutating func takeDiskWork(at now: Instant) {
         if registry?.isWriting == true || journal.isBatchUnderWay { return }
-        // They take turns: neither may keep the other waiting for ever on a slow disk.
+        // They take turns: neither may keep the other waiting for ever on a slow disk. A vote goes first.
         let batch =
-            isRegistrysTurn || registry?.isFencePending == true
+            isRegistrysTurn && raft.isTermDurable || registry?.isFencePending == true
             ? identityWrite() ?? journal.nextBatch() : journal.nextBatch() ?? identityWrite()
         guard let batch else { return }
         isRegistrysTurn = ReplicaNode.carriesLog(batch)
         output.batch = batch
         diskWatch.begun(at: now)
+        diskWatch.syncs.began(batch)
         refreshRoom()
     }
 
@@ -307,7 +308,11 @@ package struct ReplicaNode: ~Copyable {
     }
 
     /// The batch and all before it are on stable storage.
-    package mutating func batchCompleted(_ number: UInt64, at now: Instant) {
+    ///
+    /// `syncTime` is the nanoseconds spent in its syncs; without it, the whole wait counts.
+    package mutating func batchCompleted(_ number: UInt64, syncTime: UInt64? = nil, at now: Instant)
+    {
+        diskWatch.syncs.completed(after: syncTime ?? diskWait(at: now))
         guard number < ReplicaNode.identityBatch else {
             identityWritten(at: now)
             diskGetsOn(at: now)
@@ -350,11 +355,13 @@ package struct ReplicaNode: ~Copyable {
             && (raft.participation == .full || peers.connectedVoterCount >= raft.membership.quorum)
     }
 
-    /// Whether this node has lacked something for longer than `limit` that its leader has committed: what is decided shows
-    /// here so late that another node serves better.
-    package func isBehind(by limit: Duration, at now: Instant) -> Bool {
-        guard raft.role != .leader, let since = learning.behindSince else { return false }
-        return since.advanced(by: limit) <= now
+    package func lag(at now: Instant) -> ReplicationLag {
+        guard raft.role != .leader else { return .caughtUp }
+        return learning.lag(
+            behind: raft.leader.flatMap { peers[$0] },
+            applied: appliedIndex,
+            at: now
+        )
     }
 
     /// Carries out what the core asked for.
@@ -405,12 +412,17 @@ package struct ReplicaNode: ~Copyable {
         reads.requeueAll()
         comparison.proposedAt = .zero
         leaderChanged(change.leader, at: now)
+        learning.leaderChanged(at: now)
+        // The node is not ready before its leader has answered a ping.
+        if let leader = connectedLeader { output.send(.ping(sentAt: now, status), to: leader) }
     }
 
     /// What is due every 100 ms: time-outs, lost forwards, pings, the report of repeats.
     private mutating func keepHouse(at now: Instant) {
         nextHousekeepingAt = now.advanced(by: ReplicaNode.housekeepingInterval)
         counters.sentAgain = proposer.requests.sentAgain
+        // So that a leader stays ready when it becomes a follower.
+        if raft.role == .leader { learning.leaderHad(committed: raft.commitIndex, askedAt: now) }
         learning.applied(through: appliedIndex)
         let overdue = proposer.expire(at: now, learnedThrough: learning.through)
         counters.timedOut += UInt64(overdue.count)

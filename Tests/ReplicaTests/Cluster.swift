@@ -32,6 +32,8 @@ final class Cluster {
         /// Reads of the state do not finish while this is set.
         var holdsLoads = false
         var heldReads: [DiskRead] = []
+        /// Added to each sync of its log thread.
+        var syncTime = Duration.zero
         /// Tells its directory from a copy of it.
         var place: UInt64
         /// How far this node's wall clock is ahead, in milliseconds.
@@ -309,7 +311,10 @@ final class Cluster {
                 process.batch = batch
                 if !members[node].holdsDisk {
                     let done = Event.batchDone(node, run: members[node].run, batch.number)
-                    schedule(done, after: Cluster.diskTime)
+                    let syncs = batch.operations.count {
+                        if case .sync = $0 { true } else { false }
+                    }
+                    schedule(done, after: Cluster.diskTime + members[node].syncTime * syncs)
                 }
             }
             if let batch = output.intake {

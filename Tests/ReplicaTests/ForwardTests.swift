@@ -124,11 +124,11 @@ struct ForwardTests {
         #expect(cluster.completions[context] == nil)
         // One may have been sent again before it was known to be behind.
         #expect(try #require(cluster.look(0) { $0.counters.forwardedIn }) <= before + 2)
-        #expect(cluster.look(1) { $0.isBehind(by: .seconds(5), at: cluster.now) } == true)
+        #expect(cluster.look(1) { $0.lag(at: cluster.now) } == .behind)
         cluster.intercept = { $2 }
         cluster.run(for: .seconds(2))
         #expect(try cluster.decision(context).disposition == .accepted)
-        #expect(cluster.look(1) { $0.isBehind(by: .seconds(1), at: cluster.now) } == false)
+        #expect(cluster.look(1) { $0.lag(at: cluster.now) } == .caughtUp)
         cluster.expectEqualStates()
     }
 

@@ -63,8 +63,10 @@ extension ReplicaNode {
         let isWanted = wanted > .zero
         // A hand-over that fails has dropped what was to be proposed before it.
         let proposed = comparison.proposedAt
-        let isUnderWay = proposed > appliedIndex && proposed <= raft.lastIndex
-        guard raft.role == .leader, raft.proposalRefusal == nil, !isUnderWay,
+        let isUnderWay =
+            proposed > appliedIndex && (proposed <= raft.lastIndex || !proposer.forwarded.isEmpty)
+        // Under overload the check waits for the next batch: a follower may need it for its snapshot.
+        guard raft.proposalRefusal == nil || raft.proposalRefusal == .overloaded, !isUnderWay,
             machine.digest.isCheckDue || isWanted,
             isTimeKnown
         else { return }

@@ -12,6 +12,7 @@ struct PeerSet {
     private(set) var all: [PeerState] = []
     /// The core's `membershipVersion` that `all` follows.
     private(set) var version: UInt64 = 0
+    private(set) var cuts = CutDetector()
     private var nextPingAt: Instant
     /// This node's condition as of the last round of pings.
     private var toldCondition: NodeCondition?
@@ -70,6 +71,7 @@ struct PeerSet {
         guard let i = index(of: node) else { return false }
         all[i].isConnected = false
         all[i].roundTrip = nil
+        if hasExited { all[i].delays = JitterMeter() }
         all[i].release = nil
         all[i].marks = []
         if hasExited || all[i].departure == .ready { all[i].departure = nil }
@@ -97,8 +99,15 @@ struct PeerSet {
     // MARK: Messages
 
     /// Notes the arrival of a message; returns false if it must be dropped.
-    mutating func accept(from node: NodeID, checksIdentity: Bool, at now: Instant) -> Bool {
+    mutating func accept(from node: NodeID, checksIdentity: Bool, timeout: UInt64, at now: Instant)
+        -> Bool
+    {
         guard let i = index(of: node), !checksIdentity || all[i].isWelcome else { return false }
+        cuts.silenceEnded(
+            now.nanoseconds(since: all[i].lastHeardAt ?? now),
+            timeout: timeout,
+            at: now
+        )
         all[i].lastHeardAt = now
         return true
     }
@@ -109,9 +118,15 @@ struct PeerSet {
         all[i].note(status.mark)
     }
 
-    mutating func received(_ report: RoundTripReport, from node: NodeID, at now: Instant) {
+    mutating func received(
+        _ report: RoundTripReport,
+        from node: NodeID,
+        timeout: UInt64,
+        at now: Instant
+    ) {
         guard let i = index(of: node) else { return }
         all[i].release = Release(announcedIn: report)
+        if let old = all[i].report { cuts.compare(old, with: report, timeout: timeout, at: now) }
         all[i].report = report
         all[i].reportedAt = now
         // After a rollback nothing would refresh them.
@@ -143,6 +158,7 @@ struct PeerSet {
         // The smoothing of TCP's round-trip estimate (RFC 6298 §2).
         all[i].roundTrip = all[i].roundTrip.map { $0 - $0 / 8 + sample / 8 } ?? sample
         all[i].meter.add(sample)
+        all[i].delays.add(delay: sample - (all[i].meter.least ?? sample), at: clock.at)
         // A pong that a chunk delayed arrives after that chunk.
         if isFetching(from: i, at: clock.at) {
             all[i].pieces.pingTook(sample, electionTimeout: electionTimeout)

@@ -27,6 +27,7 @@ package struct PeerState: Hashable, Sendable {
     /// Why it was not let in when it last greeted.
     package var refusal: IdentityRefusal?
     var meter = RoundTripMeter()
+    var delays = JitterMeter()
     /// Its latest round-trip report, and when that arrived.
     var report: RoundTripReport?
     var reportedAt = Instant(nanoseconds: 0)
@@ -40,6 +41,15 @@ package struct PeerState: Hashable, Sendable {
     /// What it has announced since this link came up; an earlier announcement may be another process's.
     var announcedLevel: FeatureLevel? {
         isConnected && reportedAt >= connectedAt ? release?.level : nil
+    }
+
+    package var vitals: NodeVitals? { report.flatMap(NodeVitals.init(reportedIn:)) }
+
+    var hasFastDisk: Bool { status?.isDiskStalled != true && vitals?.isDiskSlow != true }
+
+    /// Whether its disk is fast, and its replies are not regularly late by `nanoseconds`.
+    func isPrompt(within nanoseconds: UInt64) -> Bool {
+        hasFastDisk && delays.jitter < nanoseconds
     }
 
     var understandsLevelTwo: Bool { announcedLevel ?? .one >= .two }

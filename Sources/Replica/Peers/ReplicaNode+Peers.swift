@@ -20,6 +20,10 @@ extension ReplicaNode {
         )
     }
 
+    package func vitals(at now: Instant) -> NodeVitals {
+        NodeVitals(syncTime: diskWatch.syncs.syncTime, isCaughtUp: lag(at: now) == .caughtUp)
+    }
+
     /// Whether a peer has been heard from lately.
     package func isReachable(_ peer: PeerState, at now: Instant) -> Bool {
         peer.isReachable(at: now)
@@ -60,7 +64,9 @@ extension ReplicaNode {
 
     /// A message came over the link that `peer` identified itself on.
     package mutating func received(_ message: PeerMessage, from peer: NodeID, at now: Instant) {
-        guard peers.accept(from: peer, checksIdentity: registry != nil, at: now) else { return }
+        let timeout = raft.timing.replyTimeout
+        guard peers.accept(from: peer, checksIdentity: registry != nil, timeout: timeout, at: now)
+        else { return }
         switch message {
         case .raft(let message):
             guard message.from == peer, supports(message) else { return }
@@ -91,6 +97,7 @@ extension ReplicaNode {
             note(status, of: peer)
             if peer == raft.leader {
                 learning.leaderHad(committed: status.commitIndex, askedAt: sentAt)
+                learning.applied(through: appliedIndex)
             }
             peers.received(
                 ClockReading(wall: wall, at: now),
@@ -100,7 +107,7 @@ extension ReplicaNode {
                 electionTimeout: raft.timing.electionTimeout
             )
         case .roundTrips(let report):
-            peers.received(report, from: peer, at: now)
+            peers.received(report, from: peer, timeout: timeout, at: now)
             if Release(announcedIn: report).level < configuration.release.level {
                 activation.leaveToOperator()
             }

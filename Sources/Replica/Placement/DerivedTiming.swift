@@ -35,13 +35,20 @@ package struct DerivedTiming: Hashable, Sendable {
         100 * millisecond + roundTrip + roundTrip / 4
     }
 
+    /// The round trip to the fastest majority, with a margin for its jitter; a starved minority does not lengthen it.
+    static func majorityPeak(of voters: [PeerState], quorum: Int, at now: Instant) -> UInt64 {
+        voters.filter { $0.isReachable(at: now) }
+            .map { ($0.meter.least ?? 0) + $0.delays.jitter / 2 * 3 }
+            .sorted().prefix(quorum - 1).last ?? 0
+    }
+
     /// Needs neither settings nor all round trips, so it also holds with fixed timers or while a voter is down.
-    static func slowestReply(of voters: [PeerState], at now: Instant) -> UInt64 {
+    static func slowestReply(of voters: [PeerState], peak: UInt64, at now: Instant) -> UInt64 {
         let trips = voters.filter { $0.isReachable(at: now) }.compactMap {
             $0.meter.recent
         }
         // An early sample can include a pause of either process.
-        return trips.max().map { min(replyTime(roundTrip: $0), 5000 * millisecond) } ?? 0
+        return trips.max().map { min(replyTime(roundTrip: max($0, peak)), 5000 * millisecond) } ?? 0
     }
 
     /// An eighth of the time-out, from 25 to 150 ms.

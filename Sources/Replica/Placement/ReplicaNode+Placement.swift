@@ -90,7 +90,7 @@ extension ReplicaNode {
                         UInt32(clamping: now.nanoseconds(since: $0) / 1_000_000)
                     } ?? .max
                 )
-            } + configuration.release.announcement
+            } + vitals(at: now).reportItems + configuration.release.announcement
         )
     }
 
@@ -120,6 +120,10 @@ extension ReplicaNode {
         let target = placement.policy.look(at: roundTrips, leader: own, infers: infers, now: now)
         // One with a damaged state is not better, unless this one has such a state itself.
         guard let target, condition != .healthy || isHealthy(voters[target]) else { return }
+        // The matrix shows neither a slow disk nor a starved process.
+        guard peers[voters[target]]?.isPrompt(within: raft.timing.replyTimeout / 2) == true else {
+            return
+        }
         handOver(to: voters[target], .movesToBest(voters[target]), at: now)
     }
 
@@ -219,7 +223,7 @@ extension ReplicaNode {
         guard let peer = peers[voter] else { return nil }
         // One that was never heard has been silent since this process began.
         let heard = peer.lastHeardAt ?? startedAt
-        let patience = raft.timing.replyTimeout
+        let patience = peers.cuts.silenceOfCut(timeout: raft.timing.replyTimeout, at: now)
         if now.nanoseconds(since: heard) >= patience { return heard }
         // It is heard, and says that it does not hear this node.
         guard let silence = peer.freshReport(at: now)?[node]?.silence else { return nil }
@@ -242,10 +246,16 @@ extension ReplicaNode {
     /// Derives the pace of elections from the round trips.
     private mutating func followRoundTrips(at now: Instant) {
         var before = raft.timing
-        before.slowestReply = DerivedTiming.slowestReply(
-            of: voters.compactMap { peers[$0] },
-            at: now
-        )
+        let others = voters.compactMap { peers[$0] }
+        let peak = DerivedTiming.majorityPeak(of: others, quorum: raft.membership.quorum, at: now)
+        before.slowestReply = DerivedTiming.slowestReply(of: others, peak: peak, at: now)
+        // A node that starts while a voter is down never learns the whole matrix.
+        if let settings = configuration.timing, before.spread != DerivedTiming.spread {
+            before.electionTimeout = max(
+                configuration.raft.electionTimeout.nanosecondCount,
+                DerivedTiming.electionTimeout(longest: peak, settings)
+            )
+        }
         if before != raft.timing { raft.setTiming(before, at: now) }
         guard let settings = configuration.timing else { return }
         let trips = roundTrips
@@ -262,7 +272,7 @@ extension ReplicaNode {
             own: own,
             leader: (raft.leader ?? placement.lastLeader).flatMap { voters.firstIndex(of: $0) },
             present: present,
-            longest: max(trips.longest, slowest),
+            longest: max(trips.longest, slowest, peak),
             names: voters,
             settings
         )

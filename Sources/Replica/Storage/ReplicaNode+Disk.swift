@@ -13,6 +13,7 @@ package enum DiskRoom: UInt8, Hashable, Sendable, CaseIterable {
 
 /// What a node knows of its own disk's progress, by the time that its batches take.
 struct DiskWatch {
+    var syncs = SyncMeter()
     /// When the batch under way was handed out.
     private(set) var batchSince: Instant?
     /// The batch under way has taken longer than it may.
@@ -232,6 +233,9 @@ extension ReplicaNode {
         guard raft.membership.quorum > 1, raft.hasQuorum, raft.hasHeirs else {
             return
         }
+        // If every majority has a slow disk, an election only adds a pause, so it is left for a disk that hangs.
+        let hangs = diskWait(at: now) >= 5 * configuration.diskStall.nanosecondCount
+        guard hangs || hasFastMajorityOfOthers(at: now) else { return }
         guard !raft.isTransferring else {
             // Whoever began it, there is no time for a second one.
             diskWatch.hasAskedSuccessor = true
@@ -243,6 +247,16 @@ extension ReplicaNode {
         }
         raft.stepDown(at: now, into: &actions)
         settle(at: now)
+    }
+
+    /// Whether the other voters with fast disks are a majority, counting those that only a peer hears.
+    package func hasFastMajorityOfOthers(at now: Instant) -> Bool {
+        let fast = peers.all.count { peer in
+            peer.isVoter && peer.hasFastDisk
+                && (peer.isReachable(at: now)
+                    || peers.all.contains { $0.hears(peer.node, at: now) })
+        }
+        return fast >= raft.membership.quorum
     }
 
     /// A leader without room, or whose reads hang, hands over to a node that is well; where there is none it stays, since
@@ -268,7 +282,10 @@ extension ReplicaNode {
     /// The voter with the longest log among those that answer, serve, and whose disks are well; one whose state is
     /// damaged only if no other is there.
     func successor(at now: Instant) -> NodeID? {
-        successor(at: now) { $0.condition == .healthy && $0.isWell }
+        successor(at: now) {
+            $1.condition == .healthy && $1.isWell && peers[$0]?.hasFastDisk == true
+        }
+            ?? successor(at: now) { $0.condition == .healthy && $0.isWell }
             ?? successor(at: now) { $0.isWell }
     }
 

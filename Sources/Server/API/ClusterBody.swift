@@ -36,6 +36,10 @@ package struct ClusterBody: Hashable, Sendable {
         package var clockCorrectionMilliseconds: Int64?
         /// Entries of the log that are not on its disk, and should be; `nil` for the other nodes.
         package var missingEntries: UInt64?
+        /// `nil` for a peer that is unreachable or of an older release.
+        package var isCaughtUp: Bool?
+        /// Set only while its disk is slow.
+        package var slowSyncMilliseconds: UInt64?
         /// Its release and the highest feature level of that; `nil` for a peer not heard of.
         package var version: String?
         package var supportedLevel: UInt8?
@@ -207,6 +211,8 @@ package struct ClusterBody: Hashable, Sendable {
                 json.null()
             }
             json.member("log_missing_entries", orNull: node.missingEntries)
+            if let isCaughtUp = node.isCaughtUp { json.member("caught_up", isCaughtUp) }
+            if let time = node.slowSyncMilliseconds { json.member("slow_sync_ms", time) }
             json.member("version", orNull: node.version)
             json.member("supported_level", orNull: node.supportedLevel.map { UInt64($0) })
             json.certificates(node.certificates)

@@ -75,6 +75,16 @@ enum DialBody {
                         && RefusedCallbacks.isRecent($0.time.milliseconds, at: time)
                 }
                 if unreported > 0 { json.member("unreported_calls", unreported) }
+                let recent = ledger.results.filter {
+                    $0.carrier == carrier.name && $0.detail != DialLedger.noCallback
+                        && RefusedCallbacks.isRecent($0.time.milliseconds, at: time)
+                }
+                // A few refusals are normal, since people mistype numbers.
+                let failed = recent.count { $0.status != .placed }
+                if failed >= 5, failed * 4 > recent.count {
+                    json.member("failed_dials", failed)
+                    json.member("recent_dials", recent.count)
+                }
                 json.key("results")
                 json.beginArray()
                 for result in ledger.results.reversed() where result.carrier == carrier.name {

@@ -212,6 +212,13 @@ extension Problem {
         )
     }
 
+    static var tooManyReads: Problem {
+        var problem = overloaded(retryAfter: 1)
+        problem.detail =
+            "too many searches, feed pages and exports are queued at this node; retry later"
+        return problem
+    }
+
     static func tooManyWaiting(limit: Int, isShare: Bool) -> Problem {
         var problem = overloaded(retryAfter: 1)
         problem.detail =

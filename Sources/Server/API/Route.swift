@@ -106,6 +106,13 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     package var scopes: [Scope] { row.scopes }
     /// Whether a request may limit how long the node waits.
     var takesHoldLimit: Bool { row.takesHoldLimit }
+    /// Whether its work grows with the size of its response, so that live calls go first.
+    var isBulkRead: Bool {
+        switch self {
+        case .findAttempts, .feed, .alerts, .timeline, .evidence, .consistency: true
+        default: false
+        }
+    }
     /// Whether it needs `operate` and changes something, so that each use is logged.
     package var isOperatorAction: Bool { scopes == [.operate] && row.methods != [.get] }
 }

@@ -59,6 +59,17 @@ final class Exchange {
     }
 }
 
+/// The next step of a request that goes through `BulkReadQueue`.
+struct BulkRead {
+    enum Step {
+        case start(Route, Request)
+        case resume(RequestHandler.Event)
+    }
+
+    let exchange: Exchange
+    let step: Step
+}
+
 /// Exchanges by the slot of their connection, which has one at a time.
 struct ExchangeTable {
     private var slots: [Exchange?] = []

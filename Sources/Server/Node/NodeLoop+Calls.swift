@@ -121,10 +121,10 @@ extension NodeLoop {
         replica.peerStates.contains { $0.node == node && replica.isReachable($0, at: now) }
     }
 
-    /// Whether a live call should leave at once, instead of waiting here for a quorum.
+    /// Whether a live call should leave at once, instead of waiting here for a quorum or for missing entries.
     func shouldMove(_ exchange: Exchange) -> Bool {
-        guard replica.isWithoutQuorum(at: now), let platform = exchange.platform,
-            platform.received.wantsDocument
+        guard let platform = exchange.platform, platform.received.wantsDocument,
+            replica.isWithoutQuorum(at: now) || replica.lag(at: now) == .behind
         else { return false }
         return switch failover.destination {
         case .here: false
@@ -162,7 +162,10 @@ extension NodeLoop {
 
     /// Part of the periodic tasks.
     func sweepCalls() {
-        let isNeeded = failover.hasCalls(at: now) && readiness().status != 200
+        // A node that is behind probes before its first call, so that this call need not wait either.
+        let isNeeded =
+            replica.lag(at: now) == .behind
+            || failover.hasCalls(at: now) && readiness().status != 200
         for peer in failover.takeDueProbes(isNeeded: isNeeded, at: now) {
             let request = "GET /readyz HTTP/1.1\r\nHost: \(peer.http)\r\nConnection: close\r\n\r\n"
             do throws(SystemError) {

@@ -33,6 +33,11 @@ extension NodeLoop {
 }
 
 extension ClusterBody.Node {
+    mutating func add(_ vitals: NodeVitals) {
+        isCaughtUp = vitals.isCaughtUp
+        slowSyncMilliseconds = vitals.isDiskSlow ? vitals.syncTime / 1_000_000 : nil
+    }
+
     /// An unreachable node keeps its last known certificates: their expiry may be the cause.
     mutating func add(_ details: NodeDetails) {
         certificates = details.certificates.map {

@@ -9,7 +9,7 @@ extension NodeLoop {
         case .batch(let number, .success, let sync, _):
             metrics.syncTime.observe(nanoseconds: sync)
             metrics.journalSyncs += 1
-            replica.batchCompleted(number, at: now)
+            replica.batchCompleted(number, syncTime: sync, at: now)
         case .batch(_, .failure(let error), _, _):
             // What was written since the last good sync may or may not be on the disk, and the
             // system may call it clean: this process's memory is no evidence any more.

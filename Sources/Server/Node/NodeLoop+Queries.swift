@@ -1,5 +1,7 @@
 import Configuration
+import HTTP
 import Raft
+import Reactor
 import Replica
 import Requests
 import Verification
@@ -40,6 +42,51 @@ extension NodeLoop {
         }
         exchange.step = nil
         finish(reply, exchange)
+    }
+
+    /// Runs a step of a bulk read now if this iteration has time for it, and otherwise queues it.
+    func schedule(_ read: BulkRead) {
+        // A loaded record may be evicted again while its reader is queued.
+        let isUrgent = if case .resume(.loaded) = read.step { true } else { false }
+        guard !bulkReads.admitsAtOnce(isUrgent: isUrgent) else { return perform(read) }
+        if case .start(let route, let request) = read.step {
+            guard !bulkReads.isFull else {
+                return answer(read.exchange, Problem.tooManyReads.response)
+            }
+            if route.kind.takesHoldLimit { read.exchange.holdLimit = try? HoldLimit.read(request) }
+        }
+        bulkReads.append(read)
+        needsTurn = true
+    }
+
+    /// Serves queued reads; it runs after an iteration's other output is sent.
+    func serveBulkReads(isSweepDue: Bool) {
+        while let read = bulkReads.next() {
+            perform(read)
+            http.flush()
+            takeAbandoned()
+            needsTurn = true
+        }
+        bulkReads.endIteration()
+        guard isSweepDue else { return }
+        let (now, longest) = (now, configuration.timers.requestHold)
+        let overdue = bulkReads.take {
+            $0.exchange.deadline(within: longest) ?? .distantFuture <= now
+        }
+        for read in overdue where exchanges[read.exchange.context] === read.exchange {
+            answer(read.exchange, Problem.tooManyReads.response)
+        }
+    }
+
+    private func perform(_ read: BulkRead) {
+        // The client may have gone meanwhile.
+        guard exchanges[read.exchange.context] === read.exchange else { return }
+        let start = Clock.monotonic()
+        switch read.step {
+        case .start(let route, let request): serve(route, request, read.exchange)
+        case .resume(let event): resume(read.exchange, event)
+        }
+        bulkReads.charge(nanoseconds: Clock.monotonic() - start)
     }
 
     /// The problem for a reply that any query can get.

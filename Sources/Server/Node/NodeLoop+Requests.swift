@@ -48,6 +48,11 @@ extension NodeLoop {
 
     func resume(_ context: UInt64, _ event: RequestHandler.Event) {
         guard let exchange = exchanges[context] else { return }
+        guard exchange.route?.kind.isBulkRead == true else { return resume(exchange, event) }
+        schedule(BulkRead(exchange: exchange, step: .resume(event)))
+    }
+
+    func resume(_ exchange: Exchange, _ event: RequestHandler.Event) {
         if case .querying(var handler, let finish) = exchange.step {
             let reply = handler.resume(event, &replica, at: now)
             return advance(handler, reply, exchange, then: finish)

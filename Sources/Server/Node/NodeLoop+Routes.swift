@@ -30,7 +30,8 @@ extension NodeLoop {
             } catch {
                 return answer(exchange, error.response)
             }
-            serve(route, request, exchange)
+            guard route.kind.isBulkRead else { return serve(route, request, exchange) }
+            schedule(BulkRead(exchange: exchange, step: .start(route, request)))
         }
     }
 

@@ -9,9 +9,6 @@ import Verification
 
 /// What a node reports about itself: the cluster, readiness and metrics.
 extension NodeLoop {
-    /// A node that is this far behind its leader is not ready.
-    private static let mostBehind = Duration.seconds(10)
-
     func clusterBody() -> ClusterBody {
         let nodes = currentPeers.map { peer in
             let record = replica.directoryIdentity?[member: peer.node]
@@ -29,6 +26,7 @@ extension NodeLoop {
                 )
                 own.condition = replica.condition.name
                 own.add(ownDetails)
+                own.add(replica.vitals(at: now))
                 own.directory = record?.directory.description
                 own.starts = replica.directoryIdentity?.starts
                 own.refused = replica.exclusion
@@ -55,6 +53,7 @@ extension NodeLoop {
                 node.condition = condition.name
             }
             if let details = state?.details { node.add(details) }
+            if isReachable, let vitals = state?.vitals { node.add(vitals) }
             node.directory = record?.directory.description
             node.starts = record?.starts
             node.refused = state?.refusal?.description
@@ -128,6 +127,9 @@ extension NodeLoop {
     func routability() -> Response {
         if let problem = outOfService { return problem.response }
         if replica.isDiskStalled { return Problem.diskStalled(retryAfter: 2).response }
+        if replica.lag(at: now) == .behind {
+            return Problem.behind(retryAfter: 2, leader: replica.raft.leader?.number).response
+        }
         return plain(200, "serving\n")
     }
 
@@ -146,7 +148,7 @@ extension NodeLoop {
         // It says what it knows, but may not learn what the others decide.
         if replica.isDiskStalled { return Problem.diskStalled(retryAfter: 2).response }
         let room = replica.clusterRoom(at: now)
-        if room != .none, replica.isBehind(by: NodeLoop.mostBehind, at: now) {
+        if room != .none, replica.lag(at: now) != .caughtUp {
             return Problem.behind(retryAfter: 2, leader: replica.raft.leader?.number).response
         }
         switch room {

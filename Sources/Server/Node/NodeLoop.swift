@@ -28,6 +28,7 @@ final class NodeLoop {
     var signer: ProofSigner
     var heldPolls = HeldPolls()
     var readers = WaitingReaders()
+    var bulkReads = BulkReadQueue<BulkRead>()
     var failover: CallFailover
     var members = MemberOperations()
     /// Definitions and targets of the configured flows, ready for the log.
@@ -220,6 +221,7 @@ final class NodeLoop {
         http.servePipelined(serve)
         http.flush()
         peers.flush()
+        serveBulkReads(isSweepDue: nextSweepAt <= now)
         serveReaders(isSweepDue: nextSweepAt <= now)
         if webhooks.send(secrets, itemCount: replica.machine.itemCount, at: now) {
             needsTurn = true
@@ -399,6 +401,7 @@ final class NodeLoop {
         nextSweepAt = now.advanced(by: .milliseconds(250))
         quorumLog.observe(canCommit: replica.canCommit, at: now, log: log)
         reloadChangedCertificates()
+        peers.redialSilentLinks(replyTimeout: replica.raft.timing.replyTimeout)
         // A node that accepts no connections is of no use.
         if !http.tick(serve) || !peers.tick() { end(.failed) }
     }

@@ -65,6 +65,11 @@ struct MetricsPage {
             node.routability().status == 200
         )
         text.gauge(
+            "verdict_behind",
+            "1 while the node follows a leader but is more than 3 s behind it.",
+            node.replica.lag(at: node.now) == .behind
+        )
+        text.gauge(
             "verdict_cluster_nodes",
             "Members, including this node and learners.",
             node.peers.memberLinks.count + 1
@@ -178,6 +183,11 @@ struct MetricsPage {
             "verdict_alerts",
             "Fraud reports and locks in the alert stream at this node, including forgotten ones.",
             replica.machine.alerts.count
+        )
+        text.gauge(
+            "verdict_queued_reads",
+            "Searches, feed pages, timelines and evidence requests that wait behind live calls.",
+            node.bulkReads.count
         )
         text.gauge(
             "verdict_waiting_requests",

@@ -18,7 +18,7 @@ final class Acceptor {
         log: Log,
         component: StaticString
     ) throws(SystemError) {
-        listener = try Listener(on: HostPort(address))
+        listener = try Listener(on: HostPort(address), isWideArea: kind == .peerListener)
         token = PollToken.make(kind)
         self.poller = poller
         self.log = log

@@ -8,7 +8,7 @@ final class PeerLink {
         /// Not connected; the next try is due then.
         case down(until: Instant)
         /// Its host's name is being looked up.
-        case resolving
+        case resolving(since: Instant)
         case connecting(since: Instant)
         /// The peer has to answer our hello.
         case greeting(since: Instant)
@@ -25,12 +25,21 @@ final class PeerLink {
     var stream: ByteStream?
     /// Where a host's name led, tried in turn.
     var addresses: [ResolvedAddress] = []
+    /// The address of the current or latest try.
+    var dialled: ResolvedAddress?
+    /// Where the peer last completed a handshake; it is tried while DNS fails.
+    var lastWorking: ResolvedAddress?
+    /// A lookup can outlast the try that began it.
+    var isLookingUp = false
+    /// When the peer last sent bytes while this link was up.
+    var heardAt: Instant?
     var state = State.down(until: Instant(nanoseconds: 0))
     var decoder = FrameDecoder()
     /// Grows with each failed try.
     var backoff = PeerLink.firstBackoff
     /// The last failure that was logged, so that each is logged once.
     var loggedFailure: String?
+    var hasLoggedLookupFailure = false
     var bytesSent: UInt64 = 0
     /// Over all connections that the peer has made.
     var bytesReceived: UInt64 = 0
@@ -39,6 +48,10 @@ final class PeerLink {
     static let longestBackoff = Duration.milliseconds(1000)
     /// A peer has this long to accept a connection and to answer a hello.
     static let greetingTimeout = Duration.seconds(3)
+    /// After this long without an answer from DNS, the last working address is tried.
+    static let lookupTimeout = Duration.seconds(1)
+    /// A running peer pings at least four times in this time.
+    static let silenceTimeout = Duration.seconds(2)
     /// Bytes that may wait for a peer; what is sent beyond is dropped, and Raft sends it again.
     static let maxQueuedBytes = 64 * 1024 * 1024
 
@@ -58,6 +71,8 @@ final class PeerLink {
         case .down(let until): until
         case .connecting(let since), .greeting(let since):
             since.advanced(by: PeerLink.greetingTimeout)
+        case .resolving(let since) where lastWorking != nil:
+            since.advanced(by: PeerLink.lookupTimeout)
         case .resolving, .up: .distantFuture
         }
     }

@@ -225,11 +225,27 @@ final class PeerTransport {
     /// Starts, restarts and times out links.
     func connectDueLinks() {
         for link in links where link.deadline <= now {
-            if case .down = link.state {
-                connect(link)
-            } else {
-                fail(link, "connection or handshake timed out")
+            switch link.state {
+            case .down: connect(link)
+            case .resolving: lookupFailed(link, "the DNS lookup timed out")
+            default: fail(link, "connection or handshake timed out")
             }
+        }
+    }
+
+    /// Redials peers that have fallen silent, since a firewall may drop a connection without a reset.
+    ///
+    /// Bytes count, not messages, so a slow link stays up. `replyTimeout` is in nanoseconds.
+    func redialSilentLinks(replyTimeout: UInt64) {
+        for link in links where link.isUp {
+            guard let heard = link.heardAt,
+                heard.advanced(by: PeerLink.silenceTimeout).advanced(nanoseconds: replyTimeout)
+                    <= now
+            else { continue }
+            fail(
+                link,
+                "the peer has sent nothing for \(now.nanoseconds(since: heard) / 1_000_000) ms"
+            )
         }
     }
 
@@ -238,12 +254,16 @@ final class PeerTransport {
         do throws(SystemError) {
             guard let address = ResolvedAddress.numeric(link.address) ?? link.addresses.popLast()
             else {
-                link.state = .resolving
-                return try Resolver.lookUp(link.address) { [mailbox, slot = link.slot] in
+                link.state = .resolving(since: now)
+                guard !link.isLookingUp else { return }
+                try Resolver.lookUp(link.address) { [mailbox, slot = link.slot] in
                     mailbox.post(.resolved(slot: slot, $0))
                 }
+                link.isLookingUp = true
+                return
             }
-            let descriptor = try Socket.connect(to: address)
+            link.dialled = address
+            let descriptor = try Socket.connect(to: address, isWideArea: true)
             Socket.limitUnacknowledged(descriptor, milliseconds: 5000)
             link.generation = makeGeneration()
             link.state = .connecting(since: now)
@@ -259,13 +279,30 @@ final class PeerTransport {
     }
 
     func resolved(slot: Int, _ result: Result<[ResolvedAddress], SystemError>) {
-        guard let link = link(at: slot), case .resolving = link.state else { return }
+        guard let link = link(at: slot), link.isLookingUp else { return }
+        link.isLookingUp = false
+        // A late answer serves the next try: the peer may have moved.
+        if case .success(let addresses) = result { link.addresses = addresses.reversed() }
+        guard case .resolving = link.state else { return }
         switch result {
-        case .success(let addresses):
-            link.addresses = addresses.reversed()
-            connect(link)
-        case .failure(let error): fail(link, "\(error)")
+        case .success: connect(link)
+        case .failure(let error): lookupFailed(link, "\(error)")
         }
+    }
+
+    /// The handshake still checks who listens at the old address.
+    private func lookupFailed(_ link: PeerLink, _ reason: String) {
+        guard let address = link.lastWorking else { return fail(link, reason) }
+        if !link.hasLoggedLookupFailure {
+            link.hasLoggedLookupFailure = true
+            log.warning(
+                "peer",
+                "cannot resolve a peer; trying its last working address; check DNS",
+                ["peer": .number(Int64(link.peer.number)), "reason": .text(reason)]
+            )
+        }
+        link.addresses = [address]
+        connect(link)
     }
 
     func linkIsReady(_ event: Poller.Event) {
@@ -331,6 +368,9 @@ final class PeerTransport {
     private func finishHandshake(on link: PeerLink, _ refusal: IdentityRefusal?) {
         if let refusal { return fail(link, "peer refused: \(refusal)") }
         link.state = .up
+        link.lastWorking = link.dialled
+        link.heardAt = nil
+        link.hasLoggedLookupFailure = false
         link.backoff = PeerLink.firstBackoff
         link.loggedFailure = nil
         log.info(
@@ -463,9 +503,13 @@ final class PeerTransport {
                 return close(connection, error.description)
             }
         }
-        switch connection.stream.read(into: &readBuffer) {
+        let link = connection.peer.flatMap(link(to:))
+        let before = connection.stream.socketBytesRead
+        let transfer = connection.stream.read(into: &readBuffer)
+        if connection.stream.socketBytesRead > before { link?.heardAt = now }
+        switch transfer {
         case .bytes(let count):
-            if let peer = connection.peer { link(to: peer)?.bytesReceived += UInt64(count) }
+            link?.bytesReceived += UInt64(count)
             connection.decoder.feed(readBuffer[..<count])
             source = .inbound(connection)
         case .wouldBlock: break

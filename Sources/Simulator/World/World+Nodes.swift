@@ -371,6 +371,12 @@ extension World {
         // A successor has the time of a hand-over to take over, which follows the round trips: those of when it began.
         let timing = process.replica.raft.timing
         host.stallPatience = max(host.stallPatience, timing.replyTimeout, timing.transferTimeout)
+        if !process.replica.hasFastMajorityOfOthers(at: instant) {
+            host.stallPatience = max(
+                host.stallPatience,
+                4 * plan.diskStall + timing.transferTimeout
+            )
+        }
         let limit = plan.diskStall + host.stallPatience + WorldPlan.second / 2
         guard now - since > limit else { return }
         checker.fail(

@@ -1,0 +1,34 @@
+import Raft
+
+/// What slows a node down although it is up.
+package struct NodeVitals: Hashable, Sendable {
+    /// Far above a healthy volume, and enough for callers to notice once commits need this disk.
+    private static let slowSync: UInt64 = 200_000_000
+
+    /// Nanoseconds per sync of the log, as of its latest writes.
+    package var syncTime: UInt64
+    package var isCaughtUp: Bool
+
+    package var isDiskSlow: Bool { syncTime >= Self.slowSync }
+}
+
+/// Like a `Release`, they travel as round trips to nodes that do not exist, which every release ignores.
+extension NodeVitals {
+    private static let syncItem = NodeID(.max - 1)
+    private static let caughtUpItem = NodeID(.max - 2)
+
+    var reportItems: [RoundTripReport.Item] {
+        let microseconds = UInt32(clamping: max(1, syncTime / 1000))
+        return [
+            .init(node: Self.syncItem, roundTrip: microseconds, silence: .max),
+            .init(node: Self.caughtUpItem, roundTrip: isCaughtUp ? 1 : nil, silence: .max),
+        ]
+    }
+
+    /// Fails for a release that does not report them.
+    init?(reportedIn report: RoundTripReport) {
+        guard let microseconds = report[Self.syncItem]?.roundTrip else { return nil }
+        syncTime = UInt64(microseconds) * 1000
+        isCaughtUp = report[Self.caughtUpItem]?.roundTrip != nil
+    }
+}
