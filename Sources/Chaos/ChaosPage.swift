@@ -207,10 +207,12 @@ enum FaultFamily: String, CaseIterable {
             switch kind {
             case .kill, .killLeader, .killTwo, .killAll, .pause, .rollingRestart, .members:
                 .processes
-            case .isolate, .oneWay, .cutPair, .resetLinks, .slowLink: .network
+            case .isolate, .oneWay, .cutPair, .resetLinks, .slowLink, .thinLink, .thinLinkKill:
+                .network
             case .cutPlatform, .loseAnswers: .platforms
             case .clockJump: .clocks
-            case .tornWrite, .slowDisk, .hungDisk, .failSync, .failWrite, .fullDisk, .killSyncing,
+            case .tornWrite, .slowDisk, .lastingSlowDisk, .slowDiskKill, .hungDisk, .failSync,
+                .failWrite, .fullDisk, .killSyncing,
                 .corrupt:
                 .disks
             }

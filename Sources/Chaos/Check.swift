@@ -44,6 +44,7 @@ package struct RunFacts: Sendable {
     package var unexpectedEnds: [String] = []
     /// Why nodes could not be asked in the end, in words.
     package var unread: [String] = []
+    package var faults: [InjectedFault] = []
 
     package init() {}
 }
@@ -82,6 +83,9 @@ package struct Judgement: Sendable {
             Check.recovery(facts),
             Check.nodesStayUp(facts),
         ]
+        if facts.faults.contains(where: \.plan.kind.isLasting) {
+            checks.append(Check.progress(history, during: facts.faults))
+        }
         if let dials {
             checks += [
                 Check.rungAsAsked(dials),

@@ -28,11 +28,23 @@ package enum FaultKind: String, Hashable, Sendable, CaseIterable {
     case corrupt
     /// An extra node is added, promoted and removed, or a member is replaced by a new node.
     case members
+    case lastingSlowDisk = "lasting-slow-disk"
+    /// A follower's disk stays slow, and the leader is killed.
+    case slowDiskKill = "slow-disk-kill"
+    case thinLink = "thin-link"
+    /// A follower's links stay thin, and the leader is killed.
+    case thinLinkKill = "thin-link-kill"
+
+    /// No other fault overlaps it, and the cluster must decide while it lasts.
+    package var isLasting: Bool { self == .lastingSlowDisk || self == .thinLink || isBesideKill }
+    package var isBesideKill: Bool { self == .slowDiskKill || self == .thinLinkKill }
 
     /// Needs the library that stands between a node and the C library.
     package var needsPreload: Bool {
         switch self {
-        case .tornWrite, .clockJump, .slowDisk, .hungDisk, .failSync, .failWrite, .killSyncing: true
+        case .tornWrite, .clockJump, .slowDisk, .hungDisk, .failSync, .failWrite, .killSyncing,
+            .lastingSlowDisk, .slowDiskKill:
+            true
         default: false
         }
     }
@@ -51,7 +63,7 @@ package struct PlannedFault: Hashable, Sendable {
     /// Places in the list of nodes.
     package var node: Int
     package var peer: Int
-    /// Milliseconds of a jump, of a delay on a link, of a sync: what the kind needs.
+    /// Milliseconds of a jump, of a delay on a link, of a sync, or a link's kbit/s: what the kind needs.
     package var amount: Int
     /// A `members` fault replaces a member instead of adding an extra node.
     package var replacesMember = false
@@ -76,7 +88,10 @@ package struct PlannedFault: Hashable, Sendable {
             case .cutPlatform: "platforms of region \(node + 1) do not reach their nearest node"
             case .loseAnswers: "answers of the nearest node do not reach region \(node + 1)"
             case .clockJump: "the wall clock of \(who) is wrong by \(amount) ms"
-            case .slowDisk: "each sync of \(who) takes \(amount) ms more"
+            case .slowDisk, .lastingSlowDisk: "each sync of \(who) takes \(amount) ms more"
+            case .slowDiskKill: "each sync of a follower takes \(amount) ms more; kill the leader"
+            case .thinLink: "the links of \(who) carry \(amount) kbit/s"
+            case .thinLinkKill: "the links of a follower carry \(amount) kbit/s; kill the leader"
             case .hungDisk: "syncs of \(who) hang"
             case .failSync: "syncs of \(who) fail"
             case .failWrite: "writes of \(who) fail"
@@ -108,6 +123,9 @@ package struct FaultSchedule: Hashable, Sendable {
         // A short run has short faults, so that it has several.
         let isShort = seconds < 120
         var at = min(2000, end / 10)
+        // One lasting fault would fill a brief run, so that has them only if it has no others.
+        let brief = kinds.filter { !$0.isLasting }
+        let kinds = seconds < 60 && !brief.isEmpty ? brief : kinds
         while !kinds.isEmpty {
             if deck.isEmpty {
                 // By decks, so that a long run has them all.
@@ -115,12 +133,14 @@ package struct FaultSchedule: Hashable, Sendable {
                 random.shuffle(&deck)
             }
             let kind = deck.removeLast()
+            if kind.isLasting { at = max(at, faults.map(\.ends).max() ?? 0) }
             var fault = PlannedFault(
                 number: faults.count + 1,
                 kind: kind,
                 at: at,
                 duration: FaultSchedule.duration(of: kind, isShort, &random),
-                aimsAtLeader: kind == .killLeader || random.chance(percent: 40),
+                aimsAtLeader: kind == .killLeader || kind.isBesideKill
+                    || random.chance(percent: 40),
                 node: random.below(nodes),
                 peer: 0,
                 amount: FaultSchedule.amount(of: kind, &random)
@@ -138,9 +158,12 @@ package struct FaultSchedule: Hashable, Sendable {
             }
             fault.peer = (fault.node + random.between(1, max(1, nodes - 1))) % nodes
             // Half of the pauses between faults let the cluster rest, some faults overlap.
-            let overlaps = random.chance(percent: 25)
+            let overlaps = random.chance(percent: 25) && !kind.isLasting
             let pause = isShort ? random.between(800, 1800) : random.between(1500, 4000)
-            guard fault.ends + 500 <= end else { break }
+            if fault.ends + 500 > end {
+                if kind.isLasting, !brief.isEmpty { continue }
+                break
+            }
             faults.append(fault)
             at = overlaps ? fault.at + fault.duration / 2 + 200 : fault.ends + pause
             // Other faults should hit while members change.
@@ -157,6 +180,7 @@ package struct FaultSchedule: Hashable, Sendable {
         switch kind {
         case .resetLinks: 100
         case .rollingRestart: 6000
+        case .lastingSlowDisk, .slowDiskKill, .thinLink, .thinLinkKill: 15_000
         case .members: random.between(2000, 5000)
         case .tornWrite, .killSyncing: random.between(1000, 2500)
         case .hungDisk: random.between(1000, isShort ? 3000 : 6000)
@@ -178,6 +202,8 @@ package struct FaultSchedule: Hashable, Sendable {
         case .slowLink: random.pick([random.between(5, 60), random.between(60, 400)])
         case .slowDisk: random.pick([random.between(5, 40), random.between(40, 300)])
         case .killSyncing: random.between(40, 200)
+        case .lastingSlowDisk, .slowDiskKill: random.between(300, 500)
+        case .thinLink, .thinLinkKill: random.between(2000, 4000)
         default: 0
         }
     }

@@ -53,6 +53,27 @@ extension ClusterTests {
             return String(decoding: data, as: UTF8.self).contains(directory)
         }
 
+        @Test("decisions resume beside a kill while a disk stays slow or a link thin")
+        func lasting() throws {
+            try withDirectory { directory in
+                let run = try start(
+                    [
+                        "--seconds", "35", "--seed", "2", "--rate", "10", "--replays", "500",
+                        "--faults", "slow-disk-kill,thin-link-kill",
+                    ],
+                    in: directory
+                )
+                #expect(
+                    try run.exitStatus(within: .seconds(200)) == 0,
+                    "\(run.output)\n\(run.errors)"
+                )
+                #expect(
+                    run.output.contains(/ok +decides while faults last +2 judged/),
+                    "\(run.output)"
+                )
+            }
+        }
+
         @Test("a short run under faults keeps every promise, and says what it saw")
         func short() throws {
             try withDirectory { directory in

@@ -16,6 +16,8 @@ package enum ChaosCommand {
             The cluster also places calls through two local carriers, and may ring no more often than asked.
             The fault members adds and removes an extra node, or replaces a member with a new node, founders
             first and the leader included. The report says how many founders were removed.
+            The faults lasting-slow-disk, slow-disk-kill, thin-link and thin-link-kill last 15 s each, and the
+            cluster must decide meanwhile. A run of under 60 s has them only if --faults names no others.
             Disk and clock faults need --faults-source; cluster/chaos builds Verdict and sets it.
 
             Ctrl-C ends the faults early and checks the history so far. A second Ctrl-C or SIGTERM stops at
@@ -111,6 +113,9 @@ package enum ChaosCommand {
         try take("--replays", 0...10_000_000, \.replays)
         if arguments.value("--faults") != "none" {
             settings.kinds = Set(try arguments.cases("--faults") ?? FaultKind.allCases)
+        }
+        if !settings.kinds.isEmpty, settings.kinds.allSatisfy(\.isLasting), settings.seconds < 20 {
+            throw arguments.failure("a lasting fault takes 15 s, so --seconds must be at least 20")
         }
         settings.faultsSource = arguments.value("--faults-source")
         if let binary = arguments.value("--binary") { settings.binary = binary }

@@ -107,10 +107,18 @@ final class ChaosFaults {
             page[.clockOffset] += Int64(fault.amount)
             largestLead = max(largestLead, Int(page[.clockOffset]))
             heal = { page[.clockOffset] -= Int64(fault.amount) }
-        case .slowDisk:
-            let page = nodes.node(target).faults
-            page[.syncDelay] += Int64(fault.amount) * 1000
-            heal = { page[.syncDelay] -= Int64(fault.amount) * 1000 }
+        case .slowDisk, .lastingSlowDisk: heal = delaySyncs(of: target, by: fault.amount)
+        case .thinLink: heal = throttleLinks(of: target, to: fault.amount)
+        case .slowDiskKill, .thinLinkKill:
+            hit = [target, peer]
+            let speedUp =
+                fault.kind == .slowDiskKill
+                ? delaySyncs(of: peer, by: fault.amount) : throttleLinks(of: peer, to: fault.amount)
+            let restart = down([target])
+            heal = {
+                speedUp()
+                restart()
+            }
         case .hungDisk: heal = disk(target, .syncMode, 2)
         case .failSync: heal = disk(target, .syncMode, 1)
         case .failWrite: heal = disk(target, .writeMode, 2)
@@ -128,7 +136,12 @@ final class ChaosFaults {
     }
 
     private func mustWait(_ fault: PlannedFault) -> Bool {
-        switch fault.kind {
+        // Progress is owed only by a majority that has no other fault.
+        if active.contains(where: \.fault.kind.isLasting) { return true }
+        if fault.kind.isLasting {
+            return !active.isEmpty || members.pending != nil || !monitor.allReady
+        }
+        return switch fault.kind {
         case .members: members.pending != nil
         // A replacement may leave two voters, which cannot elect a leader while one has a corrupt log.
         case .corrupt: members.isReplacing
@@ -306,7 +319,19 @@ final class ChaosFaults {
         return { for relay in relays { relay.heal(breaks: breaks) } }
     }
 
+    private func throttleLinks(of number: Int, to kilobitsPerSecond: Int) -> () -> Void {
+        let relays = nodes.cluster.relays(of: number)
+        for relay in relays { relay.bytesPerSecond = kilobitsPerSecond * 125 }
+        return { for relay in relays { relay.bytesPerSecond = nil } }
+    }
+
     // MARK: Disks
+
+    private func delaySyncs(of number: Int, by milliseconds: Int) -> () -> Void {
+        let page = nodes.node(number).faults
+        page[.syncDelay] += Int64(milliseconds) * 1000
+        return { page[.syncDelay] -= Int64(milliseconds) * 1000 }
+    }
 
     /// How long after a disk's fault its node may still end of it, in nanoseconds.
     private static let aftermath: UInt64 = 5_000_000_000

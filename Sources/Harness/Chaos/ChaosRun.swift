@@ -215,6 +215,7 @@ final class ChaosRun: HarnessRun {
         monitor.forget()
         let healed = loop.now
         facts.healed = healed
+        facts.faults = director.injected
         facts.recoveryBound = seconds(settings.recovery)
         var decided: UInt64?
         load.decided = { sent, ended in

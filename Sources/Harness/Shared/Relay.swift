@@ -20,6 +20,8 @@ final class Relay: HarnessWatcher {
     private var isRefusing = false
     /// Nanoseconds that bytes take on the way.
     private(set) var delay: UInt64 = 0
+    /// Of each connection; `nil` is unlimited.
+    var bytesPerSecond: Int?
 
     /// Listens at a port that the kernel picks; `target` is the peer's own.
     init(loop: HarnessLoop, from: Int, to: Int, target: HostPort) throws(SystemError) {
@@ -204,10 +206,13 @@ final class RelayedConnection {
             if event.isBroken { unwatch(side) }
             return
         }
-        switch Socket.read(side.descriptor.descriptor, into: &buffer) {
+        // A thin link delivers a burst gradually, a few packets at a time.
+        let limit = relay.bytesPerSecond == nil ? Int.max : 4096
+        switch Socket.read(side.descriptor.descriptor, into: &buffer, limit: limit) {
         case .bytes(let count):
             if other.isBroken { break }
-            let due = max(other.waiting.last?.due ?? 0, loop.now + relay.delay)
+            let transmission = relay.bytesPerSecond.map { UInt64(count * 1_000_000_000 / $0) } ?? 0
+            let due = max(other.waiting.last?.due ?? 0, loop.now + relay.delay) + transmission
             other.waiting.append((due, Array(buffer[..<count])))
             other.waitingBytes += count
             flush(other)
