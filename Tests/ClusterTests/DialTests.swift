@@ -105,6 +105,22 @@ extension FakeCarrier {
 extension ClusterTests {
     @Suite("placing calls")
     struct Dials {
+        @Test("verdict status names a carrier that keeps refusing")
+        func failingCarrier() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let carrier = try FakeCarrier(401)
+                try cluster.configure([carrier])
+                try cluster.startAll()
+                for count in 1...5 {
+                    _ = try cluster.dial("va_\(count)", "+1202555010\(count)")
+                    try cluster.awaitDials(["refused"], of: "va_\(count)", [carrier])
+                    let status = try cluster.command("status", "--cluster", cluster.clusterFile)
+                    let line = "carrier c0: \(count) of its last \(count) dials were refused"
+                    #expect(status.status == 0 && status.output.contains(line) == (count == 5))
+                }
+            }
+        }
+
         @Test("a dial that waits for its turn is not sent once its prefix is blocked")
         func blockedWhileQueued() throws {
             try withCluster(nodes: 1, starts: false) { cluster in

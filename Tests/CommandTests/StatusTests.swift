@@ -60,6 +60,33 @@ struct StatusTests {
         )
     }
 
+    @Test(
+        "a slow disk, a node that is behind and a broken link are named, and the exit status stays"
+    )
+    func maskedFaults() throws {
+        func answer(_ node: Int, _ members: String, unheard: Int) throws -> (Int, ClusterView) {
+            let own = #"{"node":\#(node),"condition":"healthy","disk":"good",\#(members)}"#
+            let link = #"{"from":\#(node),"to":\#(unheard),"up":false}"#
+            return (node, try view(#"{"leader":1,"term":4,"nodes":[\#(own)],"links":[\#(link)]}"#))
+        }
+        let answers = [
+            try answer(1, #""caught_up":true"#, unheard: 4),
+            try answer(2, #""slow_sync_ms":1500"#, unheard: 3),
+            try answer(3, #""caught_up":false"#, unheard: 2),
+        ]
+        let summary = ClusterSummary(members, answers: answers, failures: [:])
+        #expect(
+            summary.table.hasSuffix(
+                """
+                node 2 has a slow disk: a sync takes 1500 ms
+                node 3 is behind, and is not ready until it has caught up; stop no other node
+                the link between nodes 2 and 3 is broken; check the network and the peer port's firewall
+                """
+            )
+        )
+        #expect(summary.table.contains("  slow\n") && summary.status == .done)
+    }
+
     @Test("a node that still believes in the leader of an older term is not believed")
     func oldLeader() throws {
         let old = try view(#"{"leader": 1, "term": 4, "nodes": []}"#)

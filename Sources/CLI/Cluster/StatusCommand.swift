@@ -9,10 +9,10 @@ package enum StatusCommand {
         summary: "show the state of the cluster",
         details: """
             Queries every node. Each row is the node's own report, except "reachable" and "rtt", which are the
-            leader's. "disk" is good, stalled (a write is not completing), reserve (no space for new attempts)
-            or full. A learner does not vote. Lines below the table report a change of members, callbacks queued in
-            an intake, clock skew, log gaps, settings that differ between nodes, refused signatures, and carriers
-            whose recent calls never reported.
+            leader's. "disk" is good, slow (a sync takes 200 ms or more), stalled (a write is not completing),
+            reserve (no space for new attempts) or full. A learner does not vote. Lines below the table report
+            nodes that are behind, broken links, a change of members, callbacks queued in an intake, clock skew,
+            log gaps, settings that differ between nodes, refused signatures, failing carriers and dead letters.
             Exits 0 if there is a leader, 1 if there is none or the token is refused, 3 if no node responds.
             """,
         options: [
@@ -24,15 +24,17 @@ package enum StatusCommand {
         _ = try file.tokens.read
         let timeout = Duration.seconds(try arguments.integer("--timeout", 1...600) ?? 1)
         var summary = ClusterSummary(asking: file, within: timeout)
+        var webhooks: WebhookList?
         // A release without this route has no changes either.
         if let leader = file.nodes.first(where: { $0.node == summary.leader }) {
             summary.changing = try? file.send(.members, to: leader, within: timeout).value?.changing
+            webhooks = try? file.send(.webhooks(), to: leader, within: timeout).value
         }
         let answering = zip(file.nodes, summary.nodes).filter(\.1.answers).map(\.0)
-        summary.callback_trouble = CallbackTrouble(
-            file.carrierLists(of: answering, within: timeout),
-            leader: summary.leader
-        )
+        let carriers = file.carrierLists(of: answering, within: timeout)
+        summary.callback_trouble = CallbackTrouble(carriers, leader: summary.leader)
+        let newest = carriers.first { $0.node == summary.leader } ?? carriers.first
+        summary.faults.add(newest?.list, webhooks)
         Terminal.print(arguments.has("--json") ? try JSON.text(summary) : summary.table)
         return summary.status
     }
@@ -57,6 +59,9 @@ package struct ClusterSummary: Encodable, Sendable {
         var reachable: Bool?
         var round_trip_ms: Double?
         var disk: String?
+        /// Set while its disk is slow.
+        var slow_sync_ms: UInt64?
+        var caught_up: Bool?
         /// What it says of itself: `healthy`, or what keeps it from doing all that it is there for.
         var condition: String?
         /// The data directory that stands for it, as it says itself or else as the leader does.
@@ -92,6 +97,7 @@ package struct ClusterSummary: Encodable, Sendable {
     /// The cluster's members, if the cluster file lists others.
     var members: [Int]?
     var callback_trouble: CallbackTrouble?
+    var faults: MaskedFaults
 
     package init(
         _ members: [ClusterFile.Node],
@@ -99,6 +105,7 @@ package struct ClusterSummary: Encodable, Sendable {
         failures: [Int: String],
         refusingToken: Set<Int> = []
     ) {
+        faults = MaskedFaults(answers)
         term = answers.map(\.view.term).max()
         leader = answers.first { $0.view.term == term && $0.view.leader != nil }?.view.leader
         // The leader exchanges heartbeats with all; another node only with the leader.
@@ -116,6 +123,8 @@ package struct ClusterSummary: Encodable, Sendable {
                 row.commit_index = own?.commit_index
                 row.applied_index = own?.applied_index
                 row.disk = own?.disk
+                row.slow_sync_ms = own?.slow_sync_ms
+                row.caught_up = own?.caught_up
                 row.condition = own?.condition
                 row.directory = own?.directory
                 row.starts = own?.starts
@@ -209,7 +218,8 @@ package struct ClusterSummary: Encodable, Sendable {
                 "\(node.node)", node.region, node.shownRole,
                 node.term.shown, node.commit_index.shown, node.applied_index.shown,
                 node.reachable.map { $0 ? "yes" : "no" } ?? "-",
-                node.round_trip_ms.map(milliseconds) ?? "-", node.disk ?? "-",
+                node.round_trip_ms.map(milliseconds) ?? "-",
+                node.disk == "good" && node.slow_sync_ms != nil ? "slow" : node.disk ?? "-",
             ]
         }
         var text = head + "\n\n"
@@ -252,6 +262,13 @@ package struct ClusterSummary: Encodable, Sendable {
             if let condition = node.condition, condition != "healthy" {
                 text += "\nnode \(node.node) is \(condition)"
             }
+            if leader != nil, node.condition == "healthy", node.caught_up == false {
+                text += "\nnode \(node.node) is behind, and is not ready until it has caught up; "
+                text += "stop no other node"
+            }
+            if let time = node.slow_sync_ms {
+                text += "\nnode \(node.node) has a slow disk: a sync takes \(time) ms"
+            }
             if let intake = node.intake, intake.records > 0 {
                 text += "\nnode \(node.node) holds \(intake.records) "
                 text += "\(intake.records == 1 ? "callback" : "callbacks") in its intake, "
@@ -279,7 +296,7 @@ package struct ClusterSummary: Encodable, Sendable {
                 text += "\nnode \(node.node)\(judge): \(refused)"
             }
         }
-        for line in callback_trouble?.lines ?? [] { text += "\n\(line)" }
+        for line in faults.lines + (callback_trouble?.lines ?? []) { text += "\n\(line)" }
         return text
     }
 

@@ -5,6 +5,9 @@ package struct CarrierList: Decodable, Sendable {
         package var provider: String
         /// Its placed calls of the last hour that no callback followed.
         package var unreported_calls: Int?
+        /// Both are set while many of its recent dials are refused or unknown.
+        package var failed_dials: Int?
+        package var recent_dials: Int?
     }
     package struct RefusedSignatures: Codable, Sendable {
         package var provider: String

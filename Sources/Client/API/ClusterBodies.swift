@@ -15,8 +15,16 @@ package struct ClusterView: Decodable, Sendable {
         package var intake: Intake?
         package var clock_correction_ms: Int64?
         package var log_missing_entries: UInt64?
+        package var caught_up: Bool?
+        package var slow_sync_ms: UInt64?
         package var version: String?
         package var supported_level: Int?
+    }
+    /// Whether `from` hears `to`.
+    package struct Link: Decodable, Sendable {
+        package var from: Int
+        package var to: Int
+        package var up: Bool?
     }
     /// Callbacks that a node has acknowledged and the log does not have yet.
     package struct Intake: Codable, Sendable {
@@ -34,6 +42,7 @@ package struct ClusterView: Decodable, Sendable {
     package var nodes: [Node]
     /// Older nodes do not say.
     package var retention: Retention?
+    package var links: [Link]?
     package var level: Int?
     /// Fingerprints of its settings, by name.
     package var configuration: [String: String]?

@@ -80,6 +80,8 @@
  * @property {string} condition
  * @property {boolean} reachable
  * @property {?string} disk
+ * @property {number} [slow_sync_ms] present while its disk is slow
+ * @property {boolean} [caught_up]
  * @property {?string} version
  * @property {?string} refused
  * @property {?number} supported_level
@@ -129,6 +131,9 @@
  * @property {string} name
  * @property {string} provider
  * @property {number} calls_per_second
+ * @property {number} [unreported_calls]
+ * @property {number} [failed_dials] present while many of `recent_dials` are refused or unknown
+ * @property {number} [recent_dials]
  * @property {{at: string, status: string, detail?: string}[]} results newest first
  */
 

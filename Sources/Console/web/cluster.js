@@ -4,7 +4,7 @@ import { carrierSection } from "./carriers.js";
 import { diagram } from "./diagram.js";
 import { html, show } from "./dom.js";
 import { count, day } from "./format.js";
-import { findings, isLearner, lag } from "./problems.js";
+import { findings, isLearner, lag, serviceFindings } from "./problems.js";
 import { facts, keepUpdated, notice, operation } from "./widgets.js";
 
 /** @typedef {import("./api.js").Cluster} Cluster */
@@ -29,7 +29,7 @@ function card(member, cluster) {
     facts([
       ["Version", member.version || "unknown"],
       ["Lag", behind === null ? "unknown" : count(behind, "entry", "entries")],
-      ["Disk", member.disk || "unknown"],
+      ["Disk", member.disk === "good" && member.slow_sync_ms ? "slow" : member.disk || "unknown"],
       ["Intake", intake ? (intake.records ? count(intake.records, "callback") : "empty") : "unknown"],
       ["Certificate until", expiry ? day(expiry) : certificates ? "no TLS" : "unknown"],
     ]),
@@ -58,7 +58,11 @@ export function showCluster(view, signal) {
       // A node that does not serve refuses this, and its problems matter more.
       request("carriers", { signal, seconds: 5 }).catch(() => ({ carriers: [] })),
     ]);
-    const problems = findings(cluster, changing).map(({ tone, text, remedy, command }) =>
+    // This route may wait for a majority, so the view does not wait long for it.
+    /** @type {{webhooks: import("./api.js").Webhook[]}} */
+    const { webhooks } = await request("webhooks", { signal, seconds: 1 }).catch(() => ({ webhooks: [] }));
+    const found = [...findings(cluster, changing), ...serviceFindings(carriers, webhooks)];
+    const problems = found.map(({ tone, text, remedy, command }) =>
       notice(tone, html("strong", {}, text), " ", remedy, command && " ", command && html("code", {}, command)),
     );
     const leader = cluster.nodes.find((member) => member.node === cluster.leader);

@@ -141,9 +141,15 @@ function findingsOf(member, cluster) {
     add("bad", "has a stalled disk.", "It resumes by itself. Look for the cause with", "sudo dmesg | tail");
   if (disk === "reserve" || disk === "full")
     add("bad", "is out of disk space.", "Free some; see", "df -h /var/lib/verdict");
+  if (member.slow_sync_ms) {
+    const text = `has a slow disk: a sync takes ${duration(member.slow_sync_ms)}.`;
+    add("warn", text, "Check whether its volume is throttled, with", "iostat -x 1");
+  }
   const behind = lag(member, cluster) || 0;
   if (behind > laggingEntries)
     add("warn", `is ${count(behind, "entry", "entries")} behind.`, "If that grows, read", readLog);
+  else if (member.caught_up === false && cluster.leader !== null && member.condition === "healthy")
+    add("warn", "is behind, and is not ready until it has caught up.", "Wait, and stop no other node.");
   if (intake && intake.oldest_seconds >= 5) {
     const text = `has queued ${count(intake.records, "callback")} for up to ${duration(intake.oldest_seconds * 1000)}.`;
     add("warn", text, "They are committed once it reaches a majority. Until then, keep its disk.");
@@ -232,4 +238,37 @@ export function findings(cluster, changing) {
     });
   }
   return found.sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad"));
+}
+
+/**
+ * Faults of the services that the cluster calls.
+ * @param {import("./api.js").Carrier[]} carriers
+ * @param {import("./api.js").Webhook[]} webhooks
+ * @returns {Finding[]}
+ */
+export function serviceFindings(carriers, webhooks) {
+  /** @type {Finding[]} */
+  const found = [];
+  for (const carrier of carriers) {
+    const { failed_dials: failed, recent_dials: recent, unreported_calls: unreported } = carrier;
+    if (!failed && !unreported) continue;
+    const fault = failed
+      ? `${failed} of its last ${recent} dials were refused or unknown`
+      : `${unreported} of its recent calls never reported`;
+    found.push({
+      tone: "warn",
+      text: `Carrier ${carrier.name}: ${fault}.`,
+      remedy: "Run",
+      command: `verdict carrier test NUMBER --carrier ${carrier.name}`,
+    });
+  }
+  for (const webhook of webhooks.filter((each) => each.dead_letters > 0)) {
+    found.push({
+      tone: "warn",
+      text: `Webhook ${webhook.name} has ${count(webhook.dead_letters, "dead letter")}.`,
+      remedy: "Fix its receiver, then run",
+      command: `verdict webhook replay ${webhook.name}`,
+    });
+  }
+  return found;
 }

@@ -19,6 +19,7 @@ struct FaultyDisk {
         [
             "LD_PRELOAD": library, "FAULTY_DISK_FAILS": file("fails", node),
             "FAULTY_DISK_HANGS": file("hangs", node), "FAULTY_DISK_IS_SLOW": file("slow", node),
+            "FAULTY_DISK_IS_THROTTLED": file("throttled", node),
             "FAULTY_DISK_LOG_FAILS": file("log-fails", node),
             "FAULTY_DISK_RUN_HANGS": file("run-hangs", node),
             "FAULTY_DISK_RUN_HUNG": file("run-hung", node),
@@ -36,6 +37,10 @@ struct FaultyDisk {
     func hang(_ node: Int) throws { try Data().write(to: URL(filePath: file("hangs", node))) }
     /// Each sync takes 20 ms longer.
     func slow(_ node: Int) throws { try Data().write(to: URL(filePath: file("slow", node))) }
+    /// Each sync takes 300 ms longer.
+    func throttle(_ node: Int) throws {
+        try Data().write(to: URL(filePath: file("throttled", node)))
+    }
     /// Writes to segments of the log fail; syncs do not.
     func failLogWrites(_ node: Int) throws {
         try Data().write(to: URL(filePath: file("log-fails", node)))
@@ -57,7 +62,9 @@ struct FaultyDisk {
         FileManager.default.fileExists(atPath: file("exit-hung", node))
     }
     func mend(_ node: Int) {
-        let faults = ["fails", "hangs", "slow", "log-fails", "run-hangs", "exit-hangs"]
+        let faults = [
+            "fails", "hangs", "slow", "throttled", "log-fails", "run-hangs", "exit-hangs",
+        ]
         for what in faults + ["run-hung", "exit-hung"] {
             unsafe _ = unlink(file(what, node))
         }
@@ -107,6 +114,7 @@ struct FaultyDisk {
         static int faulty(const char *name, int descriptor) {
             int (*real)(int) = (int (*)(int))dlsym(RTLD_NEXT, name);
             if (is_there("FAULTY_DISK_IS_SLOW")) usleep(20000);
+            if (is_there("FAULTY_DISK_IS_THROTTLED")) usleep(300000);
             while (is_there("FAULTY_DISK_HANGS")) usleep(10000);
             if (is_there("FAULTY_DISK_RUN_HANGS") && is_named(descriptor, "state-")) {
                 close(creat(getenv("FAULTY_DISK_RUN_HUNG"), 0600));

@@ -135,6 +135,7 @@ class Check:
             assert self.statuses()[name]["last_error"] is None, self.statuses()[name]
         assert not self.arrivals("followed") and not self.arrivals("untrusted") and not self.misnamed.arrivals
         assert "redirect: dead letters: 0" in self.verdict("webhook", "list")
+        assert "webhook redirect has 1 dead letter;" in self.verdict("status")
         for name in ("seconds", "date"):
             wait_until(f"{name} is retried", lambda n=name: len(self.arrivals(n)) > 1)
             first, second = self.arrivals(name)[:2]

@@ -178,6 +178,30 @@ tests:
         exp_samples: []
       - {eval_time: 2m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
 
+  - name: "VerdictDiskSlow: syncs take 1.5 s, and no write stalls"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_journal_sync_duration_seconds_sum{job="verdict",instance="a"}', values: 0+60x9}
+      - {series: 'verdict_journal_sync_duration_seconds_count{job="verdict",instance="a"}', values: 0+40x9}
+      - {series: 'verdict_journal_sync_duration_seconds_sum{job="verdict",instance="b"}', values: 0+60x9}
+      - {series: 'verdict_journal_sync_duration_seconds_count{job="verdict",instance="b"}', values: 0+9000x9}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictDiskSlow", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictNodeBehind: a catch-up lasts"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_behind{job="verdict",instance="a"}', values: 1x5}
+      - {series: 'verdict_behind{job="verdict",instance="b"}', values: 1 1 0x3}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNodeBehind", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 2m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
   - name: "VerdictDiskStalled: a write hangs now"
     interval: 1m
     input_series:

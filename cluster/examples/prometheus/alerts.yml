@@ -39,6 +39,14 @@ groups:
           summary: "{{ $labels.instance }} cannot commit."
           runbook_url: docs/operate/troubleshoot-calls.md#requests-fail
 
+      - alert: VerdictNodeBehind
+        expr: verdict_behind == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is behind its leader; stop no other node."
+          runbook_url: docs/operate/troubleshoot-nodes.md#network
+
       - alert: VerdictNodeUnhealthy
         expr: verdict_node_condition{condition!~"healthy|quarantined"} == 1
         for: 5m
@@ -222,6 +230,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Writes hang on the disk of {{ $labels.instance }}."
+          runbook_url: docs/operate/troubleshoot-nodes.md#disks
+
+      # The other nodes hide a slow disk until one of them fails.
+      - alert: VerdictDiskSlow
+        expr: |
+          rate(verdict_journal_sync_duration_seconds_sum[3m]) / rate(verdict_journal_sync_duration_seconds_count[3m])
+            >= 0.2
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "A sync takes {{ $value | humanizeDuration }} on the disk of {{ $labels.instance }}."
           runbook_url: docs/operate/troubleshoot-nodes.md#disks
 
       - alert: VerdictCorruptionFound

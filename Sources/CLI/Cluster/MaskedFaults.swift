@@ -1,0 +1,55 @@
+import Client
+
+/// What `verdict status` shows of faults that leave every node reachable and healthy.
+struct MaskedFaults: Encodable, Sendable {
+    private struct Webhook: Encodable {
+        var name: String
+        var dead_letters: Int
+    }
+
+    /// Pairs of nodes that both respond, but of which one does not hear the other.
+    private var broken_links: [[Int]] = []
+    private var failing_carriers: [CarrierList.Carrier] = []
+    private var failing_webhooks: [Webhook] = []
+
+    init(_ answers: [(node: Int, view: ClusterView)]) {
+        // A node that is not admitted has a line of its own.
+        let admitted = answers.filter { node, view in
+            !["forming", "excluded"].contains(view.nodes.first { $0.node == node }?.condition)
+        }
+        for (node, view) in admitted {
+            for link in view.links ?? [] where link.from == node && link.up == false {
+                let pair = [link.from, link.to].sorted()
+                if admitted.contains(where: { $0.node == link.to }), !broken_links.contains(pair) {
+                    broken_links.append(pair)
+                }
+            }
+        }
+    }
+
+    mutating func add(_ carriers: CarrierList?, _ webhooks: WebhookList?) {
+        failing_carriers = carriers?.carriers.filter { $0.failed_dials != nil } ?? []
+        failing_webhooks = (webhooks?.webhooks ?? [])
+            .map { Webhook(name: $0.name, dead_letters: $0.dead_letter_sequences.count) }
+            .filter { $0.dead_letters > 0 }
+    }
+
+    var lines: [String] {
+        let links = broken_links.map {
+            "the link between nodes \($0[0]) and \($0[1]) is broken; check the network and the peer port's firewall"
+        }
+        let carriers = failing_carriers.map {
+            """
+            carrier \($0.name): \($0.failed_dials ?? 0) of its last \($0.recent_dials ?? 0) dials were refused or \
+            unknown; run verdict carrier test NUMBER --carrier \($0.name)
+            """
+        }
+        let webhooks = failing_webhooks.map {
+            """
+            webhook \($0.name) has \($0.dead_letters) dead \($0.dead_letters == 1 ? "letter" : "letters"); \
+            fix its receiver, then run verdict webhook replay \($0.name)
+            """
+        }
+        return links + carriers + webhooks
+    }
+}
