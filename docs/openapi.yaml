@@ -1143,11 +1143,13 @@ paths:
   /readyz:
     get:
       operationId: readyz
-      summary: Whether the node can commit
+      summary: Whether the node can commit and has caught up
       security: []
       responses:
         "200":
-          description: The node can commit. The text reports a full disk and queued callbacks.
+          description: >-
+            The node can commit, and is at most about 3 seconds behind its leader. The text reports a full disk and
+            queued callbacks.
           headers:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
           content:
@@ -1160,6 +1162,7 @@ paths:
     get:
       operationId: routez
       summary: Whether a load balancer should send requests to this node
+      description: A node that has a leader but is behind it returns 503 undecided-in-time.
       security: []
       responses:
         "200":
@@ -1679,7 +1682,9 @@ components:
       description: >-
         The problem overloaded, no-quorum, not-handed-over, undecided-in-time, intake-full, stopping,
         disk-stalled, quarantined, not-admitted, no-backup-now, no-signing-key or flow-not-ready. The
-        result is unknown; retrying the same request is safe.
+        result is unknown; retrying the same request is safe. Searches, timelines, evidence, consistency proofs and
+        pages of the feed or alerts queue behind live calls. They get overloaded if that queue is full, or if their
+        wait limit passes in it.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         Retry-After: { $ref: "#/components/headers/Retry-After" }
@@ -1909,6 +1914,14 @@ components:
               unreported_calls:
                 type: integer
                 description: Placed calls in results that ended as no_callback in the last hour; absent if none.
+              failed_dials:
+                type: integer
+                description: >-
+                  Those of recent_dials that were refused or unknown. Present only if they are at least 5, and more
+                  than a quarter.
+              recent_dials:
+                type: integer
+                description: Dials in results from the last hour; present only with failed_dials.
               results:
                 type: array
                 description: Its part of the cluster's last 100 results, newest first.
@@ -2212,6 +2225,14 @@ components:
               disk:
                 description: With reserve there is no space for new attempts; with full, none for any entry.
                 oneOf: [{ type: string, enum: [good, reserve, full, stalled] }, { type: "null" }]
+              slow_sync_ms:
+                type: integer
+                description: How long its latest log syncs took; present only from 200 ms on. disk can still be good.
+              caught_up:
+                type: boolean
+                description: >-
+                  Whether it leads, or is known to be at most about 3 seconds behind its leader. Absent if it is
+                  unreachable, or its release does not report this.
               commit_index: { type: [integer, "null"] }
               applied_index: { type: [integer, "null"] }
               reachable: { type: boolean }
