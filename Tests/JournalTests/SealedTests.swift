@@ -56,6 +56,35 @@ struct SealedTests {
         }
     }
 
+    @Test("makes one missing index at most while a write waits")
+    func indexBacklog() throws {
+        var (disk, model) = try longLog()
+        for file in disk.list() where file.hasSuffix(".idx") { disk.lose(file) }
+        let commit = model.hardState.commitIndex.number
+        var opened = try open(&disk, after: model.checkpoint(at: commit))
+        func indexes() -> Int { disk.list().count { $0.hasSuffix(".idx") } }
+        for number: UInt64 in 1...8 {
+            let before = indexes()
+            let write = model.write(
+                number,
+                term: model.hardState.currentTerm.number,
+                from: model.last.number + 1,
+                sizes: [1000],
+                commit: commit
+            )
+            opened.journal.append(write)
+            model.apply(write)
+            var durable = WriteNumber.zero
+            while durable < write.number {
+                let batch = try required(opened.journal.nextBatch())
+                _ = try disk.perform(batch)
+                durable = opened.journal.completed(batch.number)
+            }
+            #expect(indexes() <= before + 1)
+        }
+        #expect(indexes() > 0)
+    }
+
     @Test("finds damage in a sealed segment by reading it now and then, and repairs it")
     func scrubs() throws {
         let (whole, model) = try longLog()

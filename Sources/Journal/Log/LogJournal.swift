@@ -37,6 +37,8 @@ package struct LogJournal: ~Copyable {
     var triesForRoom = false
     /// All segments before this position have their indexes on disk.
     var unindexed = 0
+    /// Indexes take turns with writes, or a backlog of them would hold up the log of a slow disk.
+    private var isWritesTurn = false
     /// Segments from the front that hold nothing newer are to be removed.
     var outdated: (time: Timestamp, through: LogIndex)?
     /// Segments stay though they are outdated: somebody copies the log.
@@ -191,7 +193,11 @@ package struct LogJournal: ~Copyable {
         guard underWay == nil else { return nil }
         if let capacity = wantedSpare { return makeSpare(capacity) }
         if leavesNewest, spareCapacity != nil, pending.isEmpty { replaceHardState(point.hardState) }
-        if pending.isEmpty || isSparing, let batch = keepHouse() { return batch }
+        if pending.isEmpty || isSparing && !isWritesTurn, let batch = keepHouse() {
+            isWritesTurn = true
+            return batch
+        }
+        isWritesTurn = false
         guard !pending.isEmpty else { return nil }
         if pendingFitsNewest { return makeBatch() }
         // Out of room, which old log may have.
