@@ -12,6 +12,9 @@ extension RaftNode {
     /// Nobody knows of this node's vote yet, so the election has not had its time.
     var isWritingVote: Bool { leader == nil && votedFor != nil && !writes.isHardStateDurable }
 
+    /// A candidate that nobody has refused can still win its term.
+    var awaitsVotes: Bool { role == .candidate && refused.isEmpty }
+
     /// Starts the wait for the result of an election, once this node's vote is durable.
     mutating func awaitElection(at now: Instant) {
         // Added to the usual wait, which keeps the stagger between the voters.

@@ -263,9 +263,11 @@ package struct RaftNode: ~Copyable {
         } else if mayCampaign, now >= electionDeadline {
             if isWritingVote {
                 resetElectionDeadline(at: now)
-            } else if role == .candidate, refused.isEmpty {
+            } else if awaitsVotes {
                 // A new term would void the votes that slow disks are still writing.
                 requestVotes(isTransfer: false, at: now, into: &actions)
+                // The gaps must grow: each request resets the timer of a voter of release 0.4.0.
+                awaitElection(at: now)
             } else if isDiskStuck {
                 // It could not win: let somebody else try.
                 becomeFollower(term: currentTerm, leader: nil, at: now, into: &actions)
@@ -321,6 +323,7 @@ package struct RaftNode: ~Copyable {
         at now: Instant,
         into actions: inout [Action]
     ) {
+        if awaitsVotes { electionDeadline = min(electionDeadline, now) }
         guard role == .leader, let peer = peerIDs.firstIndex(of: peer) else { return }
         peers[peer].becomeProbe(next: peers[peer].matchIndex.next)
         finish(at: now, into: &actions)

@@ -25,6 +25,18 @@ struct SlowElectionTests {
         #expect(role == .leader && term == Term(1))
     }
 
+    @Test("a candidate that hears nobody asks ever less often, but at once over a new link")
+    func deafCandidate() {
+        let node = candidate()
+        node.persist()
+        for _ in 0..<6 { node.waitForDeadline() }
+        node.wait(milliseconds: 9000)
+        #expect(node.sent.isEmpty)
+        node.connect(n2)
+        node.wait(milliseconds: 0)
+        #expect(node.sent(to: n2).map(\.body) == [.requestVote(request)])
+    }
+
     @Test(
         "a voter helps no rival while it writes its vote, and a repeated request does not hold it up"
     )
