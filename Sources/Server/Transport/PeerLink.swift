@@ -23,14 +23,7 @@ final class PeerLink {
     let slot: Int
     var generation: UInt64 = 0
     var stream: ByteStream?
-    /// Where a host's name led, tried in turn.
-    var addresses: [ResolvedAddress] = []
-    /// The address of the current or latest try.
-    var dialled: ResolvedAddress?
-    /// Where the peer last completed a handshake; it is tried while DNS fails.
-    var lastWorking: ResolvedAddress?
-    /// A lookup can outlast the try that began it.
-    var isLookingUp = false
+    var addresses = PeerAddresses()
     /// When the peer last sent bytes while this link was up.
     var heardAt: Instant?
     var state = State.down(until: Instant(nanoseconds: 0))
@@ -39,7 +32,6 @@ final class PeerLink {
     var backoff = PeerLink.firstBackoff
     /// The last failure that was logged, so that each is logged once.
     var loggedFailure: String?
-    var hasLoggedLookupFailure = false
     var bytesSent: UInt64 = 0
     /// Over all connections that the peer has made.
     var bytesReceived: UInt64 = 0
@@ -71,7 +63,7 @@ final class PeerLink {
         case .down(let until): until
         case .connecting(let since), .greeting(let since):
             since.advanced(by: PeerLink.greetingTimeout)
-        case .resolving(let since) where lastWorking != nil:
+        case .resolving(let since) where addresses.hasFallback:
             since.advanced(by: PeerLink.lookupTimeout)
         case .resolving, .up: .distantFuture
         }

@@ -237,32 +237,26 @@ final class PeerTransport {
     ///
     /// Bytes count, not messages, so a slow link stays up. `replyTimeout` is in nanoseconds.
     func redialSilentLinks(replyTimeout: UInt64) {
-        for link in links where link.isUp {
-            guard let heard = link.heardAt,
-                heard.advanced(by: PeerLink.silenceTimeout).advanced(nanoseconds: replyTimeout)
-                    <= now
-            else { continue }
-            fail(
-                link,
-                "the peer has sent nothing for \(now.nanoseconds(since: heard) / 1_000_000) ms"
-            )
-        }
+        let limit = PeerLink.silenceTimeout + .nanoseconds(replyTimeout)
+        for link in links { redial(link, ifSilentFor: limit) }
+    }
+
+    private func redial(_ link: PeerLink, ifSilentFor limit: Duration) {
+        guard link.isUp, let heard = link.heardAt, heard.advanced(by: limit) <= now else { return }
+        fail(link, "the peer has sent nothing for \(now.nanoseconds(since: heard) / 1_000_000) ms")
     }
 
     /// Connects to the peer's next address; a host name is resolved again once all its addresses have been tried.
     private func connect(_ link: PeerLink) {
         do throws(SystemError) {
-            guard let address = ResolvedAddress.numeric(link.address) ?? link.addresses.popLast()
-            else {
+            guard let address = link.addresses.next(for: link.address) else {
                 link.state = .resolving(since: now)
-                guard !link.isLookingUp else { return }
+                guard !link.addresses.isLookingUp else { return }
                 try Resolver.lookUp(link.address) { [mailbox, slot = link.slot] in
                     mailbox.post(.resolved(slot: slot, $0))
                 }
-                link.isLookingUp = true
-                return
+                return link.addresses.lookupBegan()
             }
-            link.dialled = address
             let descriptor = try Socket.connect(to: address, isWideArea: true)
             Socket.limitUnacknowledged(descriptor, milliseconds: 5000)
             link.generation = makeGeneration()
@@ -279,10 +273,8 @@ final class PeerTransport {
     }
 
     func resolved(slot: Int, _ result: Result<[ResolvedAddress], SystemError>) {
-        guard let link = link(at: slot), link.isLookingUp else { return }
-        link.isLookingUp = false
-        // A late answer serves the next try: the peer may have moved.
-        if case .success(let addresses) = result { link.addresses = addresses.reversed() }
+        guard let link = link(at: slot), link.addresses.isLookingUp else { return }
+        link.addresses.lookupEnded(with: try? result.get())
         guard case .resolving = link.state else { return }
         switch result {
         case .success: connect(link)
@@ -290,18 +282,16 @@ final class PeerTransport {
         }
     }
 
-    /// The handshake still checks who listens at the old address.
     private func lookupFailed(_ link: PeerLink, _ reason: String) {
-        guard let address = link.lastWorking else { return fail(link, reason) }
-        if !link.hasLoggedLookupFailure {
-            link.hasLoggedLookupFailure = true
+        guard link.addresses.hasFallback else { return fail(link, reason) }
+        if !link.addresses.isFallingBack {
             log.warning(
                 "peer",
                 "cannot resolve a peer; trying its last working address; check DNS",
                 ["peer": .number(Int64(link.peer.number)), "reason": .text(reason)]
             )
         }
-        link.addresses = [address]
+        link.addresses.fallBack()
         connect(link)
     }
 
@@ -368,9 +358,8 @@ final class PeerTransport {
     private func finishHandshake(on link: PeerLink, _ refusal: IdentityRefusal?) {
         if let refusal { return fail(link, "peer refused: \(refusal)") }
         link.state = .up
-        link.lastWorking = link.dialled
+        link.addresses.handshakeSucceeded()
         link.heardAt = nil
-        link.hasLoggedLookupFailure = false
         link.backoff = PeerLink.firstBackoff
         link.loggedFailure = nil
         log.info(
@@ -415,7 +404,7 @@ final class PeerTransport {
     private func fail(_ link: PeerLink, _ reason: String, isBroken: Bool = false) {
         guard !link.isProbe else {
             // A host name may have further addresses.
-            guard link.addresses.isEmpty else {
+            guard link.addresses.isExhausted else {
                 link.stream?.close()
                 return connect(link)
             }
@@ -438,7 +427,7 @@ final class PeerTransport {
         link.stream?.close()
         link.stream = nil
         link.decoder = FrameDecoder()
-        if !link.isUp, link.addresses.isEmpty { link.candidates.reverse() }
+        if !link.isUp, link.addresses.isExhausted { link.candidates.reverse() }
         link.state = .down(until: now.advanced(by: link.backoff))
         link.backoff = min(link.backoff * 2, PeerLink.longestBackoff)
     }
@@ -586,6 +575,8 @@ final class PeerTransport {
         // A peer has one connection: a new one means that it gave the old one up.
         if let old = self.connection(from: peer) { close(old, nil) }
         connection.peer = peer
+        // The peer has redialled first. Its bytes would now hide that the link to it was dropped too.
+        if let link = link(to: peer) { redial(link, ifSilentFor: PeerLink.silenceTimeout / 2) }
         // The peer is back, so the link to it need not wait for its backoff.
         if let link = link(to: peer), case .down = link.state {
             link.backoff = PeerLink.firstBackoff
