@@ -32,6 +32,8 @@ final class HTTPServer {
     private static let maxUnsentBytes = 64 * 1024
     /// Nanoseconds of an iteration for pipelined requests.
     private static let pipelineTime: UInt64 = 10_000_000
+    /// Nanoseconds of an iteration for TLS handshakes, so that a burst of new clients does not delay the others.
+    private static let handshakeTime: UInt64 = 4_000_000
     /// At the connection limit, a connection that was idle for this long is closed.
     private static let crowdedIdle = Duration.seconds(1)
     private static let crowdedPause = Duration.milliseconds(100)
@@ -64,6 +66,7 @@ final class HTTPServer {
     private var woken: [UInt64] = []
     private var now: Instant
     private var nextEvictionAt: Instant
+    private var spentOnHandshakes: UInt64 = 0
     private var date = (second: UInt64(0), text: "")
     private var readBuffer = [UInt8](repeating: 0, count: 256 * 1024)
 
@@ -131,8 +134,10 @@ final class HTTPServer {
         connections.find(context)?.stream.remoteAddress?.description
     }
 
+    /// Begins an iteration.
     func setTime(_ now: Instant, wallMilliseconds: UInt64) {
         self.now = now
+        spentOnHandshakes = 0
         let second = wallMilliseconds / 1000
         if second != date.second { date = (second, IMFFixdate.string(secondsSinceEpoch: second)) }
     }
@@ -227,6 +232,15 @@ final class HTTPServer {
 
     func handle(_ event: Poller.Event, _ sink: Sink) {
         guard let connection = connections.find(event.token) else { return }
+        guard connection.stream.isHandshaking else { return handle(event, on: connection, sink) }
+        // The poller reports a skipped event again.
+        guard spentOnHandshakes < Self.handshakeTime else { return }
+        let start = Clock.monotonic()
+        handle(event, on: connection, sink)
+        spentOnHandshakes += Clock.monotonic() - start
+    }
+
+    private func handle(_ event: Poller.Event, on connection: HTTPConnection, _ sink: Sink) {
         if event.isReadable {
             if connection.lingers {
                 switch connection.stream.read(into: &readBuffer) {
