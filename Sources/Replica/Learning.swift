@@ -3,7 +3,7 @@ import Raft
 /// How a node's state compares with what its cluster has committed.
 package enum ReplicationLag: Hashable, Sendable {
     case caughtUp
-    /// It has no leader, or has only just found one.
+    /// It hears no leader, or has only just found one.
     case unknown
     case behind
 }
@@ -17,23 +17,26 @@ package enum ReplicationLag: Hashable, Sendable {
 struct Learning {
     /// Covers the pause between two pings, and the time to apply a burst of entries.
     private static let allowedLag = Duration.seconds(3)
+    /// More than arrive within the allowed lag.
+    private static let maxAnswers = 64
 
     private var followsSince = Instant(nanoseconds: 0)
     /// When the leader was asked, and what it had committed then, which is not applied here yet.
-    private var answer: (askedAt: Instant, commit: LogIndex)?
+    private var answers: [(askedAt: Instant, commit: LogIndex)] = []
     /// All that the leader had committed then is applied here.
     private(set) var through = Instant(nanoseconds: 0)
 
     /// The leader answers a question of that time.
     mutating func leaderHad(committed index: LogIndex, askedAt: Instant) {
-        // A later one would never be reached while entries keep coming.
-        if answer == nil { answer = (askedAt, index) }
+        // The latest alone would never be reached while entries keep coming.
+        if answers.count < Self.maxAnswers { answers.append((askedAt, index)) }
     }
 
     mutating func applied(through index: LogIndex) {
-        guard let answer, answer.commit <= index else { return }
-        through = max(through, answer.askedAt)
-        self.answer = nil
+        while let answer = answers.first, answer.commit <= index {
+            through = max(through, answer.askedAt)
+            answers.removeFirst()
+        }
     }
 
     mutating func leaderChanged(at now: Instant) { followsSince = now }
@@ -42,7 +45,7 @@ struct Learning {
     func lag(behind leader: PeerState?, applied: LogIndex, at now: Instant) -> ReplicationLag {
         let limit = Self.allowedLag.nanosecondCount + 2 * (leader?.meter.least ?? 0)
         if through.nanoseconds > 0, now.nanoseconds(since: through) < limit { return .caughtUp }
-        guard let leader else { return .unknown }
+        guard let leader, leader.isReachable(at: now) else { return .unknown }
         let lacksEntries = leader.status?.commitIndex ?? .zero > applied
         return lacksEntries || now.nanoseconds(since: followsSince) >= limit ? .behind : .unknown
     }

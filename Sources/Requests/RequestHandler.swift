@@ -305,6 +305,8 @@ package struct RequestHandler {
         _ replica: inout ReplicaNode,
         _ now: Instant
     ) -> RequestStep {
+        // A timeline may have been queued since its read was confirmed.
+        if read == .timeline, !replica.isServing { return .reply(.unavailable(.notServing)) }
         if let step = load(for: read, &replica, now) { return step }
         state = .idle
         if let refusal = refuseFlow(&replica) { return refusal }

@@ -157,6 +157,9 @@ struct DiskTroubleTests {
         try cluster.open("a", at: 0)
         for node in 0..<3 { cluster.members[node].holdsDisk = true }
         _ = try cluster.submit(callback("k"), at: 0)
+        // No majority is faster, so it waits five times the stall limit: the disks may only be slow.
+        cluster.run(for: .seconds(8))
+        #expect(cluster.look(0) { $0.raft.role } == .leader)
         let hasNone = cluster.run(atMost: .seconds(4)) {
             (0..<3).allSatisfy { node in cluster.look(node) { $0.raft.role } != .leader }
         }

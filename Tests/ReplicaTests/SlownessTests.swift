@@ -96,6 +96,18 @@ struct SlownessTests {
         }
     }
 
+    @Test("a node that no longer hears its leader does not count as behind")
+    func silentLeader() throws {
+        let cluster = try Cluster { $0.raft.electionTimeout = .seconds(5) }
+        cluster.run(for: .seconds(20))
+        let follower = (try #require(cluster.leader) + 1) % 3
+        cluster.cutOff(follower)
+        let isBehind = cluster.run(atMost: .seconds(10)) {
+            cluster.look(follower) { $0.lag(at: cluster.now) } == .behind
+        }
+        #expect(!isBehind)
+    }
+
     @Test("a follower whose link to each leader is congested moves leadership once at most")
     func congestion() throws {
         let cluster = try cluster()

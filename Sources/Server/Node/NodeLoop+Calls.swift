@@ -128,7 +128,9 @@ extension NodeLoop {
         else { return false }
         return switch failover.destination {
         case .here: false
-        case .node: true
+        // A shared load balancer may send the call straight back, and a node that is only behind can serve it.
+        case .node(let origin):
+            replica.isWithoutQuorum(at: now) || origin != configuration.publicOrigins.first
         case .fallbackURL: isDueForFallback(platform)
         }
     }

@@ -127,7 +127,8 @@ extension NodeLoop {
     func routability() -> Response {
         if let problem = outOfService { return problem.response }
         if replica.isDiskStalled { return Problem.diskStalled(retryAfter: 2).response }
-        if replica.lag(at: now) == .behind {
+        // If the whole cluster is out of space, no other node serves better.
+        if replica.lag(at: now) == .behind, replica.clusterRoom(at: now) != .none {
             return Problem.behind(retryAfter: 2, leader: replica.raft.leader?.number).response
         }
         return plain(200, "serving\n")
@@ -148,7 +149,9 @@ extension NodeLoop {
         // It says what it knows, but may not learn what the others decide.
         if replica.isDiskStalled { return Problem.diskStalled(retryAfter: 2).response }
         let room = replica.clusterRoom(at: now)
-        if room != .none, replica.lag(at: now) != .caughtUp {
+        // A node that repairs its log does not vote yet, so stopping another one could cost the majority.
+        let isCaughtUp = replica.lag(at: now) == .caughtUp && replica.raft.role != .repairing
+        if room != .none, !isCaughtUp {
             return Problem.behind(retryAfter: 2, leader: replica.raft.leader?.number).response
         }
         switch room {
