@@ -215,7 +215,8 @@ package struct WorldPlan: Sendable {
         dials = DialPlan(seed: seed, others: attempts.count, until: end, hasTime: forgets)
         let others = attempts.count + dials.attempts.count
         pins = PINPlan(seed: seed, others: others, until: end, hasTime: forgets)
-        if !options.without.contains(.upkeep) {
+        // Its segments of a few seconds would add syncs to nearly every write.
+        if !options.without.contains(.upkeep), lasting == nil {
             upkeep = UpkeepPlan(
                 seed: seed,
                 others: others + pins.attempts.count,
@@ -245,6 +246,7 @@ package struct WorldPlan: Sendable {
         // Backlogs are small here, and must still take several appends.
         (maxAppendBytes, maxInflightAppends) = (32 << 10, 64)
         (maxUncommittedBytes, maxPendingBytes, segmentSize) = (16 << 20, 64 << 20, 512 << 10)
+        (state.checkpointBytes, state.checkpointAttempts) = (40_000, 100_000)
         keepsLog = true
         upgrade = UpgradePlan()
     }
