@@ -61,7 +61,8 @@ export function showCluster(view, signal) {
     // This route may wait for a majority, so the view does not wait long for it.
     /** @type {{webhooks: import("./api.js").Webhook[]}} */
     const { webhooks } = await request("webhooks", { signal, seconds: 1 }).catch(() => ({ webhooks: [] }));
-    const found = [...findings(cluster, changing), ...serviceFindings(carriers, webhooks)];
+    const ofNodes = findings(cluster, changing);
+    const found = [...ofNodes, ...serviceFindings(carriers, webhooks)];
     const problems = found.map(({ tone, text, remedy, command }) =>
       notice(tone, html("strong", {}, text), " ", remedy, command && " ", command && html("code", {}, command)),
     );
@@ -72,7 +73,7 @@ export function showCluster(view, signal) {
     show(
       content,
       html("p", { class: "muted" }, `${cluster.cluster} as node ${cluster.node} sees it, in term ${cluster.term}.`),
-      html("div", {}, problems.length ? problems : fine),
+      html("div", {}, problems, ofNodes.length ? null : fine),
       html(
         "div",
         { class: "overview" },

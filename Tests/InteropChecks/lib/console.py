@@ -398,7 +398,7 @@ class Check:
     def failures(self):
         page = self.page
         page.press("Cluster")
-        page.sees("All nodes are healthy")
+        page.sees("All nodes are healthy", "verdict webhook replay")
         wait_until("all nodes have reported", lambda: "unknown" not in page.text(".overview"))
         page.look("cluster")
         # The second transfer is asked of a follower.
