@@ -420,6 +420,35 @@ extension ClusterTests {
             }
         }
 
+        @Test("a node that falls behind moves a call, but not to a node that has just died")
+        func behind() throws {
+            try withSmallDisks { cluster in
+                try eventually("node 2 leads") {
+                    try cluster.command("lead", "2", "--cluster", cluster.clusterFile).status == 0
+                }
+                try #require(cluster.fileSystems[3]).fill()
+                let opened = try open("a", at: 2, cluster) { _ in
+                    try cluster.view(of: 2).node(3)?.disk == "full"
+                }
+                var missed = 0
+                try eventually("node 3 is behind") {
+                    missed += 1
+                    _ = try cluster.open("missed-\(missed)", at: 2)
+                    return try cluster.gauge("verdict_behind", at: 3) == 1
+                }
+                func movesToNodeOne() throws -> Bool {
+                    let document = try Phone(cluster, opened[0], at: 3).post()
+                    return try document.redirect?.contains(":\(cluster.httpPort(1))/") == true
+                }
+                try eventually("the call moves") { try movesToNodeOne() }
+                cluster.kill(1)
+                try eventually("the link is closed") {
+                    try cluster.view(of: 3).node(1)?.reachable == false
+                }
+                #expect(try !movesToNodeOne())
+            }
+        }
+
         @Test("a majority is full: opens get 507, what can decide goes on, all resumes by itself")
         func fullMajority() throws {
             try withSmallDisks { cluster in

@@ -1,3 +1,4 @@
+import Glibc
 import HTTP
 import Testing
 
@@ -63,6 +64,17 @@ extension ClusterTests {
                 #expect(pages.allSatisfy { $0.status == 200 })
                 // A search that was sent before the call and ran after it has one attempt less.
                 #expect(try pages.last?.body == cluster.get(search, at: leader).body)
+
+                for searcher in searchers { try searcher.send(request) }
+                try eventually("searches queue again") {
+                    try cluster.gauge("verdict_queued_reads", at: leader) > 0
+                }
+                try cluster.signal(leader, SIGTERM)
+                let statuses = Set(try searchers.map { try $0.answer().status })
+                #expect(
+                    statuses.subtracting([200]) == [503],
+                    "a stopping node refuses what is queued"
+                )
             }
         }
     }

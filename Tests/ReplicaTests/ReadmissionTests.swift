@@ -106,8 +106,9 @@ struct ReadmissionTests {
         cluster.run(for: .seconds(3))
         #expect(cluster.completions[context] == nil)
         #expect(cluster.look(0) { $0.directory(of: NodeID(3)) } != greeting.directory)
-        // Only this link: the other two nodes could elect a leader that lacks the uncommitted entry.
-        (cluster.isCut[0][1], cluster.isCut[1][0]) = (false, false)
+        // Otherwise the second and third node could elect a leader that lacks the uncommitted entry.
+        cluster.heal()
+        cluster.cutOff(2)
         cluster.run(for: .seconds(5))
         cluster.heal()
         cluster.connect(0, 2)

@@ -96,7 +96,7 @@ struct FeedRequest {
         return parameters
     }
 
-    private static func acceptsEvents(_ headers: Headers) -> Bool {
+    static func acceptsEvents(_ headers: Headers) -> Bool {
         let accepted = (headers.first("accept") ?? "").lowercased().filter { !$0.isWhitespace }
         return accepted.split(separator: ",").contains { choice in
             let parts = choice.split(separator: ";")

@@ -73,6 +73,14 @@ struct CallFailover {
             }
     }
 
+    /// The peer's process has probably ended, so no call goes there before the next probe.
+    mutating func connectionClosed(by node: NodeID) {
+        for at in peers.indices where peers[at].settings.node == node && peers[at].health == .ready
+        {
+            peers[at].health = .unknown
+        }
+    }
+
     /// The public origin of the next member after `node` that has another one than `origin`.
     func standby(
         after node: NodeID,

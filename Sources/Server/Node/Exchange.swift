@@ -30,6 +30,7 @@ final class Exchange {
     var client: APIClient?
     /// Kept while the handler may ask for a restart.
     var request: Request?
+    var isBulkRead = false
     var handler: RequestHandler?
     var step: Step?
     /// When a request with `wait` is answered at the latest, or a stream sends its next keep-alive.

@@ -68,14 +68,17 @@ extension NodeLoop {
             needsTurn = true
         }
         bulkReads.endIteration()
-        guard isSweepDue else { return }
+        guard isSweepDue || ending != nil, !bulkReads.isEmpty else { return }
+        let isStopping = shutdown.deadline != nil || ending != nil
         let (now, longest) = (now, configuration.timers.requestHold)
         let overdue = bulkReads.take {
-            $0.exchange.deadline(within: longest) ?? .distantFuture <= now
+            isStopping || $0.exchange.deadline(within: longest) ?? .distantFuture <= now
         }
+        let problem: Problem = isStopping ? .stopping(retryAfter: 1) : .tooManyReads
         for read in overdue where exchanges[read.exchange.context] === read.exchange {
-            answer(read.exchange, Problem.tooManyReads.response)
+            answer(read.exchange, problem.response)
         }
+        http.flush()
     }
 
     private func perform(_ read: BulkRead) {

@@ -48,7 +48,7 @@ extension NodeLoop {
 
     func resume(_ context: UInt64, _ event: RequestHandler.Event) {
         guard let exchange = exchanges[context] else { return }
-        guard exchange.route?.kind.isBulkRead == true else { return resume(exchange, event) }
+        guard exchange.isBulkRead else { return resume(exchange, event) }
         schedule(BulkRead(exchange: exchange, step: .resume(event)))
     }
 

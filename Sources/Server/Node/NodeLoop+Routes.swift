@@ -30,7 +30,12 @@ extension NodeLoop {
             } catch {
                 return answer(exchange, error.response)
             }
-            guard route.kind.isBulkRead else { return serve(route, request, exchange) }
+            // The queue may refuse with 503, which `EventSource` never retries. Streams have a limit of their own.
+            let isStream =
+                (route.kind == .feed || route.kind == .alerts)
+                && FeedRequest.acceptsEvents(request.headers)
+            exchange.isBulkRead = route.kind.isBulkRead && !isStream
+            guard exchange.isBulkRead else { return serve(route, request, exchange) }
             schedule(BulkRead(exchange: exchange, step: .start(route, request)))
         }
     }

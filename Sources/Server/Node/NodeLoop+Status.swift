@@ -127,7 +127,7 @@ extension NodeLoop {
     func routability() -> Response {
         if let problem = outOfService { return problem.response }
         if replica.isDiskStalled { return Problem.diskStalled(retryAfter: 2).response }
-        // If the whole cluster is out of space, no other node serves better.
+        // A full disk does not count: all nodes may be full, and they still answer repeats.
         if replica.lag(at: now) == .behind, replica.clusterRoom(at: now) != .none {
             return Problem.behind(retryAfter: 2, leader: replica.raft.leader?.number).response
         }

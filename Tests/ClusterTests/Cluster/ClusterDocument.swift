@@ -27,6 +27,7 @@ struct ClusterView: Decodable {
     struct Node: Decodable {
         var node: Int
         var role: String
+        var reachable: Bool
         var commit_index: UInt64?
         var applied_index: UInt64?
         var disk: String?
