@@ -26,7 +26,11 @@ let unchecked: [SwiftSetting] = [
 ]
 
 /// For code whose speed does not matter: optimisation is most of a build's time.
-let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+///
+/// A separate job for the module file would check the types and expand the macros a second time.
+let unoptimized: [SwiftSetting] = [
+    .unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))
+]
 
 func room(
     _ name: String,
