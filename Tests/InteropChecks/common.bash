@@ -10,6 +10,10 @@ eventually() {
 
 as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
 
+# Checks run side by side, so they install what they share one at a time. This file is the lock.
+install_lock=$(realpath "${BASH_SOURCE[0]}")
+exclusively() { { flock 9 && "$@" 9<&-; } 9<"$install_lock"; }
+
 # Runs a command, and once more with fresh package lists if it fails.
 with_package_lists() { "$@" || { as_root apt-get update -qq && "$@"; }; }
 
@@ -20,7 +24,7 @@ need() {
         [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || missing+=("$package")
     done
     [ ${#missing[@]} -gt 0 ] || return 0
-    with_package_lists as_root env DEBIAN_FRONTEND=noninteractive \
+    exclusively with_package_lists as_root env DEBIAN_FRONTEND=noninteractive \
         apt-get install -y -qq --no-install-recommends -o DPkg::Lock::Timeout=120 "${missing[@]}"
 }
 
@@ -28,12 +32,13 @@ need() {
 # to PATH. Installing it would enable and start a service.
 need_server() {
     local root=$PWD/.build-interop/packages/$1 libraries
-    [ -d "$root" ] || with_package_lists unpack "$1" "$root"
+    [ -d "$root" ] || exclusively with_package_lists unpack "$1" "$root"
     libraries=$root/usr/lib/$(uname -m)-linux-gnu:$root/usr/lib
     export PATH=$root/usr/sbin:$root/usr/bin:$PATH LD_LIBRARY_PATH=$libraries${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
 }
 
 unpack() (
+    [ ! -d "$2" ] || exit 0
     rm -rf "$2.new" && mkdir -p "$2.new" && cd "$2.new" || exit
     apt-get install --simulate --reinstall --no-install-recommends "$1" | awk '$1 == "Inst" { print $2 }' |
         xargs apt-get download -qq "$1" || exit
@@ -88,13 +93,15 @@ with_vendor_sdks() { with_pinned platforms "$1"; }
 with_pinned() {
     local requirements=Tests/InteropChecks/lib/$1.txt
     local packages=$PWD/.build-tools/$1
-    if ! cmp -s "$requirements" "$packages/installed"; then
-        rm -rf "$packages"
-        python3 -m pip --version >/dev/null 2>&1 || need python3-pip
-        python3 -m pip install --quiet --disable-pip-version-check --no-deps --no-compile --target "$packages" \
-            --requirement "$requirements"
-        cp "$requirements" "$packages/installed"
-    fi
+    python3 -m pip --version >/dev/null 2>&1 || need python3-pip
+    exclusively install_pinned "$requirements" "$packages"
     # -S: a package that happens to be installed must not stand in for a pinned one.
     PYTHONPATH=$packages exec python3 -S "$2"
+}
+
+install_pinned() {
+    if cmp -s "$1" "$2/installed"; then return; fi
+    rm -rf "$2"
+    python3 -m pip install --quiet --disable-pip-version-check --no-deps --no-compile --target "$2" --requirement "$1"
+    cp "$1" "$2/installed"
 }
