@@ -9,64 +9,95 @@ import Verification
 /// a rule.
 @Suite("the released levels keep their responses and state digests")
 struct PinnedBehaviorTests {
-    #if DEBUG
-    private static let depth = 4
-    private static let hashes: [FeatureLevel: [UInt64]] = [
+    /// By level and depth.
+    private static let hashes: [FeatureLevel: [Int: [UInt64]]] = [
         .two: [
-            0xa0c3_021f_a6d8_4397, 0x2164_2250_1d45_d319, 0x1f40_dd8a_805d_77e6,
-            0x7992_395f_0254_715e, 0x0830_d647_bd4e_dde2, 0x05fb_be75_7c33_d644,
-            0xa86d_ce52_0b0f_1a5e, 0x9bd9_fb96_36ec_e54f,
+            3: [
+                0xec47_9041_50a7_e602, 0xa365_a70c_cb29_0fa2, 0x984a_7745_b272_a320,
+                0x9b75_5c4d_4d0f_9173, 0xb1c7_3938_512f_56e0, 0xc3f6_e0bf_efd5_6dab,
+                0x32a7_a904_afbf_9ffb, 0x76a8_e92e_36c0_08fa,
+            ],
+            4: [
+                0xa0c3_021f_a6d8_4397, 0x2164_2250_1d45_d319, 0x1f40_dd8a_805d_77e6,
+                0x7992_395f_0254_715e, 0x0830_d647_bd4e_dde2, 0x05fb_be75_7c33_d644,
+                0xa86d_ce52_0b0f_1a5e, 0x9bd9_fb96_36ec_e54f,
+            ],
+            5: [
+                0xfd81_c719_f3bf_ed9a, 0x2c10_5c82_078c_f6e9, 0x0c50_cd51_f4a1_593c,
+                0x4bac_bef3_3b81_f3f0, 0x6145_5478_b21e_baf8, 0xb64a_10cd_e1ee_3a57,
+                0x55f3_3455_9e75_c03c, 0xc5c6_5cd6_6ab7_b0d8,
+            ],
         ],
         .three: [
-            0xadc2_8218_acfc_7471, 0x7cda_43af_44c1_3fa5, 0x19e2_6a50_e6fd_472d,
-            0x72af_d052_a8b8_0b6c, 0x94ee_2fb0_d893_8195, 0x4df2_2c38_cd34_3623,
-            0xf563_19ee_5762_b9f2, 0x2c38_1548_527a_7bcc, 0x2426_ab25_ab3a_c3e3,
-            0x9e60_3913_ad8d_36dc, 0x5d98_85d6_eac3_8403, 0x670a_85e3_a764_cf2e,
-            0xa11f_c016_0524_08f2, 0xd58d_fd5d_fa12_e735, 0xaacd_070b_f627_b550,
-            0xac75_3bc3_653a_1d0e, 0xfcff_0246_27a2_ef0c,
+            3: [
+                0xf1e4_5067_3dcc_2c2a, 0x6ff8_ea4b_8ae0_e94b, 0x64f6_2393_9b51_a7d5,
+                0x135d_da08_8b0b_2377, 0x9d98_475d_e277_6449, 0x2e06_788d_40ef_5658,
+                0xff69_f473_e94d_954c, 0x71e6_ae41_aa98_06e1, 0x62e8_2e3b_6735_e241,
+                0x9286_aa8d_9d08_6dcc, 0x95ef_0b63_962b_7603, 0x56d8_b681_2c29_b1a0,
+                0x8856_bf96_3872_fcdd, 0x4691_7a8c_9ac6_0c31, 0x0c29_0353_b221_21b2,
+                0x8ee7_a159_b852_392a, 0xabdb_94c7_752d_d348,
+            ],
+            4: [
+                0xadc2_8218_acfc_7471, 0x7cda_43af_44c1_3fa5, 0x19e2_6a50_e6fd_472d,
+                0x72af_d052_a8b8_0b6c, 0x94ee_2fb0_d893_8195, 0x4df2_2c38_cd34_3623,
+                0xf563_19ee_5762_b9f2, 0x2c38_1548_527a_7bcc, 0x2426_ab25_ab3a_c3e3,
+                0x9e60_3913_ad8d_36dc, 0x5d98_85d6_eac3_8403, 0x670a_85e3_a764_cf2e,
+                0xa11f_c016_0524_08f2, 0xd58d_fd5d_fa12_e735, 0xaacd_070b_f627_b550,
+                0xac75_3bc3_653a_1d0e, 0xfcff_0246_27a2_ef0c,
+            ],
+            5: [
+                0x6db5_d68c_2b76_cd7a, 0xd5a0_fda8_4867_061b, 0x03c9_6cde_456b_dddd,
+                0x77d6_845c_0048_f49f, 0x30ce_6dbe_9ffa_df94, 0x1fde_bb4a_c27d_00d2,
+                0x802d_26e6_191a_b9ac, 0xea7c_f5ba_b806_2a7f, 0x55d1_d271_6b2b_a7b5,
+                0x7fd1_0d36_0dfd_7b97, 0x80dd_085d_769a_5c21, 0xf92f_5ea5_d6cc_2fbd,
+                0x9730_0714_3d0a_1ee6, 0xd7d2_2914_810e_7f71, 0x3617_7d73_9db4_0c05,
+                0xb028_5dcd_6f9e_d346, 0xb3f1_8c55_f964_2960,
+            ],
+        ],
+        .four: [
+            3: [
+                0x63de_affa_4f1c_e8fa, 0x1785_d107_5c7b_de97, 0x13e4_26cf_6042_79c3,
+                0xc80e_ab4b_c7eb_e2a4, 0x1655_543d_94f4_c374, 0x7bd6_df39_c6ae_8963,
+                0x08df_2f9c_4b23_6c23, 0x8140_c260_e9a0_60e0, 0x6176_a449_2117_f15a,
+                0x088e_807e_7715_9adc, 0xee14_fc37_f32f_6998, 0xddbd_bc7f_0a39_6e5a,
+                0x3c50_57b2_2b2b_c674, 0xc717_dbc7_f2fb_730c, 0x822b_f3fd_40cf_787b,
+                0xd294_0c82_47c2_799d, 0x4f58_a3df_df6a_3c4f, 0x1ac9_b04b_7b35_ce40,
+                0xb50c_4a34_f230_41bf, 0xe86c_089d_7490_0116, 0x442e_4fea_85fb_1f7d,
+                0xdf4e_c72f_f075_4903, 0x2ad6_94d7_a3e7_713a,
+            ],
+            4: [
+                0x7a0e_6e6f_3b14_b978, 0x33a8_c32f_f36a_e22c, 0xc8d8_9406_59aa_b28d,
+                0x4c0d_e234_0cd0_956a, 0xd68f_1b53_5dab_2a71, 0x2099_588c_5190_63b2,
+                0xe20d_d8f3_d8db_752c, 0xd0be_d506_67fc_84e9, 0xa89e_f314_aacd_e367,
+                0x3d17_df80_9739_de08, 0x3306_f815_f2e6_0e6d, 0xefbb_5af8_ffed_a544,
+                0xb173_3817_e5da_8f32, 0x192c_ec84_a771_d2ab, 0x6917_633f_226e_7383,
+                0x135a_7595_4fc5_5bb9, 0xe2c3_254f_c5ec_da5f, 0xff48_c0a6_bbe9_22e0,
+                0xe589_e2bb_1cea_ae2f, 0xdb41_4799_dd64_03b0, 0xe34d_ba17_6abb_dbb2,
+                0xe382_8118_ce6e_4d69, 0xbacf_20b7_360c_afe7,
+            ],
+            5: [
+                0x9dd3_ee00_e719_d8a9, 0xab56_968f_15f6_94ae, 0x91e1_fa1b_c870_0d08,
+                0xd1f4_0273_fbb3_1e93, 0x27f4_4340_7f9e_183c, 0xab85_eafb_101b_53bf,
+                0x7a8d_79c7_a9b3_590c, 0x7b31_a40d_d3de_66b3, 0xe330_b50f_dfc1_a6e6,
+                0x79ed_921e_1f22_366a, 0x3a6d_9417_3494_d3f0, 0x8231_faa9_e52a_f81e,
+                0xa12c_176e_0a30_cb63, 0xf56c_3622_84c9_45c3, 0xe872_57da_89e6_e0a8,
+                0x44cf_1a11_01c4_033b, 0x9c35_b2d4_af55_1f63, 0x5cad_51c2_a67e_34e8,
+                0x552e_e60f_2eaa_be4a, 0xf758_a834_95ad_8f82, 0x65de_84f9_421a_8e90,
+                0xd07b_06de_ceaa_3b8c, 0x3843_4fcd_74ba_1e7f,
+            ],
         ],
     ]
-    #else
-    private static let depth = 5
-    private static let hashes: [FeatureLevel: [UInt64]] = [
-        .two: [
-            0xfd81_c719_f3bf_ed9a, 0x2c10_5c82_078c_f6e9, 0x0c50_cd51_f4a1_593c,
-            0x4bac_bef3_3b81_f3f0, 0x6145_5478_b21e_baf8, 0xb64a_10cd_e1ee_3a57,
-            0x55f3_3455_9e75_c03c, 0xc5c6_5cd6_6ab7_b0d8,
-        ],
-        .three: [
-            0x6db5_d68c_2b76_cd7a, 0xd5a0_fda8_4867_061b, 0x03c9_6cde_456b_dddd,
-            0x77d6_845c_0048_f49f, 0x30ce_6dbe_9ffa_df94, 0x1fde_bb4a_c27d_00d2,
-            0x802d_26e6_191a_b9ac, 0xea7c_f5ba_b806_2a7f, 0x55d1_d271_6b2b_a7b5,
-            0x7fd1_0d36_0dfd_7b97, 0x80dd_085d_769a_5c21, 0xf92f_5ea5_d6cc_2fbd,
-            0x9730_0714_3d0a_1ee6, 0xd7d2_2914_810e_7f71, 0x3617_7d73_9db4_0c05,
-            0xb028_5dcd_6f9e_d346, 0xb3f1_8c55_f964_2960,
-        ],
-    ]
-    #endif
 
-    @Test("every sequence of events gives the pinned bytes", arguments: [FeatureLevel.two, .three])
+    @Test(
+        "every sequence of events gives the pinned bytes",
+        arguments: [FeatureLevel.two, .three, .four]
+    )
     func pinned(level: FeatureLevel) {
-        #expect(explore(level, depth: Self.depth) == Self.hashes[level])
-    }
-
-    /// Less deep in both builds, because CI has no time for more.
-    @Test("every sequence of three events gives the pinned bytes at level 4")
-    func pinnedAtLevelFour() {
-        let hashes: [UInt64] = [
-            0x63de_affa_4f1c_e8fa, 0x1785_d107_5c7b_de97, 0x13e4_26cf_6042_79c3,
-            0xc80e_ab4b_c7eb_e2a4, 0x1655_543d_94f4_c374, 0x7bd6_df39_c6ae_8963,
-            0x08df_2f9c_4b23_6c23, 0x8140_c260_e9a0_60e0, 0x6176_a449_2117_f15a,
-            0x088e_807e_7715_9adc, 0xee14_fc37_f32f_6998, 0xddbd_bc7f_0a39_6e5a,
-            0x3c50_57b2_2b2b_c674, 0xc717_dbc7_f2fb_730c, 0x822b_f3fd_40cf_787b,
-            0xd294_0c82_47c2_799d, 0x4f58_a3df_df6a_3c4f, 0x1ac9_b04b_7b35_ce40,
-            0xb50c_4a34_f230_41bf, 0xe86c_089d_7490_0116, 0x442e_4fea_85fb_1f7d,
-            0xdf4e_c72f_f075_4903, 0x2ad6_94d7_a3e7_713a,
-        ]
-        #expect(explore(.four, depth: 3) == hashes)
-    }
-
-    private func explore(_ level: FeatureLevel, depth: Int) -> [UInt64] {
-        Scenario.all(at: level).map { Exploration($0, depth: depth, playsHonestPerson: false).hash }
+        for depth in 3...explorationDepth {
+            let hashes = Scenario.all(at: level).map {
+                Exploration($0, depth: depth, playsHonestPerson: false).hash
+            }
+            #expect(hashes == Self.hashes[level]?[depth], "at depth \(depth)")
+        }
     }
 }

@@ -4,21 +4,15 @@ import Verification
 
 @Suite("the promises to callers, for every short sequence of events")
 struct PromiseTests {
-    #if DEBUG
-    private static let depth = 4
-    #else
-    private static let depth = 5
-    #endif
-
     @Test("no sequence breaks one", arguments: Scenario.all())
     func hold(scenario: Scenario) {
-        let result = Exploration(scenario, depth: Self.depth)
+        let result = Exploration(scenario, depth: explorationDepth)
         for violation in result.violations { Issue.record("\(violation)") }
-        #expect(result.sequences > 100)
+        #expect(result.sequences > (explorationDepth > 3 ? 100 : 20))
     }
 
     /// Attempts of level 2 keep their rules, so they show that the checks can fail.
-    @Test("the rules of level 2 break them")
+    @Test("the rules of level 2 break them", .enabled(if: explorationDepth >= 4, "needs Tests/run"))
     func levelTwo() {
         let broken = Scenario.all(at: .two).flatMap {
             Exploration($0, depth: 4).violations.map(\.rule)
@@ -31,7 +25,10 @@ struct PromiseTests {
         #expect(Set(broken) == known)
     }
 
-    @Test("the rules of level 3 let a mailbox and a guesser pass, and strand an honest person")
+    @Test(
+        "the rules of level 3 let a mailbox and a guesser pass, and strand an honest person",
+        .enabled(if: explorationDepth >= 5, "needs Tests/run --deep")
+    )
     func levelThree() {
         let broken = Scenario.all(at: .three).filter(\.hasProbes).flatMap {
             Exploration($0, depth: $0.hasChecker ? 5 : 4).violations.map(\.rule)
