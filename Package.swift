@@ -159,15 +159,20 @@ let package = Package(
         room(
             "Harness",
             [
-                "CLI", "Client", "Configuration", "Chaos", "Simulator", "Explorer", "Backup",
+                "CLI", "Client", "Configuration", "Chaos", "Backup",
                 "Replica", "Raft", "Verification", "Journal", "Store", "Digest", "HTTP",
                 "Providers", "Reactor", "TLS",
             ],
             flags: []
         ),
+        // Apart from Harness, so that the two slowest modules compile at the same time.
+        room("SimulatorCommands", ["CLI", "Client", "Simulator", "Explorer"], flags: unoptimized),
         .executableTarget(
             name: "verdict",
-            dependencies: ["Server", "CLI", "Harness", "Client", "Configuration", "BuildInfo"],
+            dependencies: [
+                "Server", "CLI", "Harness", "SimulatorCommands", "Client", "Configuration",
+                "BuildInfo",
+            ],
             swiftSettings: strict + unoptimized
         ),
 

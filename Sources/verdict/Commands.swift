@@ -2,6 +2,7 @@ import BuildInfo
 package import CLI
 package import Client
 import Harness
+import SimulatorCommands
 import Server
 
 /// All commands, in the order of the help.
