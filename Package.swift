@@ -32,6 +32,9 @@ let unoptimized: [SwiftSetting] = [
     .unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))
 ]
 
+/// For test tools: debug information is a twelfth of their compile time, and the debug build has it.
+let withoutDebugInfo: [SwiftSetting] = [.unsafeFlags(["-gnone"], .when(configuration: .release))]
+
 func room(
     _ name: String,
     _ dependencies: [Target.Dependency] = [],
@@ -75,7 +78,7 @@ let package = Package(
         room("HTTP"),
         room("Audio", flags: []),
         room("Providers", ["Verification", "HTTP", "Digest"]),
-        room("Chaos", flags: []),
+        room("Chaos", flags: withoutDebugInfo),
 
         // Wiring: still sans-I/O.
         room("Journal", ["Raft", "Digest"]),
@@ -83,7 +86,11 @@ let package = Package(
         room("Replica", ["Raft", "Verification", "Journal", "Store", "Digest"]),
         room("Requests", ["Raft", "Verification", "Replica", "Providers", "HTTP", "Digest"]),
         room("Backup", ["Raft", "Verification", "Journal", "Store", "Digest"]),
-        room("Explorer", ["Requests", "Providers", "Verification", "HTTP", "Digest"], flags: []),
+        room(
+            "Explorer",
+            ["Requests", "Providers", "Verification", "HTTP", "Digest"],
+            flags: withoutDebugInfo
+        ),
 
         .target(
             name: "Simulator",
@@ -91,7 +98,7 @@ let package = Package(
                 "Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store",
                 "Digest",
             ],
-            swiftSettings: strict + unchecked
+            swiftSettings: strict + unchecked + withoutDebugInfo
         ),
 
         // The commit in `verdict --version`. SwiftPM notices an edit of the plugin only once this file changes.
@@ -163,7 +170,7 @@ let package = Package(
                 "Replica", "Raft", "Verification", "Journal", "Store", "Digest", "HTTP",
                 "Providers", "Reactor", "TLS",
             ],
-            flags: []
+            flags: withoutDebugInfo
         ),
         // Apart from Harness, so that the two slowest modules compile at the same time.
         room("SimulatorCommands", ["CLI", "Client", "Simulator", "Explorer"], flags: unoptimized),
