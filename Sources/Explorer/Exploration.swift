@@ -36,18 +36,21 @@ package struct Exploration: Sendable {
                     if playsHonestPerson, played.insert(after.fingerprint).inserted {
                         broken += after.playHonestPerson()
                     }
-                    for rule in broken where !violations.contains(where: { $0.rule == rule }) {
-                        violations.append(
-                            Violation(rule: rule, events: after.events.map(\.description))
-                        )
-                    }
+                    note(broken, in: after)
                     hash.fold(after.hash)
                     guard !isLast, seen.insert(after.fingerprint).inserted else { continue }
                     states += 1
+                    if playsHonestPerson { note(after.playImpatientPerson(), in: after) }
                     next.append(after)
                 }
             }
             frontier = next
+        }
+    }
+
+    private mutating func note(_ broken: [Rule], in world: World) {
+        for rule in broken where !violations.contains(where: { $0.rule == rule }) {
+            violations.append(Violation(rule: rule, events: world.events.map(\.description)))
         }
     }
 }

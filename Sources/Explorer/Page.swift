@@ -7,8 +7,8 @@ struct Page: Hashable {
     private(set) var prompts: [String] = []
     /// The digits in its prompts.
     private(set) var spokenDigits: String?
-    /// A key can cut its prompt short.
-    private(set) var isInterruptible = false
+    /// The name of the prompt inside the gather, which a key cuts short.
+    private(set) var gatherPrompt: String?
     /// The queries of the gather's URL and of the URL that follows it.
     private(set) var gather: String?
     private(set) var next: String?
@@ -32,7 +32,7 @@ struct Page: Hashable {
                 prompts.append(text(content.prefix(before: " ")))
                 let digits = content.filter(\.isDigit)
                 if !digits.isEmpty { spokenDigits = (spokenDigits ?? "") + text(digits[...]) }
-                if isInGather { isInterruptible = true }
+                if isInGather { gatherPrompt = prompts.last }
             case "Gather": (isInGather, gather) = (true, query(piece))
             case "/Gather": isInGather = false
             case "Redirect" where content.starts(with: Scenario.target.utf8):

@@ -41,6 +41,12 @@ package enum Rule: String, CaseIterable, Sendable {
     case sameBrokenCarrier = "every further ring goes to the carrier that is broken"
     case ringHarms = "a ring that has led to no call ends the attempt, or shuts an earlier call out"
     case backendWaits = "nobody can verify the attempt any more, and it stays open until its expiry"
+    // An impatient person.
+    case earlyEntryLost = "a person starts typing during the instructions, and keys are lost"
+    case earlyReportLost =
+        "a person presses the fraud key as soon as it is offered, and reports nothing"
+    case slipReportsFraud = "a person who starts typing too early reports fraud"
+    case askedAfterLock = "a wrong entry locks the subject, and the call asks for another"
     // The way to an agent.
     case transferDecides = "a transfer to the agent uses a try, or leads to an outcome"
     case transferNotRecorded = "a transfer to the agent is not in the timeline"

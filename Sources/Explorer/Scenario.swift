@@ -31,6 +31,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
         case dial = "dials"
         case drawn = "drawn digits"
         case fullPrompt = "a full prompt"
+        case suppliedCode = "a code that ends in the fraud key"
         /// Probes, a mailbox and a return from the agent take the place of the second attempt.
         case probes
     }
@@ -64,6 +65,11 @@ package struct Scenario: Sendable, CustomStringConvertible {
         add(.code, .fullPrompt, .namedCall, .probes)
         add(.code, .fullPrompt, .checker, .probes)
         return all
+    }
+
+    /// A payment whose code the backend has chosen.
+    package static func transfer(at level: FeatureLevel) -> Scenario {
+        Scenario(.code, [.fullPrompt, .suppliedCode, .namedCall, .probes], level: level)
     }
 
     init(_ kind: FlowKind, _ features: [Feature] = [], level: FeatureLevel) {
@@ -144,6 +150,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
         }
         let isCode = kind != .approve && (kind != .speak || isTyped)
         return switch key {
+        case .right where features.contains(.suppliedCode): "482139"
         case .right: isCode ? Self.codes[attempt] : "1"
         case .wrong: isCode ? "000000" : "5"
         case .fraud: "9"

@@ -155,7 +155,7 @@ struct Witness: Hashable {
             if scenario.kind == .code {
                 require(isAsked || page.gather == nil, else: .requestNotRepeated)
             }
-            require(!isAsked || !page.isInterruptible, else: .interruptiblePrompt)
+            require(!isAsked || page.gatherPrompt != "first", else: .interruptiblePrompt)
         }
         // The response to a held key is that of its commit, which may have come before the detection.
         if page.says(.code), let entry {

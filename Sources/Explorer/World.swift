@@ -242,6 +242,16 @@ struct World {
         }
     }
 
+    /// The rules that are broken when an impatient person answers one of the current prompts.
+    func playImpatientPerson() -> [Rule] {
+        calls.indices.flatMap { call -> [Rule] in
+            guard let attempt = calls[call].attempt, openAttempts.contains(attempt), !isLocked
+            else { return [] }
+            return ImpatientPerson(on: call, of: attempt, scenario, calls, carriers, log)?.play()
+                ?? []
+        }
+    }
+
     private func report(_ status: String, _ call: Int, _ node: inout Node) {
         _ = node.serve(
             .status(status, call, of: calls[call].attempt, query: carriers.query(of: call))

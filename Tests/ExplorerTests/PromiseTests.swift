@@ -4,6 +4,8 @@ import Verification
 
 @Suite("the promises to callers, for every short sequence of events")
 struct PromiseTests {
+    private static let impatience: Set<Rule> = [.earlyEntryLost, .earlyReportLost, .askedAfterLock]
+
     @Test("no sequence breaks one", arguments: Scenario.all())
     func hold(scenario: Scenario) {
         let result = Exploration(scenario, depth: explorationDepth)
@@ -20,7 +22,7 @@ struct PromiseTests {
         let known: Set<Rule> = [
             .unpromptedKey, .interruptiblePrompt, .unentitledCall, .unearnedTarget, .otherAttempt,
             .reportNotSent, .reasonMissing, .reportNotAcknowledged, .lateGuesses, .guessesByOpen,
-            .endlessCall, .toldPassed, .silentEnd, .lockedCallAsked,
+            .endlessCall, .toldPassed, .silentEnd, .lockedCallAsked, .askedAfterLock,
         ]
         #expect(Set(broken) == known)
     }
@@ -39,6 +41,12 @@ struct PromiseTests {
             .returnRefused, .ringRefused, .sameBrokenCarrier, .ringHarms, .toldUnverified,
             .rightEntryRefused, .backendWaits,
         ]
-        #expect(Set(broken) == known)
+        #expect(Set(broken) == known.union(Self.impatience))
+    }
+
+    @Test("the rules of level 4 fail an impatient person")
+    func levelFour() {
+        let broken = Exploration(.transfer(at: .four), depth: 2).violations.map(\.rule)
+        #expect(Set(broken) == Self.impatience.union([.slipReportsFraud]))
     }
 }
