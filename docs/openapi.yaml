@@ -1773,7 +1773,8 @@ components:
       type: object
       description: >-
         Text for the placeholders in the flow's prompts; at most 256 bytes each. None that is used may be blank. With
-        full_prompt, they must be exactly those of the first prompt.
+        full_prompt, or if the flow declares its variables, they must be exactly those of the first prompt. A value that
+        its declared kind (money, name or characters) refuses gets 400.
       maxProperties: 16
       propertyNames: { pattern: "^[A-Za-z0-9_]{1,32}$" }
       additionalProperties: { type: [string, integer, "null"] }
