@@ -235,7 +235,7 @@ let package = Package(
             of: "Command",
             [
                 "verdict", "CLI", "Client", "Harness", "Server", "Configuration", "HTTP",
-                "Providers", "Verification", "Replica", "Simulator",
+                "Providers", "Verification", "Replica", "Simulator", "SimulatorCommands",
                 "TLS",
             ]
         ),

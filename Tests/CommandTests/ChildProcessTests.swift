@@ -1,6 +1,6 @@
 import CLI
 import Client
-import Harness
+import SimulatorCommands
 import Simulator
 import Testing
 import verdict
