@@ -24,6 +24,9 @@ struct SpokenLanguage: Sendable {
         self.place = place
     }
 
+    /// In lower case; empty if the tag has none.
+    var region: String { place.first ?? "" }
+
     func isSame(as other: SpokenLanguage) -> Bool { name == other.name && place == other.place }
 
     /// The first of the entries in this language whose region is nearest.

@@ -1,0 +1,51 @@
+/// The words of one language that amounts need; all but the English ones are machine translations.
+struct Vocabulary {
+    /// One word for each of `languages`.
+    enum Word: String {
+        case and = "and|y|et|und|e|e|と|और"
+        case minus = "minus|menos|moins|minus|menos|meno|マイナス|माइनस"
+        case dot = "point|punto|point|Punkt|ponto|punto|点|दशमलव"
+        case comma = "comma|coma|virgule|Komma|vírgula|virgola|カンマ|कॉमा"
+    }
+
+    private static let languages = ["en", "es", "fr", "de", "pt", "it", "ja", "hi"]
+    /// For languages that have no other words here.
+    private static let decimalSeparators = [
+        "ar": "فاصلة", "bg": "запетая", "ca": "coma", "cmn": "点", "cs": "celých", "da": "komma",
+        "el": "κόμμα",
+        "fi": "pilkku", "he": "נקודה", "hu": "egész", "id": "koma", "is": "komma", "ko": "점",
+        "nb": "komma",
+        "nl": "komma", "pl": "przecinek", "ro": "virgulă", "ru": "запятая", "sk": "celých",
+        "sv": "komma",
+        "th": "จุด", "tr": "virgül", "uk": "кома", "vi": "phẩy", "yue": "點",
+    ]
+
+    private let language: SpokenLanguage
+    private let column: Int?
+
+    init(_ language: SpokenLanguage) {
+        (self.language, column) = (language, Self.languages.firstIndex(of: language.name))
+    }
+
+    /// In English if the language has no words here.
+    subscript(word: Word) -> String {
+        form(in: word.rawValue) ?? String(word.rawValue.prefix { $0 != "|" })
+    }
+
+    var decimalSeparator: String {
+        switch language.name {
+        case "es" where ["mx", "us"].contains(language.region): self[.dot]
+        case "es", "fr", "de", "pt", "it": self[.comma]
+        default: Self.decimalSeparators[language.name] ?? self[.dot]
+        }
+    }
+
+    /// Picks from a row such as `euro/euros|…`, which has a singular and perhaps a plural for each language.
+    func form(in row: String, isOne: Bool = true) -> String? {
+        guard let column else { return nil }
+        let forms = row.utf8.split(separator: UInt8(ascii: "|"))[column].split(
+            separator: UInt8(ascii: "/")
+        )
+        return String(decoding: forms[isOne ? 0 : forms.count - 1], as: UTF8.self)
+    }
+}
