@@ -109,11 +109,11 @@ extension CarrierSettings {
 
     /// Without the number, every person's call would go to one phone.
     private static func endpointProblem(_ text: String) -> String? {
-        let rest = text.replacing(CarrierOptions.numberPlaceholder, with: "")
+        let rest = CarrierOptions.fill(endpoint: text, with: "")
         let isPlain = rest.utf8.allSatisfy { (0x21...0x7e).contains($0) && !"{}".utf8.contains($0) }
         return rest != text && isPlain && text.utf8.count <= 200 && text.first?.isLetter == true
             && rest.contains("/")
-            ? nil : "must be a dial string with {number}, such as PJSIP/{number}@trunk"
+            ? nil : "must be a dial string with {number} or {digits}, such as PJSIP/{number}@trunk"
     }
 
     /// Reports without quoting the URL, into which somebody may have put credentials.

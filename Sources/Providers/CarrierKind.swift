@@ -42,10 +42,12 @@ package struct CarrierOptions: Hashable, Sendable {
     /// The ID of the vendor's application.
     package var application = ""
     package var speech = Speech()
-    /// What a PBX dials, with `numberPlaceholder` for the number.
+    /// What a PBX dials, with `{number}` for the number, or `{digits}` for it without `+`.
     package var endpoint = ""
 
-    package static let numberPlaceholder = "{number}"
+    package static func fill(endpoint: String, with number: String) -> String {
+        endpoint.replacing("{number}", with: number).replacing("{digits}", with: number.dropFirst())
+    }
 
     package init(from: String) { self.from = from }
 }

@@ -42,6 +42,7 @@ struct AsteriskCarrierTests {
             (401, "", .declined), (403, "", .declined), (404, "", .declined),
             (500, #"{"error": "Allocation failed"}"#, .declined),
             (500, #"{"error": "Something else"}"#, .unknown),
+            (503, "<p>Asterisk not booted</p>", .declined), (503, "no upstream", .unknown),
             (502, #"{"error": "Allocation failed"}"#, .unknown), (200, "<html>", .unknown),
         ]
         for (status, body, kind) in cases {

@@ -45,6 +45,22 @@ struct CarrierErrorTests {
             ("bandwidth", 403, "{'type':'authorization-error'}", ", code authorization-error: "),
             ("bandwidth", 400, "{'description':'Invalid from: 555'}", ", code from: the caller ID"),
             ("plivo", 400, "{'error':'Invalid from number 555'}", ", code from: the caller ID"),
+            (
+                "plivo", 403, "{'error':'Your account is not verified'}",
+                ", code unverified: a trial"
+            ),
+            (
+                "bandwidth", 400, "{'description':'Could not create call: Application id 7'}",
+                ", code applicationId: "
+            ),
+            (
+                "bandwidth", 400, "{'description':'Missing at least one required field'}",
+                ", code applicationId: "
+            ),
+            ("twilio", 403, "{'code':20010}", ", code 20010: the account"),
+            ("twilio", 400, "{'code':573002}", ", code 573002: the account"),
+            ("telnyx", 403, "{'errors':[{'code':'20014'}]}", ", code 20014: the account"),
+            ("telnyx", 403, "{'telnyx_error':{'error_code':'D46'}}", ", code D46: the account"),
             ("plivo", 401, "", ": the credentials"), ("asterisk", 401, "", ": the credentials"),
         ]
         for (provider, status, body, detail) in cases {
@@ -63,6 +79,8 @@ struct CarrierErrorTests {
             ("telnyx", 403, "{'errors':[{'code':'10010'}]}"),
             ("telnyx", 403, "{'errors':[{'code':'10010'}],'telnyx_error':{'error_code':'D41'}}"),
             ("signalwire", 400, "{'errors':[{'code':'21217'},{'code':'21210'}]}"),
+            ("telnyx", 404, "{'telnyx_error':{'error_code':'D14'}}"),
+            ("plivo", 403, "{'error':'Calls to this region are barred'}"),
             ("vonage", 403, "{'type':'#15005550006'}"),
             ("bandwidth", 400, "{'description':'Invalid to: +15005550006'}"),
         ]

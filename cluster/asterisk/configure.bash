@@ -38,7 +38,7 @@ configure_asterisk() {
         : >"$home/$name.conf"
     done
     localize ari.conf ARI_PASSWORD "$ari_password" >"$home/ari.conf"
-    localize verdict.conf /usr/bin/verdict "$verdict" /etc/asterisk "$home" >"$home/verdict.conf"
+    localize verdict.conf /usr/bin/verdict "$verdict" /etc/verdict-agi "$home" >"$home/verdict.conf"
     {
         localize extensions.conf
         cat <<'TEXT'

@@ -33,7 +33,9 @@ exports.onExecuteCustomPhoneProvider = async ({ notification, user = {}, secrets
   if (!nodes.every((node) => /^https?:\/\/[^/,@]+$/.test(node))) {
     return report.drop("No call: VERDICT_NODES must be origins without a final slash, separated by spaces.");
   }
-  const { delivery_method, message_type, recipient, code, locale } = notification;
+  const { delivery_method, message_type, code, locale } = notification;
+  // Auth0 may write the number with spaces.
+  const recipient = (notification.recipient || "").replace(/\s/g, "");
   if (delivery_method !== "voice") return report.drop("No call: Verdict delivers only voice messages.");
   if (!code) return report.drop(`No call: this ${message_type} message has no code to read out.`);
 

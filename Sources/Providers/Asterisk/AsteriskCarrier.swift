@@ -23,7 +23,7 @@ struct AsteriskCarrier: Carrier {
         Request(post: "/ari/channels", authorization: credentials.basic) { json in
             json.member(
                 "endpoint",
-                options.endpoint.replacing(CarrierOptions.numberPlaceholder, with: call.to)
+                CarrierOptions.fill(endpoint: options.endpoint, with: call.to)
             )
             json.member("context", Self.context)
             json.member("extension", "dialled")
@@ -37,6 +37,8 @@ struct AsteriskCarrier: Carrier {
                 if let digits = call.digits(pause: "ww") {
                     $0.member(AsteriskVariable.extension, digits)
                 }
+                // No dialplan has this context, so a trunk's redirect fails instead of entering as an inbound call.
+                $0.member("FORWARD_CONTEXT", "verdict-no-forwarding")
                 $0.member("TIMEOUT(absolute)", "\(call.maxSeconds)")
                 $0.member(
                     "CHANNEL(hangup_handler_push)",
@@ -54,6 +56,10 @@ struct AsteriskCarrier: Carrier {
             (try? body?.bytes("error"))?.elementsEqual("Allocation failed".utf8) == true
         {
             return CarrierResult(.declined, detail: "status 500, the endpoint is unavailable")
+        }
+        // A proxy's own 503 leaves open whether Asterisk has got the request.
+        if response.status == 503, response.body.contains("Asterisk not booted".utf8) {
+            return CarrierResult(.declined, detail: "status 503, Asterisk is starting")
         }
         return CarrierResult(response, callField: "id", errors: Self.errors)
     }

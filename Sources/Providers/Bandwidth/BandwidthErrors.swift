@@ -10,10 +10,15 @@ extension CarrierErrors {
             (.invalidNumber, ["to"]),
         ],
         codes: { body in
-            let words =
-                try body.text("description")?.prefix { $0 != ":" }.split(separator: " ") ?? []
+            let description = try body.text("description") ?? ""
+            let words = description.prefix { $0 != ":" }.split(separator: " ")
+            // Only the application can be missing from Verdict's request.
+            let isAboutApplication = [
+                "Could not create call: Application id", "Missing at least one required field",
+            ].contains(where: description.hasPrefix)
             return [
                 try body.text("type"),
+                isAboutApplication ? "applicationId" : nil,
                 words.count == 2 && words[0] == "Invalid" ? String(words[1]) : nil,
             ]
         }

@@ -16,6 +16,7 @@ struct CarrierFault: Sendable {
     static let inactive = Self("the account is inactive or suspended")
     static let voiceDisabled = Self("calls are disabled for the account")
     static let trial = Self("a trial or restricted account must be upgraded for this call")
+    static let restricted = Self("the account's status or settings do not allow the call")
     static let balance = Self("the account's balance is too low")
     static let capacity = Self("the account is at its limit of calls")
     static let callerID = Self("the caller ID is invalid or not verified for the account")

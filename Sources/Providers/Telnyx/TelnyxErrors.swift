@@ -10,6 +10,7 @@ extension CarrierErrors {
             (.unknownAccount, ["10005"]),
             (.inactive, ["20012", "20013", "D17"]),
             (.trial, ["10038", "10039", "D60", "D61"]),
+            (.restricted, ["20014", "20015", "20016", "20017", "D34", "D44", "D46"]),
             (.balance, ["20100", "D19"]),
             (
                 .capacity,
@@ -23,9 +24,10 @@ extension CarrierErrors {
             ),
             (.callbackURL, ["10003"]),
             (.option, ["90028", "90029", "D57"]),
-            (.invalidNumber, ["D11"]),
+            (.invalidNumber, ["D11", "D14", "D50"]),
             (.blockedNumber, ["D41"]),
-            (.blockedRegion, ["D9", "D12", "D13", "D24"]),
+            (CarrierFault("the number was called too often", isFinal: true), ["D9"]),
+            (.blockedRegion, ["D12", "D13", "D24"]),
         ],
         codes: { body in
             try (body.objects(in: "errors") + [body]).flatMap {

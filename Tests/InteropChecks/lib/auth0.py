@@ -99,7 +99,7 @@ def retries(cluster: Cluster) -> None:
 
 def outages(cluster: Cluster) -> None:
     """A new code rings although node 1 is dead. Without a majority, the Action asks for a retry in time."""
-    deliver(cluster, NEXT_CODE, message_type="otp_enroll", locale=None)
+    deliver(cluster, NEXT_CODE, message_type="otp_enroll", locale=None, recipient=f"{NUMBER[:2]} {NUMBER[2:]}")
     hear(cluster, NEXT_CODE, calls=2)
     cluster.stop(2, signal.SIGKILL)
     logged = execute(cluster, recipient="+12025550104")
