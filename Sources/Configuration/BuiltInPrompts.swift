@@ -18,9 +18,38 @@ package struct BuiltInPrompts: Sendable {
 
     package func text(_ prompt: Prompt, in kind: FlowKind, with call: CallSettings? = nil) -> String
     {
-        let phrase = Self.phrase(prompt, in: kind)
-        let phrases = call.map { Self.phrases(for: phrase, with: $0) } ?? [phrase]
-        return phrases.compactMap { Self.table[$0]?[column] }.joined(separator: " ")
+        guard let phrase = Self.phrase(prompt, in: kind) else { return "" }
+        return joined(call.map { Self.phrases(for: phrase, with: $0) } ?? [phrase])
+    }
+
+    /// A greeting and the request, then the keys; from level 5 on, they replace the first prompt of `text`.
+    ///
+    /// Some voices make no pause at a full stop, so "press 9" is never followed by "to approve".
+    func opening(of kind: FlowKind, with call: CallSettings) -> [Prompt: String] {
+        let request: [Phrase] = [.verificationCall, .needsApproval]
+        let pound: [Phrase] = call.minDigits > 0 ? [.endWithPound] : []
+        let phrases: [Prompt: [Phrase]] =
+            switch kind {
+            // The first key silences the instructions, so the digits are announced before them.
+            case .approve where call.drawnDigits > 0:
+                [.first: request + [.announceDraw], .entry: [.enterDraw, .butReport]]
+            case .approve: [.first: request, .entry: [.askToApprove]]
+            case .code where call.hasFullPrompt:
+                [
+                    .first: request,
+                    .entry: [.askForCode] + pound + (call.offersFraudKey ? [.butReport] : []),
+                ]
+            case .speak where call.drawnDigits > 0 && call.offersFraudKey:
+                [.first: [.verificationCall, .reportWithPound, .otherwiseDraw]]
+            default: [:]
+            }
+        return phrases.mapValues(joined)
+    }
+
+    var starKey: String { joined([.starKey]) }
+
+    private func joined(_ phrases: [Phrase]) -> String {
+        phrases.compactMap { Self.table[$0]?[column] }.joined(separator: " ")
     }
 
     /// Where keys count only after the prompt, the entry comes last.
@@ -41,7 +70,7 @@ package struct BuiltInPrompts: Sendable {
         }
     }
 
-    private static func phrase(_ prompt: Prompt, in kind: FlowKind) -> Phrase {
+    private static func phrase(_ prompt: Prompt, in kind: FlowKind) -> Phrase? {
         switch (prompt, kind) {
         case (.first, .code): .askForCode
         case (.retry, .code): .wrongCode
@@ -66,6 +95,7 @@ package struct BuiltInPrompts: Sendable {
         case (.agent, _): .agent
         case (.unchecked, _): .uncheckedCode
         case (.handled, _): .handled
+        case (.entry, _): nil
         }
     }
 }

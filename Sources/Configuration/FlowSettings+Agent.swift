@@ -10,9 +10,7 @@ extension FlowSettings {
             kind == .approve ? call.approveKey : kind == .speak ? "1" : nil, definition.fraudKey,
         ]
         call.agentKey = fields.string("agent_key", default: "") { key in
-            guard key == "*" || key.utf8.count == 1 && key.utf8.allSatisfy(\.isDigit) else {
-                return "must be one digit or *"
-            }
+            if let problem = Self.keyOrStarProblem(key) { return problem }
             if taken.contains(key) { return "is a key that has another meaning in this flow" }
             return fields.has("agent_url") ? nil : "needs agent_url"
         }

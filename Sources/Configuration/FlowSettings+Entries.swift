@@ -19,10 +19,10 @@ extension FlowSettings {
                 "has no effect, since the flow has drawn_digits"
             )
         }
-        if call.drawnDigits > 0, definition.fraudKey ?? "9" != "9" {
+        if call.drawnDigits > 0, !["9", "*"].contains(definition.fraudKey ?? "9") {
             fields.report(
                 "fraud_key",
-                "must be 9 with drawn_digits, which can end in any other digit; a person who types along would report fraud"
+                "must be 9 or * with drawn_digits, which can end in any other digit; a person who types along would report fraud"
             )
         }
         call.hasFullPrompt = fields.flag("full_prompt", default: false)
@@ -36,8 +36,8 @@ extension FlowSettings {
                     return "needs full_prompt: true in a flow of kind code"
                 }
                 guard $0 != call.agentKey else { return "must differ from agent_key" }
-                return Self.keyProblem($0)
-                    ?? (digits == 1 || call.minDigits == 1
+                return Self.keyOrStarProblem($0)
+                    ?? ($0 != "*" && (digits == 1 || call.minDigits == 1)
                         ? "needs codes of at least 2 digits, or it could be one" : nil)
             }
         }
@@ -47,12 +47,16 @@ extension FlowSettings {
     }
 
     /// What is wrong with the placeholders of a prompt in a flow with drawn digits.
-    static func drawnDigitsProblem(_ names: [String], in occasion: Prompt) -> String? {
-        let asks = occasion == .first || occasion == .retry || occasion == .incomplete
-        guard names.contains(PromptTemplate.drawnDigits) == asks else {
+    ///
+    /// With `isOptional`, the instructions speak them.
+    static func drawnDigitsProblem(_ names: [String], in occasion: Prompt, isOptional: Bool)
+        -> String?
+    {
+        let asks = [.first, .retry, .incomplete, .entry].contains(occasion)
+        guard names.contains(PromptTemplate.drawnDigits) == asks || asks && isOptional else {
             return asks
                 ? "must contain {drawn_digits}, or the caller cannot know what to enter"
-                : "must not contain {drawn_digits}, which only prompt, retry_prompt and incomplete_prompt speak"
+                : "must not contain {drawn_digits}, which only prompt, entry_prompt, retry_prompt and incomplete_prompt speak"
         }
         return names.contains(PromptTemplate.approveKey)
             ? "must not contain {approve_key}, since the drawn digits take its place" : nil
@@ -73,9 +77,33 @@ extension FlowSettings {
     }
 
     /// What `check-config` points out, although it may be intended.
-    package var note: String? {
-        guard kind == .approve, definition.drawnDigits == nil else { return nil }
-        return
-            "flows.\(name): one fixed key approves, and a voicemail greeting can play its tone; set drawn_digits"
+    package var notes: [String] {
+        let flow = definition
+        var notes: [String] = []
+        if kind == .approve, flow.drawnDigits == nil {
+            notes.append(
+                "one fixed key approves, and a voicemail greeting can play its tone; set drawn_digits"
+            )
+        }
+        if takesEntryPrompt, !flow.hasEntryPrompt {
+            notes.append(
+                "keys are lost until the prompt has ended; move its instructions to entry_prompt"
+            )
+        }
+        if flow.drawnDigits != nil,
+            !PromptTemplate.names(in: prompt).contains(PromptTemplate.drawnDigits)
+        {
+            notes.append(
+                "the first key silences the remaining digits; speak {drawn_digits} in prompt too"
+            )
+        }
+        if flow.checker != nil, flow.fraudKey ?? "*" != "*" {
+            notes.append(
+                "the end of a PIN that is typed too early can report fraud; set fraud_key to *"
+            )
+        }
+        return notes.map { "flows.\(name): \($0)" }
     }
+
+    var takesEntryPrompt: Bool { kind == .approve || call?.hasFullPrompt == true }
 }

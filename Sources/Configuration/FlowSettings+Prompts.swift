@@ -15,6 +15,7 @@ extension FlowSettings {
         if settings.offersFraudKey { newerSettings.append("fraud_key") }
         if fields.has("speech_label") { newerSettings.append(fields.text("speech_label")) }
         var given: [Prompt: Speech] = [:]
+        if fields.has(Prompt.entry.setting) { setsEntryPrompt = true }
         for occasion in Prompt.allCases {
             guard var speech = read(occasion, fields) else { continue }
             checkBraces(in: speech.text, of: occasion.setting, fields)
@@ -33,22 +34,59 @@ extension FlowSettings {
             voice: voice
         )
         levelTwoDefinitions.append(older.definition)
-        setPrompts(given, else: builtIn, voice: voice)
+        let texts = builtIn ?? .english
+        let opening = texts.opening(of: kind, with: settings)
+            .filter { given[.first] == nil || $0.key == .entry && setsEntryPrompt }
+            .mapValues {
+                builtIn == nil ? Speech($0) : Speech($0, language: language, voice: voice)
+            }
+        setPrompts(opening.merging(given) { $1 }, else: builtIn, voice: voice)
+        nameStarKey(texts.starKey)
+        older.setPrompts(given, else: builtIn, voice: voice)
+        levelFourDefinitions.append(setsEntryPrompt ? withInstructionsInRequest : older.definition)
         checkFullPrompt(fields)
+        checkVariables(fields)
         if builtIn == nil { warnOfMissingTranslations(given, fields) }
+    }
+
+    /// For levels without instructions; a recording cannot be extended, so its text is spoken.
+    private var withInstructionsInRequest: FlowDefinition {
+        var flow = definition
+        let (request, instructions) = (flow.speech(.first), flow.speech(.entry).text)
+        for occasion in Prompt.allCases where occasion == .first || occasion.asksAgain {
+            // A full prompt repeats the request after the others.
+            guard kind == .approve || flow.speech(occasion) == request else { continue }
+            flow.call?[occasion].text += " " + instructions
+            flow.call?[occasion].audio = ""
+        }
+        return flow
+    }
+
+    /// Voices skip `*`, or call it an asterisk.
+    private mutating func nameStarKey(_ word: String) {
+        for name in [PromptTemplate.fraudKey, PromptTemplate.agentKey]
+        where definition.key(named: name) == "*" {
+            for occasion in Prompt.allCases {
+                call?[occasion].text.replace("{\(name)}", with: word)
+            }
+        }
     }
 
     /// Reads a text, or a recording with its text; `nil` if the setting is absent.
     private func read(_ occasion: Prompt, _ fields: FieldReader) -> Speech? {
         guard fields.isObject(occasion.setting) else {
-            let text = fields.string(occasion.setting, default: "", problem: problem(in: occasion))
+            let text = fields.string(
+                occasion.setting,
+                default: "",
+                problem: problem(in: occasion, fields)
+            )
             return text.isEmpty ? nil : Speech(text)
         }
         let recording = fields.object(occasion.setting)
         defer { recording.close() }
         var speech = Speech(
             recording.string("text") { [definition] text in
-                if let problem = problem(in: occasion)(text) { return problem }
+                if let problem = problem(in: occasion, fields)(text) { return problem }
                 return PromptTemplate.names(in: text).first { definition.key(named: $0) == nil }
                     .map { "must not contain {\($0)}: a recording cannot speak variables" }
             }
@@ -118,11 +156,31 @@ extension FlowSettings {
         return ("", all.filter { !$0.value.isEmpty })
     }
 
-    private func problem(in occasion: Prompt) -> (String) -> String? {
-        { [kind, call] text in
+    /// A key cuts the instructions short, so they must hold nothing that the proof binds.
+    private func entryPromptProblem(_ text: String) -> String? {
+        guard takesEntryPrompt else { return "needs a flow of kind approve, or full_prompt: true" }
+        var flow = definition
+        flow.call?[.entry].text = text
+        return PromptTemplate.variables(of: flow, in: [.entry]).first.map {
+            "must not contain {\($0)}, since a key cuts it short; put variables into prompt"
+        }
+    }
+
+    private func problem(in occasion: Prompt, _ fields: FieldReader) -> (String) -> String? {
+        let mayOmitDraw =
+            occasion == .entry
+            || PromptTemplate.names(in: fields.text(Prompt.entry.setting)).contains(
+                PromptTemplate.drawnDigits
+            )
+        return { [kind, call] text in
             if let problem = FlowSettings.promptProblem(text) { return problem }
+            if occasion == .entry, let problem = entryPromptProblem(text) { return problem }
             if call?.drawnDigits ?? 0 > 0,
-                let problem = Self.drawnDigitsProblem(PromptTemplate.names(in: text), in: occasion)
+                let problem = Self.drawnDigitsProblem(
+                    PromptTemplate.names(in: text),
+                    in: occasion,
+                    isOptional: mayOmitDraw
+                )
             {
                 return problem
             }
@@ -149,7 +207,7 @@ extension FlowSettings {
 }
 
 extension Prompt {
-    fileprivate var setting: String {
+    var setting: String {
         switch self {
         case .first: "prompt"
         case .retry: "retry_prompt"
@@ -168,6 +226,7 @@ extension Prompt {
         case .agent: "agent_prompt"
         case .unchecked: "unchecked_prompt"
         case .handled: "handled_prompt"
+        case .entry: "entry_prompt"
         }
     }
 
@@ -186,6 +245,7 @@ extension Prompt {
         case .agent: flow.agentURL != nil
         case .unchecked: flow.checker != nil
         case .handled: flow.kind != .speak
+        case .entry: flow.hasEntryPrompt
         }
     }
 }

@@ -1,5 +1,5 @@
 import HTTP
-import Providers
+package import Providers
 package import Verification
 
 /// A flow as the configuration has it.
@@ -32,10 +32,16 @@ package struct FlowSettings: Hashable, Sendable {
     /// The definitions for other languages; their digests are still to be set.
     package var translations: [FlowDefinition] = []
     package var protections = FlowProtections()
+    /// `nil` if the flow declares no variables.
+    package var variableKinds: [String: VariableKind]?
+    /// Its translations then have instructions too.
+    var setsEntryPrompt = false
     /// The settings above level 2 that the definitions hold and the configuration sets, for fingerprints.
     var newerSettings: [String] = []
     /// The definition and its translations as release 0.2.0 reads them, for fingerprints; empty if they are the same.
     var levelTwoDefinitions: [FlowDefinition] = []
+    /// The same for attempts below level 5, which have no instructions inside the gather.
+    package var levelFourDefinitions: [FlowDefinition] = []
 
     package init(name: String, kind: FlowKind) {
         self.name = name
@@ -49,6 +55,11 @@ package struct FlowSettings: Hashable, Sendable {
         var definition = levelOneDefinition
         definition.call = call ?? defaultCallSettings
         return definition
+    }
+
+    /// Whether it has a setting that an attempt of level 4 would silently go without.
+    package var needsLevelFive: Bool {
+        variableKinds != nil || definition.fraudKey == "*"
     }
 
     private var defaultCallSettings: CallSettings {
@@ -127,6 +138,7 @@ extension FlowSettings {
         flow.readAgent(fields, allowing: allowed)
         flow.readChecker(fields, among: checkers)
         flow.readEntries(fields)
+        flow.readVariables(fields)
         flow.readPrompts(fields)
         flow.readTranslations(fields.object("languages"), needPrompt: fields.has("prompt"))
         flow.protections = FlowProtections(reading: fields, shared: guessLimit)
@@ -181,6 +193,7 @@ extension FlowSettings {
             translations.append(translated.definition)
             newerSettings = translated.newerSettings
             levelTwoDefinitions = translated.levelTwoDefinitions
+            levelFourDefinitions = translated.levelFourDefinitions
         }
     }
 
@@ -213,6 +226,10 @@ extension FlowSettings {
         text.utf8.count == 1 && text.utf8.allSatisfy(\.isDigit) ? nil : "must be one digit"
     }
 
+    static func keyOrStarProblem(_ text: String) -> String? {
+        text == "*" || keyProblem(text) == nil ? nil : "must be one digit or *"
+    }
+
     private static func readCallSettings(_ fields: FieldReader, kind: FlowKind) -> CallSettings {
         var call = CallSettings(level: .newest) { _ in Speech("") }
         call.timeoutSeconds = UInt8(
@@ -235,7 +252,7 @@ extension FlowSettings {
         if kind == .speak {
             call.offersFraudKey = fields.has("fraud_key")
             call.fraudKey = fields.string("fraud_key", default: call.fraudKey) {
-                keyProblem($0)
+                keyOrStarProblem($0)
                     ?? ($0 == "1"
                         ? "must not be 1, which the default prompts name for the code" : nil)
             }
@@ -246,7 +263,11 @@ extension FlowSettings {
             default: call.approveKey,
             problem: keyProblem
         )
-        call.fraudKey = fields.string("fraud_key", default: call.fraudKey, problem: keyProblem)
+        call.fraudKey = fields.string(
+            "fraud_key",
+            default: call.fraudKey,
+            problem: keyOrStarProblem
+        )
         if call.approveKey == call.fraudKey {
             fields.report("fraud_key", "must differ from approve_key")
         }

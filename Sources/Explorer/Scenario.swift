@@ -18,9 +18,6 @@ package struct Scenario: Sendable, CustomStringConvertible {
 
     /// The scenario's two attempts, and those of probes.
     static let ids = (1...8).compactMap { AttemptID("va_\($0)") }
-    private static let codes = ids.map {
-        keys.digits(of: GeneratedCode(salt: .zero, length: 6), $0)
-    }
 
     enum Feature: String, Sendable {
         /// The second open always names the first call.
@@ -41,6 +38,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
     /// One for each attempt; only the first may have an agent.
     let flows: [FlowDefinition]
     private let features: [Feature]
+    private let codes: [String]
 
     package static func all(at level: FeatureLevel = .newest) -> [Scenario] {
         var all = [FlowKind.code, .confirm, .speak, .approve].flatMap {
@@ -64,7 +62,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
         add(.code, .fullPrompt, .dial, .probes)
         add(.code, .fullPrompt, .namedCall, .probes)
         add(.code, .fullPrompt, .checker, .probes)
-        return all
+        return level >= .five ? all + [transfer(at: level)] : all
     }
 
     /// A payment whose code the backend has chosen.
@@ -78,6 +76,10 @@ package struct Scenario: Sendable, CustomStringConvertible {
             Self.flow("first", kind, level, features),
             Self.flow("second", kind, level, features + [.noAgent]),
         ]
+        let code = GeneratedCode(salt: .zero, length: 6, reservedKeys: flows[0].reservedKeys)
+        codes = Self.ids.map {
+            features.contains(.suppliedCode) ? "482139" : Self.keys.digits(of: code, $0)
+        }
     }
 
     static func name(ofCall number: Int) -> String { "CA\(number + 1)" }
@@ -105,6 +107,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
         call.hangsUpOnMachine = true
         call.offersFraudKey = kind == .speak && level >= .three || features.contains(.fullPrompt)
         call.hasFullPrompt = features.contains(.fullPrompt)
+        if level >= .five, kind != .approve, !call.hasFullPrompt { call[.entry].text = "" }
         if features.contains(.drawn) {
             call.drawnDigits = 3
             for prompt in [Prompt.first, .retry, .incomplete] {
@@ -150,8 +153,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
         }
         let isCode = kind != .approve && (kind != .speak || isTyped)
         return switch key {
-        case .right where features.contains(.suppliedCode): "482139"
-        case .right: isCode ? Self.codes[attempt] : "1"
+        case .right: isCode ? codes[attempt] : "1"
         case .wrong: isCode ? "000000" : "5"
         case .fraud: "9"
         case .agent: "*"

@@ -27,42 +27,62 @@ package struct AttemptKeys: Sendable {
         }
         var text = Array("code of \(attempt.text) ".utf8)
         code.salt.encode(into: &text)
-        return digits(code.length, from: text)
+        return digits(code.length, from: text, notEndingIn: code.reservedKeys)
     }
 
     /// The digits that an answer asks its call to enter, if any.
-    package func drawnDigits(in answer: Answer) -> String? {
+    package func drawnDigits(in answer: Answer, of flow: FlowDefinition?) -> String? {
         guard let call = answer.drawsForCall, case .gather(let length, _, _) = answer.next else {
             return nil
         }
-        return drawnDigits(length, for: call, of: answer.attempt)
+        let drawn = drawnDigits(length, for: call, of: answer.attempt)
+        return flow?.reservedKeys.contains { $0 == drawn.last } == true
+            ? redrawn(drawn, for: call, of: answer.attempt) : drawn
     }
 
     /// They need no salt and no flow, so that a node can compare them before it knows the attempt.
     ///
     /// A person who types along may get only the last one into the gather, so that is never 9, the usual fraud key.
     package func drawnDigits(_ length: UInt8, for call: String, of attempt: AttemptID) -> String {
-        digits(length, from: Array("draw of \(attempt.text) \(call)".utf8), lastBelow: 9)
+        digits(length, from: Array("draw of \(attempt.text) \(call)".utf8), notEndingIn: "9")
     }
 
-    /// The value of `Callback.drawnLength`; a held call has only the digest and the length of its digits.
-    package func drawnLength(of callback: Callback) -> UInt8 {
+    /// The digits for a flow that reserves the last of the drawn ones.
+    private func redrawn(_ drawn: String, for call: String, of attempt: AttemptID) -> String {
+        drawn.dropLast()
+            + digits(
+                1,
+                from: Array("redraw of \(attempt.text) \(call)".utf8),
+                notEndingIn: "9\(drawn.suffix(1))"
+            )
+    }
+
+    /// Sets `drawnLength` and `redrawnKey`; a held call has only the digest and the length of its digits.
+    package func compareWithDraw(_ callback: inout Callback) {
         guard let length = callback.shape?.length, CallSettings.drawnLengths.contains(Int(length)),
             let call = callback.call
-        else { return 0 }
-        let drawn = drawnDigits(length, for: call, of: callback.attempt)
-        return digest(Array(drawn.utf8), of: callback.attempt) == callback.digits ? length : 0
+        else { return }
+        let (attempt, entered) = (callback.attempt, callback.digits)
+        let drawn = drawnDigits(length, for: call, of: attempt)
+        if digest(Array(drawn.utf8), of: attempt) == entered {
+            callback.drawnLength = length
+        } else if digest(Array(redrawn(drawn, for: call, of: attempt).utf8), of: attempt) == entered
+        {
+            (callback.drawnLength, callback.redrawnKey) = (length, drawn.utf8.last ?? 0)
+        }
     }
 
-    private func digits(_ length: UInt8, from text: [UInt8], lastBelow: UInt128 = 10) -> String {
+    private func digits(_ length: UInt8, from text: [UInt8], notEndingIn reserved: String) -> String
+    {
         // 128 bits for at most 16 digits leave no measurable bias.
         var number = key.authenticate(text).prefix(16).reduce(UInt128(0)) { $0 << 8 | UInt128($1) }
         var digits = ""
-        for place in 0..<length {
-            digits += String(UInt8(number % (place == length - 1 ? lastBelow : 10)))
+        for _ in 1..<length {
+            digits += String(UInt8(number % 10))
             number /= 10
         }
-        return digits
+        let endings = (0..<UInt8(10)).filter { !reserved.utf8.contains(UInt8(ascii: "0") + $0) }
+        return digits + String(endings[Int(number % UInt128(endings.count))])
     }
 
     package func sealed(code: String, of attempt: AttemptID, _ salt: Salt) -> [UInt8] {

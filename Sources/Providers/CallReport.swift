@@ -24,6 +24,8 @@ package struct CallReport: Sendable {
     var answeredBy: AnsweredBy?
     /// For a request: what the caller keyed in, unchecked.
     var digits: Secret?
+    /// The platform says that no `#` has ended the digits; not every platform tells.
+    var lacksTerminator = false
     /// For a request: the call has ended meanwhile.
     var end: EndStatus?
     /// Set, if only to no bytes, for a request to the fallback URL: the URL that failed.

@@ -17,6 +17,8 @@ package struct NormalizedCallback: Sendable {
     package var digitsDigest: [UInt8]?
     /// The URL says that a checker judges the digits.
     package var isPIN = false
+    /// The entry was the fraud key without `#`, so the call is asked again.
+    var hasUnconfirmedKey = false
     /// For `ended`: how.
     package var status: EndStatus?
     /// When it happened, as the platform claims.

@@ -53,7 +53,6 @@ package struct Dialogue {
             hasMoved ? received.origins : answer.publicOrigin ?? received.publicOrigin?.text
         let links = Links(attempt: answer.attempt, origins: origins)
         let poll = received.pollNumber
-        let nextPoll = "\(poll == .max ? poll : poll + 1)"
         var again: CallScript.Verb { .next(url(links, [("poll", nextPoll)])) }
         var verbs: [CallScript.Verb] = []
         switch answer.next {
@@ -81,36 +80,9 @@ package struct Dialogue {
         case .gather where countsSilence && poll > Self.maxSilentPolls:
             verbs = say(.goodbye) + [.hangup]
         case .gather(let length, _, let step):
-            let drawn = keys.drawnDigits(in: answer)
-            let digits = flow.kind == .speak && drawn == nil ? 1 : length
-            guard digits <= traits.maxDigits else { return apology() }
-            let silence =
-                traits.postsSilence || countsSilence && poll > 0 ? [("silent", nextPoll)] : []
-            let mark =
-                flow.checker == nil
-                ? [] : [(StepQuery.pin, flow.fraudKey.map { "not\($0)" } ?? "1")]
-            let code = answer.spokenCode.map { keys.digits(of: $0, answer.attempt) }
-            let prompt = speech(
-                answer.prompt ?? (step > 1 ? .retry : .first),
-                code: code,
-                drawn: drawn
-            )
-            let gather = CallScript.Gather(
-                digits: digits,
-                minDigits: answer.minDigits,
-                timeout: flow.call?.timeoutSeconds,
-                takesSymbols: answer.gathersSymbols,
-                singleKeys: [flow.agentKey, digits > 1 ? flow.fraudKey : nil].compactMap(\.self),
-                prompt: flow.needsPromptBeforeKey ? nil : prompt,
-                action: url(links, [("step", "\(step)")] + silence + mark)
-            )
-            if flow.needsPromptBeforeKey {
-                verbs = code.map { readOut($0, as: prompt) } ?? [.say(prompt)]
-                // The request is heard before every entry.
-                if flow.hasFullPrompt, prompt != speech(.first) { verbs += say(.first) }
-            }
+            guard let asking = ask(for: length, at: step, answer, links) else { return apology() }
             let goesOn = poll < Self.maxSilentPolls || flow.rules.countsEverySilence
-            verbs += [.gather(gather), goesOn ? again : .hangup]
+            verbs = asking + [goesOn ? again : .hangup]
         }
         let result =
             switch answer.prompt {
@@ -120,11 +92,71 @@ package struct Dialogue {
             default: answer.state.name
             }
         return render(
-            keyExtension(answer) + verbs,
+            keyExtension(answer) + pause(before: answer) + verbs,
             links,
             result: result,
             isFraud: answer.isFraud || answer.acknowledgesFraud
         )
+    }
+
+    private var nextPoll: String { "\(min(received.pollNumber, .max - 1) + 1)" }
+
+    /// The prompts and the gather of one step; `nil` if the platform cannot collect so many digits.
+    private func ask(for length: UInt8, at step: UInt32, _ answer: Answer, _ links: Links)
+        -> [CallScript.Verb]?
+    {
+        let drawn = keys.drawnDigits(in: answer, of: flow)
+        let digits = flow.kind == .speak && drawn == nil ? 1 : length
+        guard digits <= traits.maxDigits else { return nil }
+        let code = answer.spokenCode.map { keys.digits(of: $0, answer.attempt) }
+        let prompt = speech(answer.prompt ?? (step > 1 ? .retry : .first), code: code, drawn: drawn)
+        var gather = CallScript.Gather(
+            digits: digits,
+            minDigits: answer.minDigits,
+            timeout: flow.call?.timeoutSeconds,
+            takesSymbols: answer.gathersSymbols,
+            singleKeys: [flow.agentKey, digits > 1 || flow.fraudKey == "*" ? flow.fraudKey : nil]
+                .compactMap(\.self),
+            prompt: prompt,
+            action: url(links, gatherQuery(step: step, digits: digits))
+        )
+        guard flow.needsPromptBeforeKey else { return [.gather(gather)] }
+        var verbs = code.map { readOut($0, as: prompt) } ?? [.say(prompt)]
+        // The request is heard before every entry.
+        if flow.hasFullPrompt, prompt != speech(.first) { verbs += say(.first) }
+        gather.prompt = flow.hasEntryPrompt ? speech(.entry, drawn: drawn) : nil
+        return verbs + [.gather(gather)]
+    }
+
+    private func gatherQuery(step: UInt32, digits: UInt8) -> [(String, String)] {
+        var query = [("step", "\(step)")]
+        if traits.postsSilence || countsSilence && received.pollNumber > 0 {
+            query.append(("silent", nextPoll))
+        }
+        if flow.checker != nil {
+            query.append((StepQuery.pin, flow.fraudKey.map(StepQuery.pinMark) ?? "1"))
+        }
+        if digits > 1, let key = flow.fraudKey, key != "*", flow.rules.confirmsLoneFraudKey,
+            !received.hasUnconfirmedKey
+        {
+            query.append((StepQuery.confirm, key))
+        }
+        return query
+    }
+
+    private func pause(before answer: Answer) -> [CallScript.Verb] {
+        guard flow.rules.pausesBeforePrompts else { return [] }
+        switch (received.event, answer.prompt) {
+        // Networks lose the first audio after the answer, and with it the start of an amount.
+        case (.answered, .first) where !variables.isEmpty && flow.speech(.first).text.contains("{"):
+            let hasGreeting = !flow.speech(.first).text.prefix(15).contains("{")
+            return [.pause(seconds: hasGreeting ? 1 : 2)]
+        // A doubled key leaves one over, which would silence the prompt and shift the next entry.
+        case (.digits, .retry), (.digits, .unchecked):
+            guard case .gather = answer.next, !flow.needsPromptBeforeKey else { return [] }
+            return [.pause(seconds: 2)]
+        default: return []
+        }
     }
 
     /// Whether the result of machine detection ends the call; other verbs would restart its prompt.

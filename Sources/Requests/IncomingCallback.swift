@@ -29,6 +29,8 @@ package struct IncomingCallback {
     package var requiredOpener: String?
     /// The checkers that this node can ask; `nil` for all.
     package var checkers: [String]?
+    /// The same callback without the final `#` of its digits; only the attempt tells which one is meant.
+    package var unterminated: Callback?
     let sender: Sender
     let maxHold: Duration?
     /// The digits in clear, in case a checker has to judge them.
@@ -39,7 +41,7 @@ package struct IncomingCallback {
     /// Kept apart from the command, which drops what its level lacks: the level can rise while the request waits.
     private let isNotification: Bool
     private let dial: UInt8?
-    private let drawnLength: UInt8
+    private var draw: (length: UInt8, redrawnKey: UInt8)
 
     /// `callback` has only the digest of `digits`.
     package init(
@@ -51,15 +53,15 @@ package struct IncomingCallback {
     ) {
         (self.sender, self.maxHold, self.hint) = (sender, maxHold, hint)
         (keys, hasSeveralKeys) = (digits.map(EnteredKeys.init), digits?.count ?? 0 > 1)
-        (isNotification, dial, drawnLength) = (
-            callback.isNotification, callback.dial, callback.drawnLength
-        )
+        (isNotification, dial) = (callback.isNotification, callback.dial)
+        draw = (callback.drawnLength, callback.redrawnKey)
         command = callback
     }
 
     /// Whether `prepare` has any use for the attempt's flow; most clusters have no checker.
     func needsFlow(in machine: borrowing StateMachine) -> Bool {
-        command.event == .digits && command.entry == nil && (machine.hasCheckers || hint != .none)
+        command.event == .digits && command.entry == nil
+            && (machine.hasCheckers || hint != .none || unterminated != nil)
     }
 
     /// Gives the command the cluster's level, drops what that level lacks, and redacts a PIN.
@@ -75,7 +77,16 @@ package struct IncomingCallback {
         if !rules.recordsCallDetails { command.origin.client = nil }
         command.isNotification = rules.requiresPromptBeforeKey && isNotification
         command.dial = rules.placesCalls ? dial : nil
-        command.drawnLength = rules.hasEntriesForPeople && command.entry == nil ? drawnLength : 0
+        if let flow, let bare = unterminated.take(), flow.rules.dropsTerminators,
+            !machine.codeHasSymbols(of: command.attempt)
+        {
+            (command.digits, command.shape, draw) = (
+                bare.digits, bare.shape, (bare.drawnLength, bare.redrawnKey)
+            )
+        }
+        let recordsDraw = draw.redrawnKey == 0 ? rules.hasEntriesForPeople : rules.reservesKeys
+        (command.drawnLength, command.redrawnKey) =
+            recordsDraw && command.entry == nil ? draw : (0, 0)
         return redactPIN(in: machine, flow: flow)
     }
 
@@ -83,7 +94,8 @@ package struct IncomingCallback {
     mutating func redactPIN(in machine: borrowing StateMachine, flow: FlowDefinition?) -> Bool {
         guard command.event == .digits else { return false }
         guard command.entry == nil else { return command.entry != .fraudKey }
-        guard mayBePIN(in: machine, flow: flow) else { return false }
+        // Like a PIN, digits with two meanings must wait for their attempt.
+        guard mayBePIN(in: machine, flow: flow) else { return unterminated != nil }
         guard let flow else { return true }
         command.redact(as: keys.map { flow.entry(of: $0.bytes) } ?? .failed)
         command.level = max(command.level, flow.level)

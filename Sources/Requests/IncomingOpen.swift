@@ -11,6 +11,9 @@ package struct IncomingOpen: Sendable {
         (command, self.flow) = (stated, flow)
         command.level = flow.level
         let rules = flow.rules
+        if !rules.pronouncesVariables {
+            for index in command.variables.indices { command.variables[index].spoken = nil }
+        }
         if !rules.letsOpensTakeCalls { command.isClientLimited = false }
         if !rules.limitsPerFlow { command.flowLimits = FlowLimits() }
         if !rules.tracksSubjects { command.guessLimit = .unlimited }

@@ -29,7 +29,7 @@ package final class PlatformCallback {
             digits: digest,
             origin: origin
         )
-        callback.drawnLength = keys.drawnLength(of: callback)
+        keys.compareWithDraw(&callback)
         return IncomingCallback(
             callback,
             from: received.wantsDocument ? .liveCall : .notification,

@@ -15,7 +15,9 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     package static let three = FeatureLevel(3)
     /// Release 0.4: a recording does not pass, and a person who follows the prompts does.
     package static let four = FeatureLevel(4)
-    package static let newest = four
+    /// Release 0.5: the payer hears the right amount, and need not wait for silence.
+    package static let five = FeatureLevel(5)
+    package static let newest = five
 
     package static func < (a: FeatureLevel, b: FeatureLevel) -> Bool { a.number < b.number }
     package var description: String { "\(number)" }

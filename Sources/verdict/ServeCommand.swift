@@ -66,7 +66,7 @@ enum CheckConfigCommand {
                 "carrier  \(carrier.name) (\(carrier.provider) at \(carrier.origin), from \(carrier.from))"
             )
         }
-        for note in configuration.flows.compactMap(\.note) { Terminal.print("note     \(note)") }
+        for note in configuration.flows.flatMap(\.notes) { Terminal.print("note     \(note)") }
         return .done
     }
 }

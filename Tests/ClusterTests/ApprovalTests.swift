@@ -65,8 +65,8 @@ extension ClusterTests {
                 try cluster.pay("va_1", #""subject":"ann","call":"CA1","proof":true,"#)
                 let asked = try Phone(cluster, "", at: 2).post("", ["Digits": "1"])
                 #expect(
-                    asked.text.hasPrefix(
-                        #"<Response><Say language="en-US">You are paying 9000 Euro to Shop."#
+                    asked.text.contains(
+                        "You are paying 9000 Euro to Shop.</Say><Gather"
                     )
                 )
                 #expect(try cluster.attempt("va_1").state == "open")
@@ -82,10 +82,58 @@ extension ClusterTests {
                 )
                 let report = try cluster.verifiedEvidence(of: "va_1")
                 for line in [
-                    /flow +payment/, /language +en-US/, /prompt +You are paying 9000 Euro to Shop/,
+                    /flow +payment/, /language +en-US/,
+                    /prompt +Hello.* You are paying 9000 Euro to Shop. Press 1/,
                     /spoken to +CA1/, /\{ref\} unspoken +R1/,
                 ] {
                     #expect(report.contains(line), "\(report)")
+                }
+            }
+        }
+
+        @Test(
+            "the spoken amount outlasts a checkpoint; the proof binds the sent one, and the evidence has both"
+        )
+        func spokenAmount() throws {
+            try withCluster(nodes: 1) { cluster in
+                try cluster.pay("va_1", amount: "1.250,00 EUR", #""subject":"ann","proof":true,"#)
+                let phone = Phone(cluster, "va_1")
+                let asked = try phone.post().text
+                #expect(asked.contains("paying 1250 euros to"))
+                _ = try cluster.verdict("backup", "--to", cluster.directory + "/backup")
+                cluster.kill(1)
+                try cluster.start(1)
+                try cluster.awaitReady()
+                #expect(try phone.post().text == asked)
+                try phone.press("1").expectProof(
+                    of: "payment",
+                    binding: "4:va_1,3:ann,6:amount,12:1.250,00 EUR,5:payee,4:Shop,3:ref,2:R1,"
+                )
+                let report = try cluster.verifiedEvidence(of: "va_1")
+                #expect(report.contains("1.250,00 EUR") && report.contains("paying 1250 euros to"))
+            }
+        }
+
+        @Test("on the JSON API a final # ends an entry, unless the code has symbols")
+        func terminator() throws {
+            try withCluster { cluster in
+                func enter(_ keys: String, _ attempt: String, at node: Int = 2) throws -> String {
+                    try cluster.report(
+                        attempt,
+                        #"{"event":"digits","call":"c","sequence":1,"digits":"\#(keys)"}"#,
+                        at: node
+                    ).text
+                }
+                try cluster.pay("report")
+                try cluster.report("report", #"{"event":"answered","call":"c"}"#)
+                let reported = try enter("9#", "report")
+                #expect(
+                    try reported.contains(#""reason":"fraud""#)
+                        && enter("9#", "report", at: 3) == reported
+                )
+                for (attempt, code) in [("plain", "4821"), ("symbols", "4821#")] {
+                    try cluster.begin(attempt, code: code)
+                    #expect(try enter("4821#", attempt).contains(#""state":"verified""#))
                 }
             }
         }

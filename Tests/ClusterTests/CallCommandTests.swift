@@ -109,7 +109,17 @@ extension ClusterTests {
 
         @Test("the caller hears the attempt's language, and variables stay text")
         func prompts() throws {
-            try withCluster { cluster in
+            try withCluster(starts: false) { cluster in
+                for node in cluster.numbers {
+                    try cluster.edit(cluster.configuration(of: node)) {
+                        $0.replacing("// variables:", with: "variables:").replacing(
+                            #"payee: "name""#,
+                            with: #"payee: "text""#
+                        )
+                    }
+                    try cluster.start(node)
+                }
+                try cluster.awaitReady()
                 let payee = #"<Hangup/>"'&amp;]]>\ {amount} $(id)"#
                 let words = ["--flow", "payment", "--variable", "amount=12,50 €"]
                 for provider in providerNames {
@@ -117,8 +127,11 @@ extension ClusterTests {
                         provider,
                         words + ["--language", "de", "--variable", "payee=\(payee)"]
                     )
+                    let spoken =
+                        provider == "jambonz"
+                        ? payee.replacing(/[<>]/, with: " ").replacing("&", with: " und ") : payee
                     let prompt =
-                        "Sie zahlen 12,50 € an \(payee). Drücken Sie 1, um zuzustimmen, oder 9, um Betrug zu melden."
+                        "Guten Tag, bitte prüfen Sie eine Zahlung. Sie zahlen 12 Euro und 50 Cent an \(spoken)."
                     #expect(call.passed && call.heard.contains(prompt), "\(call)")
                     #expect(call.heard.last == "Danke. Die Zahlung ist freigegeben.", "\(call)")
                     #expect(

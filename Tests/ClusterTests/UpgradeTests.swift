@@ -34,7 +34,7 @@ extension ClusterTests {
                     try cluster.command("upgrade", "finish", "--cluster", cluster.clusterFile)
                         .status == 0
                 )
-                #expect(try formatVersion(of: identity) == 4)
+                #expect(try formatVersion(of: identity) == 5)
                 for _ in 0..<2 {
                     try old.expectRecordedResponses(cluster)
                     #expect(try Phone(cluster, "verified_1", call: "CA8").post().passes)
@@ -45,7 +45,7 @@ extension ClusterTests {
                     try cluster.start(1)
                     try cluster.awaitReady()
                 }
-                #expect(try cluster.view(of: 1).level == 4)
+                #expect(try cluster.view(of: 1).level == 5)
             }
         }
 
@@ -85,7 +85,7 @@ extension ClusterTests {
                         "/v1/cluster/upgrade",
                         at: follower,
                         token: cluster.document.tokens.operate
-                    ).text == #"{"level":4}"#
+                    ).text == #"{"level":5}"#
                 }
                 // Another node may not have applied the activation yet.
                 try cluster.begin("va_1", #""call":"CA1","#, at: follower % 3 + 1)
@@ -107,11 +107,11 @@ extension ClusterTests {
                         cluster.clusterFile
                     ).status == 0
                 )
-                #expect(try formatVersion(of: backup + "/BACKUP") == 4)
+                #expect(try formatVersion(of: backup + "/BACKUP") == 5)
                 try withCluster(nodes: 1, starts: false) { restored in
                     try old.adopt(restored)
                     try old.restore(backup, to: restored)
-                    #expect(try restored.view(of: 1).level == 4)
+                    #expect(try restored.view(of: 1).level == 5)
                     try old.expectRecordedResponses(restored, containing: "_1")
                     #expect(try Phone(restored, "va_1", call: "CA2").post().isTurnedAway)
                 }
@@ -124,9 +124,9 @@ extension ClusterTests {
                 for node in cluster.numbers {
                     let view = try cluster.view(of: node)
                     #expect(
-                        view.level == 4
+                        view.level == 5
                             && view.nodes.allSatisfy {
-                                $0.supported_level == 4 && $0.version == "0.4.0"
+                                $0.supported_level == 5 && $0.version == "0.5.0"
                             }
                     )
                 }

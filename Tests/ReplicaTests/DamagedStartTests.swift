@@ -148,7 +148,7 @@ struct DamagedStartTests {
     func newer() throws {
         let cluster = try alone()
         var manifest = try Manifest.read(RunName.manifest, on: &cluster.members[0].disk).manifest
-        manifest.head[0] = 5
+        manifest.head[0] = 6
         let operation = DiskOperation.write(
             file: RunName.manifest,
             offset: 0,
@@ -159,8 +159,8 @@ struct DamagedStartTests {
         #expect(
             throws: JournalError.unsupportedVersion(
                 file: RunName.manifest,
-                found: 5,
-                supported: 4
+                found: 6,
+                supported: 5
             )
         ) { try cluster.start(0) }
         #expect(cluster.members[0].disk.files == before)

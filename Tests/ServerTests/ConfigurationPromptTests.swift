@@ -28,11 +28,23 @@ struct ConfigurationPromptTests {
         let english = try flow(settings).definition
         let own = try flow("\(settings), language: '\(language)'").definition
         #expect(try flow("\(settings), languages: { '\(language)': {} }").translations == [own])
-        for prompt in Prompt.allCases {
+        for prompt in Prompt.allCases where prompt != .entry || english.hasEntryPrompt {
             let (speech, original) = (own.speech(prompt), english.speech(prompt).text)
             #expect(speech.language == language && !speech.text.isEmpty && speech.text != original)
             #expect(PromptTemplate.names(in: speech.text) == PromptTemplate.names(in: original))
         }
+    }
+
+    @Test("a flow's own prompt gets instructions only if the flow has an entry_prompt")
+    func instructions() throws {
+        let settings =
+            "kind: 'approve', fraud_key: '*', prompt: 'Pay?', languages: { de: { prompt: 'Zahlen?' } }"
+        let whole = try flow(settings)
+        #expect(!whole.definition.hasEntryPrompt && !whole.translations[0].hasEntryPrompt)
+        #expect(whole.notes.last?.hasSuffix("entry_prompt") == true)
+        let split = try flow("\(settings), entry_prompt: 'Press {approve_key} or {fraud_key}.'")
+        #expect(split.definition.words(.entry, variables: []) == "Press 1 or star.")
+        #expect(split.translations[0].speech(.entry).text.contains("oder die Sterntaste"))
     }
 
     @Test(
@@ -44,14 +56,33 @@ struct ConfigurationPromptTests {
         for prompt in [Prompt.first, .retry, .incomplete] {
             #expect(drawn.definition.speech(prompt).text.hasSuffix("{drawn_digits}."))
         }
-        #expect(drawn.note == nil && PromptTemplate.variables(of: drawn.definition).isEmpty)
-        #expect(try (flow("kind: '\(kind)'").note != nil) == (kind == "approve"))
+        #expect(drawn.notes.isEmpty && PromptTemplate.variables(of: drawn.definition).isEmpty)
+        #expect(try (flow("kind: '\(kind)'").notes.count == 1) == (kind == "approve"))
     }
 
     @Test(
         "a setting that would let a recording pass, or strand a person, is refused",
         arguments: [
             ("'approve', drawn_digits: 3, fraud_key: '7'", "fraud_key: must be 9"),
+            ("'code', entry_prompt: 'Now.'", "entry_prompt: needs a flow of kind approve"),
+            (
+                "'approve', prompt: '{amount}', entry_prompt: 'Pay {amount}.'",
+                "entry_prompt: must not contain {amount}"
+            ),
+            ("'approve', variables: { amount: 'money' }", "prompt: must contain {amount}"),
+            ("'approve', prompt: '{a}', variables: { a: 'cash' }", "a: must be one of money"),
+            (
+                "'approve', prompt: '{a}', fraud_prompt: '{b}', variables: { a: 'text' }",
+                "fraud_prompt: contains {b}"
+            ),
+            (
+                "'approve', prompt: '{a}', variables: { a: 'text' }, languages: { de: { prompt: 'x' } }",
+                "de.prompt: must contain {a}"
+            ),
+            (
+                "'approve', fraud_key: '*', agent_key: '*'",
+                "agent_key: is a key that has another meaning"
+            ),
             ("'approve', drawn_digits: 5", "drawn_digits: must be"),
             ("'code', drawn_digits: 3", "drawn_digits: needs a flow of kind approve or speak"),
             (

@@ -36,24 +36,25 @@ extension Script {
         return send(report)?.answer
     }
 
-    /// Opens an attempt of level 4, in a flow with a full prompt and a fraud key.
+    /// Opens an attempt in a flow with a full prompt and a fraud key.
     @discardableResult
     fileprivate mutating func pay(
         _ number: Int,
         checker: String = "bank",
         failures: UInt32? = 5,
-        dials: Bool = false
+        dials: Bool = false,
+        level: FeatureLevel = .four
     ) -> Applied {
         var flow = Script.flow(.code)
         flow.digest.bytes[0] = 100 + UInt8(checker.count)
-        var call = CallSettings(level: .four) { Speech("\($0)") }
+        var call = CallSettings(level: level) { Speech("\($0)") }
         (call.checker, call.hasFullPrompt, call.offersFraudKey) = (checker, true, true)
         call.agentURL = "https://bank.example/agent"
         flow.call = call
-        activate(.four)
+        activate(level)
         apply(.defineFlow(flow))
         return open(.code, number) {
-            ($0.level, $0.flow, $0.maxTries, $0.fraudKey) = (.four, flow.digest, 3, Script.fraud)
+            ($0.level, $0.flow, $0.maxTries, $0.fraudKey) = (level, flow.digest, 3, Script.fraud)
             if dials { $0.dial = FirstDial(to: Destination(digest: [1], sealed: []), terms) }
             $0.challenge = checker.isEmpty ? [7] : nil
             $0.flowLimits.guessLimit = failures.map { GuessLimit(failures: $0, lockSeconds: 900) }
@@ -85,6 +86,37 @@ extension Script {
 
 @Suite("locks, rings and returns in a payment with a secret", .inMemoryAndPaged)
 struct PaymentTests {
+    @Test(
+        "from level 5 on, the guess that locks the subject ends its attempt",
+        arguments: [FeatureLevel.four, .five]
+    )
+    func lockingGuess(level: FeatureLevel) {
+        var script = Script.newest()
+        for (number, guesses) in [(1, 3), (2, 2)] {
+            script.pay(number, level: level)
+            script.call(to: number)
+            let seen = (0..<guesses).count { _ in script.enter(.wrong, to: number) }
+            #expect(seen == guesses)
+        }
+        let state = script.machine.state(of: Script.id(2))
+        #expect(state == (level == .five ? .rejected : .open))
+    }
+
+    @Test(
+        "from level 5 on, silence takes a dialled call to the agent only after a key",
+        arguments: [FeatureLevel.four, .five]
+    )
+    func mailbox(level: FeatureLevel) {
+        var script = Script.newest()
+        script.pay(1, checker: "", dials: true, level: level)
+        script.ring(1)
+        let offers = [EventKind.answered, .digits].map {
+            script.report($0, dial: 1, digits: $0 == .digits ? [1] : nil)
+            return script.machine.pollAnswer(for: Script.id(1), call: "CA1")?.offersAgent
+        }
+        #expect(offers == [level == .four, true])
+    }
+
     @Test(
         "a checker that gives no verdicts sees four times the limit in each lock period",
         arguments: [1, 2, 5] as [UInt32],

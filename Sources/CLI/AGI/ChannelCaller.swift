@@ -18,6 +18,7 @@ final class ChannelCaller: Caller {
     private var lastSoundAt = ContinuousClock.now
     /// The call has gone to a target, so the dialplan goes on.
     private(set) var hasLeft = false
+    private(set) var hasTimedOut = false
 
     let hearsPauses = true
     var hasHungUp: Bool { channel.hasHungUp }
@@ -48,6 +49,7 @@ final class ChannelCaller: Caller {
             keys.append(key)
         }
         lastSoundAt = .now
+        hasTimedOut = keys.count < gather.maxDigits && keys.last != "#"
         return hasHungUp ? .hangUp : .press(keys)
     }
 

@@ -68,7 +68,8 @@ package struct CallBackend {
             } else if name != field, plan.variables[name] == nil, plan.variables.count < 64,
                 problem?.detail?.contains("required") == true
             {
-                plan.variables[name] = Self.samples[name] ?? "example"
+                let isMoney = problem?.detail?.contains("it is money") == true
+                plan.variables[name] = Self.samples[isMoney ? "amount" : name] ?? "example"
             } else {
                 throw Self.refusal("open an attempt of the flow \(plan.flow)", reply.response)
             }

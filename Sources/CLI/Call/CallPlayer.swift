@@ -138,7 +138,9 @@ package struct CallPlayer {
         var (kind, link) = (CallEvent.Kind.first, CallLink?.none)
         var waitsSince = ContinuousClock.now
         for _ in 0..<Self.maxDocuments {
-            guard let page = try fetch(event(kind), from: link) else { return nil }
+            var request = event(kind)
+            if case .gathered = kind { request.hasTimedOut = caller.hasTimedOut }
+            guard let page = try fetch(request, from: link) else { return nil }
             let document: CallDocument
             do throws(DocumentError) {
                 document = try platform.document(page.body, from: page.url)

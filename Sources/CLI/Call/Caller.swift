@@ -8,6 +8,8 @@ package protocol Caller: AnyObject {
     /// Otherwise words that only pauses divide, such as a spoken code, come as one prompt.
     var hearsPauses: Bool { get }
     var hasHungUp: Bool { get }
+    /// The last entry has ended because no further key came.
+    var hasTimedOut: Bool { get }
 
     /// Listens to a prompt that no key can interrupt.
     func hear(_ speech: CallDocument.Speech) throws(CommandFailure)
@@ -23,6 +25,7 @@ package protocol Caller: AnyObject {
 extension Caller {
     package var hearsPauses: Bool { false }
     package var hasHungUp: Bool { false }
+    package var hasTimedOut: Bool { false }
 
     package func hear(_ speech: CallDocument.Speech) throws(CommandFailure) {}
     package func pause(seconds: Int) { sleep(UInt32(clamping: min(seconds, 60))) }

@@ -70,7 +70,7 @@ struct CarrierTestReport {
         }
         guard let callback else {
             guard isDecided else {
-                return .waiting(for: "the first callback, until 20 s after dialing.ring_seconds")
+                return .waiting(for: "the first callback, until 35 s after dialing.ring_seconds")
             }
             return fail(
                 .callback,

@@ -183,13 +183,17 @@ private struct DeploymentPlan {
                 app: { kind: "confirm", proof: true, max_attempts: { count: 5, seconds: 600 } },
                 payment: {
                   kind: "approve", proof: true, require_subject: true,
-                  prompt: "\(SamplePrompts.payment)",
+                  prompt: "\(SamplePrompts.request)",
+                  entry_prompt: "\(SamplePrompts.approveKeys)",
+                  \(SamplePrompts.variables)
                   max_attempts: { count: 5, seconds: 600 }, fraud_lock_seconds: 86400,
                 },
                 // Open it with challenge.generate, and show the code to the payer.
                 transfer: {
                   kind: "code", full_prompt: true, fraud_key: "9", proof: true, require_subject: true,
-                  prompt: "\(SamplePrompts.transfer)",
+                  prompt: "\(SamplePrompts.request)",
+                  entry_prompt: "\(SamplePrompts.transferKeys)",
+                  \(SamplePrompts.variables)
                   max_attempts: { count: 5, seconds: 600 }, max_failures: 5, lock_seconds: 900,
                   fraud_lock_seconds: 86400,
                 },

@@ -88,10 +88,13 @@ package struct LocalCluster {
                 otp: { kind: "speak" },\(hasChecker ? "\n    " + pin : "")
                 payment: {
                   kind: "approve",\(fraudLock)
-                  prompt: "\(SamplePrompts.payment)",
+                  prompt: "\(SamplePrompts.request)",
+                  entry_prompt: "\(SamplePrompts.approveKeys)",
+                  \(SamplePrompts.variables)
                   languages: {
                     "de-DE": {
-                      prompt: "Sie zahlen {amount} an {payee}. Drücken Sie {approve_key}, um zuzustimmen, oder {fraud_key}, um Betrug zu melden.",
+                      prompt: "\(SamplePrompts.germanRequest)",
+                      entry_prompt: "Drücken Sie {approve_key}, um zuzustimmen, oder {fraud_key}, um Betrug zu melden.",
                       approved_prompt: "Danke. Die Zahlung ist freigegeben.",
                       fraud_prompt: "Danke. Die Zahlung ist gestoppt.",
                       late_fraud_prompt: "Danke für Ihre Meldung. Die Zahlung war schon freigegeben. Bitte rufen Sie uns an.",
@@ -103,10 +106,13 @@ package struct LocalCluster {
                 },
                 transfer: {
                   kind: "code", full_prompt: true, fraud_key: "9",\(fraudLock)
-                  prompt: "\(SamplePrompts.transfer)",
+                  prompt: "\(SamplePrompts.request)",
+                  entry_prompt: "\(SamplePrompts.transferKeys)",
+                  \(SamplePrompts.variables)
                   languages: {
                     "de-DE": {
-                      prompt: "Sie zahlen {amount} an {payee}. Drücken Sie bei Betrug {fraud_key} und die Rautetaste. Geben Sie zur Freigabe den Code von Ihrem Bildschirm ein.",
+                      prompt: "\(SamplePrompts.germanRequest)",
+                      entry_prompt: "Geben Sie zur Freigabe den Code von Ihrem Bildschirm ein. Falls die Zahlung aber nicht von Ihnen ist, drücken Sie die {fraud_key} und die Rautetaste.",
                     },
                   },
                 },

@@ -1,10 +1,16 @@
 /// The prompts that `verdict init` and a local cluster share.
-///
-/// Keys count only after a prompt, so they come last in it.
 enum SamplePrompts {
-    static let payment =
-        "You are paying {amount} to {payee}. Press {approve_key} to approve, or {fraud_key} if you did not ask for this."
-    static let transfer =
-        "You are paying {amount} to {payee}. If you did not ask for this, press {fraud_key} and then the pound key. "
-        + "To approve, enter the code on your screen."
+    /// The greeting outlasts the audio that a network may lose at the start of a call.
+    static let request =
+        "Hello, this is a call to confirm a payment. You are paying {amount} to {payee}."
+    static let germanRequest =
+        "Guten Tag, bitte prüfen Sie eine Zahlung. Sie zahlen {amount} an {payee}."
+    static let approveKeys =
+        "Press {approve_key} to approve, or {fraud_key} if you did not ask for this."
+    static let transferKeys =
+        "To approve, enter the code on your screen. "
+        + "But if you did not ask for this, press {fraud_key} and then the pound key."
+    /// A comment, since the sample flows of earlier releases took any value.
+    static let variables =
+        #"// variables: { amount: "money", payee: "name" }, // refuses values that could be misheard"#
 }

@@ -81,6 +81,8 @@ package struct CallEvent: Sendable {
     package var time: UInt64
     /// For a request to the fallback URL: the URL that failed.
     package var failedURL: CallURL?
+    /// The gather has ended because no further key came.
+    package var hasTimedOut = false
 
     package init(kind: Kind, call: String, time: UInt64, failedURL: CallURL? = nil) {
         (self.kind, self.call, self.time, self.failedURL) = (kind, call, time, failedURL)

@@ -56,7 +56,8 @@ struct VoiceXMLClient: PlatformClient {
     /// Verdict writes a break only at the start of a prompt.
     private func play(_ prompt: XMLElement) -> [CallDocument.Step] {
         let seconds = prompt.first("break")?["time"].flatMap { Int($0.dropLast()) }
-        return (seconds.map { [.pause(seconds: $0)] } ?? []) + [.say(speech(prompt))]
+        let words: [CallDocument.Step] = speech(prompt).text.isEmpty ? [] : [.say(speech(prompt))]
+        return (seconds.map { [.pause(seconds: $0)] } ?? []) + words
     }
 
     private func field(_ field: XMLElement, _ url: CallURL) throws(DocumentError)

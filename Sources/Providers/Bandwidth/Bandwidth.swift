@@ -105,6 +105,7 @@ package struct BandwidthProvider: Provider {
         report.occurredAt = WallTime(platform: try fields.text("eventTime"))
         if type == "gather" || isStep {
             report.digits = try fields.bytes("digits").map { Secret(bytes: $0) }
+            report.lacksTerminator = (try? fields.bytes("terminatingDigit"))?.isEmpty == true
         }
         let detected = try fields.object("machineDetectionResult")?.text("value")
         // The tone is a mailbox's beep.

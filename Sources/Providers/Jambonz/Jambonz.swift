@@ -101,6 +101,7 @@ package struct JambonzProvider: Provider {
         func verbName(_ speech: Speech) -> String { speech.recording == nil ? "say" : "play" }
         func say(_ speech: Speech, _ json: inout JSONText) {
             if let url = speech.recording { return json.member("url", url) }
+            let speech = script.level.rules.fitsSpeechToPlatforms ? speech.withoutMarkup : speech
             json.member(
                 "text",
                 script.level.rules.protectsSpeech && Self.startsLikeURL(speech.text)

@@ -103,11 +103,13 @@ package struct PlivoProvider: Provider {
     package func render(_ script: CallScript) -> Response {
         func speak(_ speech: Speech, _ xml: inout XMLText) {
             if let url = speech.recording { return xml.element("Play", text: url) }
-            xml.element(
-                "Speak",
-                ["language": speech.language, "voice": speech.voiceName],
-                text: speech.text
-            )
+            for text in speech.parts(script.level.rules) {
+                xml.element(
+                    "Speak",
+                    ["language": speech.language, "voice": speech.voiceName],
+                    text: text
+                )
+            }
         }
         return XMLText.response(script, type: "text/xml") { verb, xml in
             switch verb {

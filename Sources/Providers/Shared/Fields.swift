@@ -64,6 +64,10 @@ struct JSONFields {
 
     func has(_ name: String) -> Bool { (try? node(name)) != nil }
 
+    func isTrue(_ name: String) -> Bool {
+        if case .bool(true)? = try? node(name) { true } else { false }
+    }
+
     func object(_ name: String) throws(CallbackError) -> JSONFields? { JSONFields(try node(name)) }
 
     func objects(in name: String) throws(CallbackError) -> [JSONFields] {

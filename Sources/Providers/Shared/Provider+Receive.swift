@@ -260,7 +260,11 @@ private struct CallbackReader {
             }
             return callback
         }
-        if let digits = report.digits, !digits.isEmpty, poll == nil,
+        // A caller who has hung up cannot be asked again, so their report counts.
+        if report.lacksTerminator, report.end == nil, let key = query.first(StepQuery.confirm) {
+            callback.hasUnconfirmedKey = report.digits?.bytes.elementsEqual(key) == true
+        }
+        if let digits = report.digits, !digits.isEmpty, poll == nil, !callback.hasUnconfirmedKey,
             !(context.rules.ignoresLetterTones
                 && digits.bytes.contains(where: "ABCD".utf8.contains))
         {
@@ -269,8 +273,14 @@ private struct CallbackReader {
             else { throw .malformed(field: "Digits", detail: "not 1 to 32 keys of a telephone") }
             callback.digits = digits
             callback.shape = shape
-            callback.isPIN =
-                query.first(StepQuery.pin)?.elementsEqual("not".utf8 + digits.bytes) == false
+            if let mark = query.first(StepQuery.pin) {
+                callback.isPIN =
+                    shape.length > 1
+                    || !mark.elementsEqual(
+                        StepQuery.pinMark(fraudKey: String(decoding: digits.bytes, as: UTF8.self))
+                            .utf8
+                    )
+            }
             return callback
         }
         callback.event = poll != nil || step != nil ? .poll : .answered
@@ -278,6 +288,8 @@ private struct CallbackReader {
         let silent = try query.number("silent")
         let isFirstSilence = step != nil && context.rules.countsEverySilence
         callback.pollNumber = UInt32(poll ?? silent ?? (isFirstSilence ? 1 : 0))
+        // It is no silence, so even the last prompt is repeated.
+        if callback.hasUnconfirmedKey { callback.pollNumber -= min(callback.pollNumber, 1) }
         return callback
     }
 }

@@ -8,6 +8,37 @@ extension Speech {
     /// The URL to play instead of the text.
     var recording: String? { audio.isEmpty ? nil : audio }
 
+    /// Twilio takes 4,500 characters after URL encoding, and Plivo 3,000; parts end between words if they can.
+    func parts(_ rules: Rules) -> [String] {
+        let limit = 1400
+        guard text.utf8.count > limit, rules.fitsSpeechToPlatforms else { return [text] }
+        var (parts, rest) = ([String](), Array(text.utf8)[...])
+        while rest.count > limit {
+            let candidates = rest.prefix(limit + 1).dropFirst()
+            let end =
+                candidates.lastIndex(of: UInt8(ascii: " "))
+                ?? candidates.lastIndex { !UTF8.isContinuation($0) && !$0.isDigit } ?? candidates
+                .endIndex - 1
+            parts.append(String(decoding: rest[..<end], as: UTF8.self))
+            rest = rest[end...]
+        }
+        return parts + [String(decoding: rest, as: UTF8.self)]
+    }
+
+    /// For a platform that may wrap the text in SSML without escaping it.
+    var withoutMarkup: Speech {
+        var plain = self
+        plain.text = ""
+        for scalar in text.unicodeScalars {
+            switch scalar {
+            case "<", ">": plain.text += " "
+            case "&": plain.text += " \(Vocabulary(SpokenLanguage(language))[.and]) "
+            default: plain.text.unicodeScalars.append(scalar)
+            }
+        }
+        return plain
+    }
+
     /// For platforms that take text as SSML or as an audio source if it begins like one, as a variable could make it.
     var plainText: String {
         let start = text.utf8.drop { $0 <= UInt8(ascii: " ") }

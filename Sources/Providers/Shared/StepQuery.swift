@@ -15,9 +15,16 @@ enum StepQuery {
     ///
     /// Its value is `1`, or `not` and the fraud key.
     static let pin = "verdict_pin"
+    /// The fraud key, which needs `#` or a repeat at this step: alone it may be the first or last digit of a code.
+    static let confirm = "verdict_confirm"
     private static let names = [
-        "step", "silent", "poll", "digest", "shape", "held", failed, call, agent, pin,
+        "step", "silent", "poll", "digest", "shape", "held", failed, call, agent, pin, confirm,
     ]
+
+    /// Platforms differ in whether they escape `*` before they sign a URL.
+    static func pinMark(fraudKey: String) -> String {
+        fraudKey == "*" ? "notstar" : "not\(fraudKey)"
+    }
 
     static func parse(_ query: Substring?) throws(CallbackError) -> Form {
         do throws(FormError) { return try Form(query: query) } catch {

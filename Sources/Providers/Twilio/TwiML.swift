@@ -48,7 +48,13 @@ enum TwiML {
             if playsRecordings, let url = speech.recording {
                 return xml.element("Play", text: link(url))
             }
-            Self.say(speech, &xml)
+            for text in speech.parts(script.level.rules) where !text.isEmpty {
+                xml.element(
+                    "Say",
+                    ["language": speech.language, "voice": speech.voiceName],
+                    text: text
+                )
+            }
         }
         return XMLText.response(script, type: "text/xml") { verb, xml in
             switch verb {
@@ -74,14 +80,5 @@ enum TwiML {
                 ) { if let prompt = gather.prompt { say(prompt, &$0) } }
             }
         }
-    }
-
-    private static func say(_ speech: Speech, _ xml: inout XMLText) {
-        guard !speech.text.isEmpty else { return }
-        xml.element(
-            "Say",
-            ["language": speech.language, "voice": speech.voiceName],
-            text: speech.text
-        )
     }
 }

@@ -93,6 +93,7 @@ struct TwilioRequest {
         }
         report.kind = .request
         report.digits = digits.map { Secret(bytes: $0) }
+        report.lacksTerminator = digits?.count == 1 && form.first("FinishedOnKey")?.isEmpty == true
         report.end = status.flatMap(CallStatus.init(twilio:))?.end
     }
 

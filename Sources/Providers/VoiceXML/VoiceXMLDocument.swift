@@ -36,7 +36,18 @@ struct VoiceXMLDocument {
         if gather != nil || next == nil && script.level.rules.protectsSpeech {
             for index in prompts.indices { prompts[index].allowsBargeIn = false }
         }
-        if let speech = gather?.prompt { prompts.append(Prompt(speech: speech, pause: pause)) }
+        guard let speech = gather?.prompt else { return }
+        // A browser discards buffered keys only at a prompt without barge-in.
+        if let pause {
+            prompts.append(
+                Prompt(
+                    speech: Speech("", language: speech.language),
+                    pause: pause,
+                    allowsBargeIn: false
+                )
+            )
+        }
+        prompts.append(Prompt(speech: speech))
     }
 
     var response: Response {

@@ -103,6 +103,7 @@ package struct VonageProvider: Provider {
         report.occurredAt = WallTime(platform: try fields.text("timestamp"))
         report.answeredBy = word == "machine" ? .machine : word == "human" ? .human : nil
         report.digits = digits.map { Secret(bytes: $0) }
+        report.lacksTerminator = try fields.object("dtmf")?.isTrue("timed_out") == true
         if failed != nil { report.failedURL = Array(failedURL) }
         return report
     }

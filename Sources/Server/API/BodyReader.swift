@@ -66,6 +66,9 @@ package struct BodyReader {
             throw .invalid(field: "challenge.max_tries", "must be from 1 to 10")
         }
         let definition = configured.definition(in: body.language, at: level)
+        if !definition.rules.hasEntryPrompts, configured.needsLevelFive {
+            throw .upgradeNotFinished(.five, field: "flow")
+        }
         if !definition.rules.hasEntriesForPeople,
             configured.definition.drawnDigits != nil || configured.definition.hasFullPrompt
         {
@@ -107,22 +110,10 @@ package struct BodyReader {
         if configured.protections.requiresSubject || definition.checker != nil, subject.isBlank {
             throw .invalid(field: "subject", "is required by the flow")
         }
-        // Prompts that were written before there were variables may have braces for other reasons.
-        if isNewKind || definition.hasFullPrompt || !body.variables.isEmpty,
-            let missing = PromptTemplate.variables(of: definition).first(where: { name in
-                !body.variables.contains {
-                    // An older attempt's open may be repeated, and must pass again.
-                    $0.name == name
-                        && !(definition.rules.refusesBlankVariables
-                            ? $0.value.isBlank : $0.value.utf8.allSatisfy { $0 <= 0x20 })
-                }
-            })
-        {
-            throw .invalid(field: "variables.\(missing)", "is required by the flow's prompts")
-        }
-        if definition.hasFullPrompt {
-            try checkFullPrompt(of: definition, body.variables, code: code)
-        }
+        let variables = try VariableReader(flow: definition, kinds: configured.variableKinds).read(
+            body.variables
+        )
+        if definition.hasFullPrompt { try checkFullPrompt(of: definition, code: code) }
         if hasProof, signingKey == nil {
             throw .notConfigured(field: "proof", "needs signing_keys in this node's secrets file")
         }
@@ -148,7 +139,7 @@ package struct BodyReader {
         if let problem = definition.agentProblem(with: open.targets) {
             throw .notConfigured(field: "targets.verified", problem)
         }
-        (open.call, open.language, open.variables) = (body.call, body.language, body.variables)
+        (open.call, open.language, open.variables) = (body.call, body.language, variables)
         open.codeShape = code.flatMap { DigitsShape(of: $0.utf8) }
         (open.proofKey, open.salt) = (hasProof ? signingKey : nil, salt)
         open.fraudKey = definition.fraudKey.map { keys.digest(Array($0.utf8), of: attempt) }
@@ -160,17 +151,8 @@ package struct BodyReader {
         return Opening(open: open, flow: definition, dial: body.dial)
     }
 
-    /// The proof binds every variable, so the payer must hear each, and must be able to report fraud.
-    private func checkFullPrompt(of flow: FlowDefinition, _ variables: [Variable], code: String?)
-        throws(Problem)
-    {
-        let spoken = PromptTemplate.variables(of: flow, in: [.first])
-        if let unheard = variables.first(where: { !spoken.contains($0.name) }) {
-            throw .invalid(
-                field: "variables.\(unheard.name)",
-                "is not in the flow's prompt for \(flow.language), so the caller would not hear it"
-            )
-        }
+    /// The payer needs a secret, and must be able to report fraud.
+    private func checkFullPrompt(of flow: FlowDefinition, code: String?) throws(Problem) {
         guard code != nil || flow.checker != nil else {
             throw .invalid(
                 field: "challenge",
@@ -208,7 +190,10 @@ package struct BodyReader {
         guard let digits = challenge?.digits else {
             if flow.kind == .approve { return flow.call?.approveKey }
             guard generates || flow.kind == .speak else { return nil }
-            return keys.digits(of: GeneratedCode(salt: salt, length: flow.digits), attempt)
+            return keys.digits(
+                of: GeneratedCode(salt: salt, length: flow.digits, reservedKeys: flow.reservedKeys),
+                attempt
+            )
         }
         guard BodyLimits.isDigits(digits) else {
             throw .invalid(field: "challenge.digits", "must be 1 to 32 characters of 0-9 * #")
@@ -268,19 +253,32 @@ package struct BodyReader {
             call: body.call,
             event: body.event,
             sequence: body.sequence,
-            digits: body.digits.map { keys.digest(Array($0.utf8), of: attempt) },
             status: body.event == .ended ? body.status ?? .completed : nil,
             outcome: body.outcome,
             channel: body.channel,
             occurredAt: body.occurredAt,
             origin: origin
         )
-        // Only this tells keys in a `speak` flow from the typed code.
-        if let digits = body.digits?.utf8, digits.count <= CallSettings.drawnLengths.upperBound {
-            callback.shape = DigitsShape(of: digits)
-            callback.drawnLength = keys.drawnLength(of: callback)
-        }
+        if let digits = body.digits { set(Array(digits.utf8), in: &callback) }
         return (callback, body.digits.map(Secret.init))
+    }
+
+    /// The callback without the `#` that ends its digits; `nil` if there is none.
+    func withoutTerminator(_ callback: Callback, digits: Secret?) -> Callback? {
+        guard let digits = digits?.bytes, digits.count > 1, digits.last == UInt8(ascii: "#") else {
+            return nil
+        }
+        var bare = callback
+        set(digits.dropLast(), in: &bare)
+        return bare
+    }
+
+    private func set(_ digits: [UInt8], in callback: inout Callback) {
+        callback.digits = keys.digest(digits, of: callback.attempt)
+        // Only this tells keys in a `speak` flow from the typed code.
+        guard digits.count <= CallSettings.drawnLengths.upperBound else { return }
+        callback.shape = DigitsShape(of: digits)
+        keys.compareWithDraw(&callback)
     }
 
     /// The provider's name of callbacks in Verdict's own form.

@@ -1,6 +1,7 @@
 package import Configuration
 internal import Digest
 internal import HTTP
+internal import Providers
 package import Verification
 
 /// A flow as the configuration has it: its definition, and where calls go that do not say.
@@ -13,6 +14,22 @@ package struct ConfiguredFlow: Sendable {
     /// The same flow in other languages, each a definition of its own in the log.
     package var translations: [FlowDefinition]
     package var protections: FlowProtections
+    /// `nil` if the flow declares no variables.
+    private(set) var variableKinds: [String: VariableKind]?
+    private(set) var needsLevelFive = false
+    private var levelFourDefinitions: [FlowDefinition] = []
+
+    package init(_ flow: FlowSettings) {
+        self.init(
+            definition: flow.definition.withDigest,
+            targets: flow.targets,
+            hasProof: flow.hasProof,
+            translations: flow.translations.map(\.withDigest),
+            protections: flow.protections
+        )
+        (variableKinds, needsLevelFive) = (flow.variableKinds, flow.needsLevelFive)
+        levelFourDefinitions = flow.levelFourDefinitions
+    }
 
     package init(
         definition: FlowDefinition,
@@ -33,7 +50,9 @@ package struct ConfiguredFlow: Sendable {
     /// A language without a translation gets the flow's own, so that a customer's locale cannot stop a verification.
     func definition(in language: String?, at level: FeatureLevel) -> FlowDefinition {
         let nearest = level.rules.hasCallSettings ? definition(in: language) : definition
-        return nearest.level <= level ? nearest : nearest.reduced(to: level).withDigest
+        guard nearest.level > level else { return nearest }
+        let older = levelFourDefinitions.first { $0.language == nearest.language } ?? nearest
+        return older.reduced(to: level).withDigest
     }
 
     /// Whether it has a protection or an exit that an attempt of level 2 would silently go without.

@@ -98,7 +98,7 @@ extension NodeLoop {
                 disclosed,
                 proof: proof,
                 code: code,
-                drawn: bodies.keys.drawnDigits(in: disclosed.answer)
+                drawn: bodies.keys.drawnDigits(in: disclosed.answer, of: flow)
             )
         } catch {
             return error.response
@@ -123,7 +123,7 @@ extension NodeLoop {
                     answer,
                     proof: proof,
                     code: code,
-                    drawn: bodies.keys.drawnDigits(in: answer)
+                    drawn: bodies.keys.drawnDigits(in: answer, of: flow)
                 )
             )
         }

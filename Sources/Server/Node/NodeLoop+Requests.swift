@@ -170,10 +170,15 @@ extension NodeLoop {
             throw .upgradeNotFinished(.three, field: "event")
         }
         callback.origin.client = exchange.client?.name
-        if exchange.client?.mayReadOutCodes != true { callback.shape = nil }
+        var unterminated = bodies.withoutTerminator(callback, digits: digits)
+        if exchange.client?.mayReadOutCodes != true {
+            callback.shape = nil
+            unterminated?.shape = nil
+        }
         let hint: IncomingCallback.PINHint = checkers.settings.isEmpty ? .none : .hasChecker
         var incoming = IncomingCallback(callback, digits: digits?.bytes, hint: hint)
         (incoming.requiredOpener, incoming.checkers) = (opener, checkers.names)
+        incoming.unterminated = unterminated
         return .callback(incoming)
     }
 

@@ -9,13 +9,7 @@ extension NodeLoop {
     static func prepare(_ settings: [FlowSettings]) -> [String: ConfiguredFlow] {
         var flows: [String: ConfiguredFlow] = [:]
         for flow in settings {
-            flows[flow.name] = ConfiguredFlow(
-                definition: flow.definition.withDigest,
-                targets: flow.targets,
-                hasProof: flow.hasProof,
-                translations: flow.translations.map(\.withDigest),
-                protections: flow.protections
-            )
+            flows[flow.name] = ConfiguredFlow(flow)
         }
         return flows
     }

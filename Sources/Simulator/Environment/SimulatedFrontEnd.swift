@@ -118,6 +118,10 @@ extension World {
                 origin: origin
             )
             (open.origin.client, open.call, open.variables) = ("backend", plan.call, plan.variables)
+            // Releases may differ in these words, and the first open's must stand.
+            for index in open.variables.indices {
+                open.variables[index].spoken = "words of \(host.region)"
+            }
             open.salt = Salt(high: plan.seed, low: now)
             open.guessLimit = self.plan.outcomes.guessLimits[host.number]
             open.flowLimits = self.plan.outcomes.flowLimits[Int(plan.kind.rawValue) - 1]

@@ -46,7 +46,11 @@ extension DomainModel.Attempt {
         if open.maxTries != other.maxTries { names.append("max_tries") }
         if open.subject != other.subject { names.append("subject") }
         if open.targets != other.targets { names.append("targets") }
-        if open.variables != other.variables { names.append("variables") }
+        if open.variables.map({ [$0.name, $0.value] })
+            != other.variables.map({ [$0.name, $0.value] })
+        {
+            names.append("variables")
+        }
         return names
     }
 
@@ -128,7 +132,17 @@ extension DomainModel.Attempt {
         isFraud = isReport
         if isReport { reporters.append(callback.call) }
         let before = (incomplete: incomplete, failedChecks: failedChecks, keyPresses: keyPresses)
+        let triesBefore = tries
         var (disposition, next) = move(callback, claim, index, time)
+        if open.level >= .five, state == .open, tries > triesBefore, flow.kind != .approve,
+            var subject
+        {
+            subject.counts[flow.name, default: .init()].failures += 1
+            if subject.lock(of: flow.name) != nil {
+                decide(.rejected, index, time)
+                next = nil
+            }
+        }
         let isUnchecked = failedChecks > before.failedChecks
         let dropsMachine = (callback.event == .answered || isIgnored) && hangsUp(after: callback)
         let avoidsLock =
@@ -158,7 +172,11 @@ extension DomainModel.Attempt {
             case .gather where isIgnored: answer.prompt = .first
             case .gather where keyPresses > before.keyPresses:
                 answer.prompt = .code
-                answer.spokenCode = GeneratedCode(salt: open.salt, length: flow.digits)
+                answer.spokenCode = GeneratedCode(
+                    salt: open.salt,
+                    length: flow.digits,
+                    reservedKeys: open.level >= .five ? flow.fraudKey ?? "" : ""
+                )
             case .gather where callback.event == .digits:
                 answer.prompt = incomplete > before.incomplete ? .incomplete : .retry
             case .gather: answer.prompt = .first

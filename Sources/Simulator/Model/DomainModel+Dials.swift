@@ -94,7 +94,9 @@ extension DomainModel.Attempt {
         if let newest = reports.last {
             return (newest.time + 4 * (15 + UInt64(flow.call?.timeoutSeconds ?? 0)) * 1000, true)
         }
-        let ringing = dial.status == .refused ? 0 : UInt64(dial.terms.ringSeconds) + 20
+        let ringing =
+            dial.status == .refused
+            ? 0 : UInt64(dial.terms.ringSeconds) + (flow.level >= .five ? 35 : 20)
         return ((dial.claim?.time ?? dial.askedAt) + ringing * 1000, false)
     }
 

@@ -28,6 +28,8 @@ struct UpgradePlan: Sendable {
         switch random.below(100) as UInt64 {
         case ..<45 where seed.isMultiple(of: 2): first = .first
         case ..<45: first = Release(level: .two, major: 0, minor: 2, patch: 0)
+        case ..<60 where seed.isMultiple(of: 2):
+            first = Release(level: .four, major: 0, minor: 4, patch: 0)
         case ..<60: first = Release(level: .three, major: 0, minor: 3, patch: 0)
         default: return
         }

@@ -64,8 +64,8 @@ enum Flows {
     ]
 
     /// By the level, from 2, and by the kind's raw value, from 1.
-    private static let plain = [all(at: .two), all(at: .three), all(at: .four)]
-    private static let forPeople = all(at: .four).map { $0.map(needingPerson) }
+    private static let plain = [all(at: .two), all(at: .three), all(at: .four), all(at: .five)]
+    private static let forPeople = plain.map { $0.map { $0.map(needingPerson) } }
 
     private static func all(at level: FeatureLevel) -> [[FlowDefinition]] {
         [FlowKind.code, .confirm, .speak, .approve].map {
@@ -80,7 +80,7 @@ enum Flows {
         -> [FlowDefinition]
     {
         guard level > .one else { return kind == .confirm ? confirm : code }
-        let flows = needsPerson && level >= .four ? forPeople : plain[Int(level.number) - 2]
+        let flows = (needsPerson && level >= .four ? forPeople : plain)[Int(level.number) - 2]
         return flows[Int(kind.rawValue) - 1]
     }
 

@@ -53,7 +53,7 @@ extension FlowDefinition {
 extension Callback {
     /// Puts `entry` in the place of everything that was derived from the digits.
     package mutating func redact(as entry: DigitsEntry) {
-        (self.entry, digits, shape, drawnLength) = (entry, nil, nil, 0)
+        (self.entry, digits, shape, drawnLength, redrawnKey) = (entry, nil, nil, 0, 0)
         // A platform's digits that name no step have their digest in the key.
         if isFromPlatform, sequence == nil, let call {
             key = CallbackKey(provider: provider, call: call, event: event, sequence: nil)

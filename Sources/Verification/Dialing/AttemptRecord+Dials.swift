@@ -13,7 +13,8 @@ extension AttemptRecord {
         let grace = flow.definition.graceSeconds
         let isUnclaimed = dialing.newest.claim == nil && dialing.newest.status != .refused
         guard attemptRules.presumesCallEnds, !isUnclaimed || dialing.servedCall != nil else {
-            return servedCallRecord == nil ? dialing.deadline(graceSeconds: grace) : nil
+            return servedCallRecord == nil
+                ? dialing.deadline(graceSeconds: grace, attemptRules) : nil
         }
         let calls = dialing.dials.dropFirst(Int(dialing.current?.number ?? 1) - 1).map {
             DialledCall($0, in: callbacks)

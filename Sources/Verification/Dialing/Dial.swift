@@ -34,8 +34,6 @@ package struct Dial: Hashable, Sendable {
 struct Dialing: Sendable {
     /// A dial that no carrier has room for in this time would ring too late to be of use.
     private static let maxQueueSeconds: UInt32 = 120
-    /// For the request to the carrier, and for the callback's way back.
-    static let marginSeconds: UInt32 = 20
     static let maxDials = 64
 
     let destination: Destination
@@ -89,12 +87,12 @@ struct Dialing: Sendable {
     }
 
     /// When the newest dial is given up, unless its call has reported.
-    func deadline(graceSeconds: UInt32) -> LogTime {
+    func deadline(graceSeconds: UInt32, _ rules: Rules) -> LogTime {
         guard let claim = newest.claim else {
             return newest.asked.time.advanced(bySeconds: Self.maxQueueSeconds)
         }
         return claim.time.advanced(
-            bySeconds: UInt32(newest.terms.ringSeconds) + graceSeconds + Self.marginSeconds
+            bySeconds: UInt32(newest.terms.ringSeconds) + graceSeconds + rules.dialMarginSeconds
         )
     }
 }

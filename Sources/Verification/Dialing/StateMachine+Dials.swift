@@ -20,6 +20,16 @@ extension StateMachine {
         look(attempt) { $0.dialing?.dials.first { $0.key == key }?.number } ?? nil
     }
 
+    /// `nil` unless the attempt's details are in memory.
+    package func progress(ofDial number: UInt8, of attempt: AttemptID) -> DialProgress? {
+        guard let position = position(of: attempt) else { return nil }
+        return attempts.read(position) { record in
+            record.dialing?.dials.first { $0.number == number }.map {
+                DialledCall($0, in: record.callbacks).progress(in: record.flow.definition, at: time)
+            }
+        }
+    }
+
     /// Call it after any change of an attempt that may have dials.
     mutating func trackDial(of position: Int) {
         guard let status = attempts[position].dialing?.newest.status else { return }

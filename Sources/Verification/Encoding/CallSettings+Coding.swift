@@ -1,6 +1,10 @@
 extension Prompt {
     package var level: FeatureLevel {
-        self == .handled ? .four : rawValue >= Prompt.lateFraud.rawValue ? .three : .two
+        switch self {
+        case .entry: .five
+        case .handled: .four
+        default: rawValue >= Prompt.lateFraud.rawValue ? .three : .two
+        }
     }
 
     static func all(at level: FeatureLevel) -> ArraySlice<Prompt> {

@@ -257,6 +257,7 @@ extension OpenAttempt {
         bytes.append(counted: fraudKey ?? [])
         bytes.append(optionalText: language)
         bytes.append(variables)
+        if level >= .five { bytes.append(spokenFormsOf: variables) }
         guard level >= .three else { return }
         flowLimits.encode(into: &bytes)
         bytes.append(isClientLimited ? 1 : 0)
@@ -314,6 +315,7 @@ extension OpenAttempt {
         fraudKey = try reader.bytesOrEmpty()
         language = try reader.optionalText("language")
         variables = try reader.variables()
+        if level >= .five { try reader.readSpokenForms(of: &variables) }
         guard level >= .three else { return }
         flowLimits = try FlowLimits(from: &reader)
         isClientLimited = try reader.flag("limited client")
@@ -374,6 +376,7 @@ extension Callback {
         bytes.append(optionalText: publicOrigin)
         if level >= .three { bytes += [isNotification ? 1 : 0, dial ?? 0, entry?.rawValue ?? 0] }
         if level >= .four { bytes.append(drawnLength) }
+        if level >= .five { bytes.append(redrawnKey) }
     }
 
     /// Skips through `encode`'s fields.
@@ -435,6 +438,7 @@ extension Callback {
         dial = number == 0 ? nil : number
         entry = try reader.rawOrZero("entry")
         if level >= .four { drawnLength = try reader.byte() }
+        if level >= .five { redrawnKey = try reader.byte() }
     }
 }
 

@@ -39,6 +39,7 @@ extension AttemptRecord {
             bytes.append(counted: keys.fraudKey ?? [])
             bytes.append(optionalText: language)
             bytes.append(variables)
+            if level >= .five { bytes.append(spokenFormsOf: variables) }
         }
         var client = origin.client
         coder.write(client ?? "", to: &bytes)
@@ -165,6 +166,7 @@ extension AttemptRecord {
                 keys.fraudKey = try reader.bytesOrEmpty()
                 language = try reader.optionalText("language")
                 variables = try reader.variables()
+                if level >= .five { try reader.readSpokenForms(of: &variables) }
             }
             var client = try coder.textOrEmpty("client", &reader)
             origin.client = client

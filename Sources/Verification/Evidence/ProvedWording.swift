@@ -9,7 +9,7 @@ package struct ProvedWording: Hashable, Sendable {
 
     package var flow: String
     package var language: String
-    /// The flow's first prompt, with its variables filled in.
+    /// The flow's first prompt with its variables as they were spoken, and then its instructions.
     package var prompt: String
     /// The names of the variables in it.
     package var spokenVariables: [String]

@@ -67,7 +67,8 @@ extension AttemptRecord {
         return ProvedWording(
             flow: flow.name,
             language: flow.speech(.first).language,
-            prompt: flow.words(.first, variables: variables),
+            prompt: flow.words(.first, variables: variables)
+                + (flow.hasEntryPrompt ? " " + flow.words(.entry, variables: []) : ""),
             spokenVariables: variables.map(\.name).filter(used.contains),
             promptedCalls: calls,
             checker: flow.checker

@@ -8,6 +8,15 @@ extension AttemptRecord {
     /// Whether silences send a call to the agent: not a machine, nor a person who is typing the code that it read out.
     func offersAgent(to call: String?) -> Bool {
         flow.definition.agentURL != nil && !isMachine(call) && readings(to: call) == 0
+            && !mayBeMailbox(call)
+    }
+
+    /// Whoever calls in is a person, but a dialled call needs a key or the platform's word for it.
+    private func mayBeMailbox(_ call: String?) -> Bool {
+        dialing != nil && attemptRules.keepsMailboxesFromAgents
+            && !callbacks.contains {
+                $0.call == call && ($0.event == .digits || $0.answeredBy == .human)
+            }
     }
 
     func wasTransferred(_ call: String?) -> Bool {

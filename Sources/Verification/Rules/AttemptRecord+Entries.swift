@@ -9,11 +9,14 @@ struct Classification {
     let isOutsider: Bool
     /// Its call's position, if the open attempt knows the call.
     let call: Int?
+    /// If it is a wrong code, it locks the subject.
+    let isLastGuess: Bool
 }
 
 /// Whether an entry counts, and as what: `check` asks the questions in their order of precedence.
 extension AttemptRecord {
-    func classify(_ callback: Callback, isSubjectLocked: Bool) -> Classification {
+    func classify(_ callback: Callback, _ standing: SubjectStanding) -> Classification {
+        let isSubjectLocked = standing.isLocked
         let compared = check(callback)
         let isFree =
             switch compared {
@@ -31,7 +34,8 @@ extension AttemptRecord {
             claim: isLocked ? .rejected : claim(of: callback, check),
             isFree: isFree,
             isOutsider: isOutsider,
-            call: callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil
+            call: callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil,
+            isLastGuess: standing.isLastGuess
         )
     }
 
@@ -81,11 +85,17 @@ extension AttemptRecord {
 
     private func check(_ callback: Callback, drawn length: UInt8) -> DigitsCheck {
         let isSpeak = flow.definition.kind == .speak
-        if callback.drawnLength == length || readings(to: callback.call) > 0 {
+        let fitsFlow =
+            callback.redrawnKey == 0
+            || flow.definition.reservedKeys.utf8.contains(callback.redrawnKey)
+        if callback.drawnLength == length && fitsFlow || readings(to: callback.call) > 0 {
             return isSpeak ? .keyPress : .right
         }
         // A node that has not learned of the upgrade has not compared them.
-        guard callback.rules.hasEntriesForPeople else { return .ignored }
+        let mayBeRedrawn = attemptRules.reservesKeys && flow.definition.agentKey != nil
+        guard mayBeRedrawn ? callback.rules.reservesKeys : callback.rules.hasEntriesForPeople else {
+            return .ignored
+        }
         let check = check(wrongEntry: callback, expecting: DigitsShape(rawValue: length))
         return isSpeak && check != .incomplete ? .wrongDraw : check
     }

@@ -4,8 +4,11 @@ package struct GeneratedCode: Hashable, Sendable {
     package var length: UInt8
     /// Set if the client gave the code, which is then decrypted instead.
     package var sealed: [UInt8]?
+    /// It ends in none of these.
+    package var reservedKeys: String
 
-    package init(salt: Salt, length: UInt8) {
+    package init(salt: Salt, length: UInt8, reservedKeys: String = "") {
+        self.reservedKeys = reservedKeys
         self.salt = salt
         self.length = length
     }
@@ -90,7 +93,11 @@ extension AttemptRecord {
     var generatedCode: GeneratedCode? {
         guard stated.contains(.generate) || flow.definition.kind == .speak else { return nil }
         guard let codeShape else { return nil }
-        var code = GeneratedCode(salt: salt, length: codeShape.length)
+        var code = GeneratedCode(
+            salt: salt,
+            length: codeShape.length,
+            reservedKeys: flow.definition.reservedKeys
+        )
         code.sealed = sealedCode
         return code
     }

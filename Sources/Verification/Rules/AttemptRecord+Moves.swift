@@ -132,7 +132,9 @@ extension AttemptRecord {
         case _ where !canJudgeDigits: holdsUnjudgedDigits = true
         default:
             triesUsed += 1
-            if triesUsed >= maxTries { decide(.rejected, at: moment, by: callbacks.count) }
+            if triesUsed >= maxTries || kind.isLastGuess {
+                decide(.rejected, at: moment, by: callbacks.count)
+            }
         }
     }
 

@@ -31,7 +31,7 @@ extension AttemptRecord {
         if let first = position(of: callback.key) {
             return receive(again: callback, after: first, at: moment, limits)
         }
-        let kind = classify(callback, isSubjectLocked: standing == .locked)
+        let kind = classify(callback, standing)
         if let refusal = refusal(toAdmit: callback, kind, limits) { return .refused(refusal) }
         let (disposition, effect) = move(on: callback, kind, at: moment, limits)
         let reply = reply(to: callback, kind.check, after: effect, standing)

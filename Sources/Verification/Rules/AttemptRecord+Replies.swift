@@ -91,7 +91,7 @@ extension AttemptRecord {
 
     /// The reply to a failed check, which is not recorded yet.
     private func reply(toUnchecked callback: Callback, _ standing: SubjectStanding) -> Reply {
-        hasUsedUpChecks || failedChecks >= Self.spareChecks || standing == .nearLock
+        hasUsedUpChecks || failedChecks >= Self.spareChecks || standing.isNearLock
             ? replyWithoutChecks(to: callback) : .gather
     }
 

@@ -270,6 +270,6 @@ extension OpenAttempt {
             + origin.region.utf8.count + targets.reduce(0) { $0 + $1.url.utf8.count }
             + (call?.utf8.count ?? 0) + (fraudKey?.count ?? 0) + (agentKey?.count ?? 0)
             + (language?.utf8.count ?? 0)
-            + variables.reduce(0) { $0 + $1.name.utf8.count + $1.value.utf8.count }
+            + variables.reduce(0) { $0 + $1.byteCount }
     }
 }

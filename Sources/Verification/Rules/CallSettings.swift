@@ -32,6 +32,8 @@ package enum Prompt: UInt8, Hashable, Sendable, CaseIterable {
     case unchecked = 15
     /// The attempt was verified without this call, presumably by the same person.
     case handled = 16
+    /// The instructions, which follow the request inside the gather; empty if the request has them.
+    case entry = 17
 }
 
 /// A text and how it is spoken.
@@ -98,9 +100,10 @@ package struct CallSettings: Hashable, Sendable {
         set { speeches[Int(prompt.rawValue)] = newValue }
     }
 
-    /// Drops what level 4 has added.
+    /// Drops what the levels above `older` have added; it is at least level 3.
     mutating func lower(to older: FeatureLevel) {
-        (level, drawnDigits, hasFullPrompt) = (older, 0, false)
+        level = older
+        if !older.rules.hasEntriesForPeople { (drawnDigits, hasFullPrompt) = (0, false) }
         speeches = Array(speeches.prefix(Prompt.all(at: older).count))
     }
 
@@ -118,6 +121,7 @@ extension FlowDefinition {
     }
 
     package var hasFullPrompt: Bool { call?.hasFullPrompt == true }
+    package var hasEntryPrompt: Bool { !speech(.entry).text.isEmpty }
     /// `nil` if the flow has a fixed key, or none.
     package var drawnDigits: UInt8? { call.flatMap { $0.drawnDigits == 0 ? nil : $0.drawnDigits } }
 
@@ -135,7 +139,8 @@ extension FlowDefinition {
         case .code: Speech("Your code is {code}. Press 1 to hear it again.")
         case .approved: Speech("Thank you. The request is approved.")
         case .fraud: Speech("Thank you. The request is stopped and reported as fraud.")
-        case .lateFraud, .verified, .rejected, .expired, .goodbye, .agent, .unchecked, .handled:
+        case .lateFraud, .verified, .rejected, .expired, .goodbye, .agent, .unchecked, .handled,
+            .entry:
             Speech("")
         }
     }
@@ -143,6 +148,11 @@ extension FlowDefinition {
     /// `nil` if the flow has no agent.
     package var agentURL: String? { call.flatMap { $0.agentURL.isEmpty ? nil : $0.agentURL } }
     package var agentKey: String? { call.flatMap { $0.agentKey.isEmpty ? nil : $0.agentKey } }
+
+    /// The keys that Verdict ends no code with: the gather of a person who types early may get only the last digit.
+    package var reservedKeys: String {
+        rules.reservesKeys ? (fraudKey ?? "") + (agentKey ?? "") : ""
+    }
 
     /// Without the settings that an older level lacks; its digest is still to be set.
     package func reduced(to level: FeatureLevel) -> FlowDefinition {

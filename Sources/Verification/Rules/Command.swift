@@ -466,6 +466,10 @@ package struct Callback: Hashable, Sendable {
     ///
     /// The receiving node compares them, because the state machine has no key.
     package var drawnLength: UInt8 = 0
+    /// If `drawnLength` holds only in a flow that reserves some key: that key in ASCII, and else 0.
+    ///
+    /// It needs level 5.
+    package var redrawnKey: UInt8 = 0
 
     /// The provider of callbacks in Verdict's own form.
     package static let ownProvider = "verdict"

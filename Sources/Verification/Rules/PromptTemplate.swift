@@ -4,8 +4,8 @@ package enum PromptTemplate {
     package static let code = "code"
     package static let drawnDigits = "drawn_digits"
     package static let approveKey = "approve_key"
-    fileprivate static let fraudKey = "fraud_key"
-    fileprivate static let agentKey = "agent_key"
+    package static let fraudKey = "fraud_key"
+    package static let agentKey = "agent_key"
 
     package static func isName(_ bytes: some Collection<UInt8>) -> Bool {
         (1...32).contains(bytes.count)
@@ -85,7 +85,8 @@ extension FlowDefinition {
         PromptTemplate.fill(text) { name in
             if name == PromptTemplate.code, let code { return code }
             if name == PromptTemplate.drawnDigits, drawnDigits != nil { return drawn }
-            return key(named: name) ?? variables.first { $0.name == name }?.value
+            return key(named: name)
+                ?? variables.first { $0.name == name }.map { $0.spoken ?? $0.value }
         }
     }
 

@@ -102,6 +102,29 @@ package struct Rules: Sendable {
     package var explainsSilentDials: Bool { level >= .four }
     /// Every platform that detects a machine hangs up on it, if the flow says so.
     package var endsDetectedMachines: Bool { level >= .four }
+
+    // MARK: Level 5
+
+    /// Flows can have instructions during which keys count, and `*` as their fraud key.
+    package var hasEntryPrompts: Bool { level >= .five }
+    /// An open records the words in which its variables are spoken.
+    package var pronouncesVariables: Bool { level >= .five }
+    /// Generated codes and drawn digits never end in the fraud key or the agent key.
+    package var reservesKeys: Bool { level >= .five }
+    /// Where several digits are asked for, a fraud digit without `#` counts only when it is repeated.
+    package var confirmsLoneFraudKey: Bool { level >= .five }
+    /// A pause absorbs lost audio before a request, and surplus keys before a retry.
+    package var pausesBeforePrompts: Bool { level >= .five }
+    /// The wrong code that locks a subject rejects its attempt.
+    package var rejectsLockingGuess: Bool { level >= .five }
+    /// Silence sends a dialled call to the agent only after a sign of a person.
+    package var keepsMailboxesFromAgents: Bool { level >= .five }
+    /// On the JSON API, a final `#` ends an entry and is no part of it.
+    package var dropsTerminators: Bool { level >= .five }
+    /// Texts are split to a platform's limit, and lose the characters that it would take for markup.
+    package var fitsSpeechToPlatforms: Bool { level >= .five }
+    /// Seconds for a dial's request, the carrier's setup and the callback; Bandwidth's setup can take 30.
+    package var dialMarginSeconds: UInt32 { level >= .five ? 35 : 20 }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }

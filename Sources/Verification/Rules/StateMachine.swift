@@ -514,6 +514,11 @@ package struct StateMachine: ~Copyable {
         look(attempt) { $0.origin.client } ?? nil
     }
 
+    /// Whether the attempt's code has `*` or `#`.
+    package func codeHasSymbols(of attempt: AttemptID) -> Bool {
+        look(attempt) { $0.codeShape?.hasSymbols == true } ?? false
+    }
+
     package func variables(of attempt: AttemptID) -> [Variable] {
         look(attempt) { $0.variables } ?? []
     }

@@ -10,11 +10,14 @@ package struct Unlock: Hashable, Sendable {
 }
 
 /// What a subject's record means for a callback of an open attempt.
-enum SubjectStanding {
-    case good
+struct SubjectStanding {
+    static let good = SubjectStanding()
+
     /// A failed check ends the call, so that two calls during a checker's outage never lock the subject.
-    case nearLock
-    case locked
+    var isNearLock = false
+    /// Another wrong code locks the subject.
+    var isLastGuess = false
+    var isLocked = false
 }
 
 extension StateMachine {
@@ -60,13 +63,20 @@ extension StateMachine {
 
     func standing(for callback: Callback, at position: Int) -> SubjectStanding {
         guard attempts.read(position, { $0.dependsOnSubject(callback) }),
-            let record = subjectRecord(attempts[position].subject, at: time)
+            var record = subjectRecord(attempts[position].subject, at: time)
         else { return .good }
         let flow = attempts[position].flow.definition.name
-        if record.lock(of: flow) != nil { return .locked }
+        if record.lock(of: flow) != nil { return SubjectStanding(isLocked: true) }
         let isNear =
             attempts[position].attemptRules.limitsFailedChecks && record.entriesLeft(in: flow) <= 2
-        return isNear ? .nearLock : .good
+        var standing = SubjectStanding(isNearLock: isNear)
+        if attempts[position].attemptRules.rejectsLockingGuess,
+            attempts[position].flow.definition.kind != .approve
+        {
+            record.countFailure(in: flow, at: time)
+            standing.isLastGuess = record.lock(of: flow) != nil
+        }
+        return standing
     }
 
     func lock(ofAttemptAt position: Int) -> SubjectLock? {

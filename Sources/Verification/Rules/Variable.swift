@@ -2,11 +2,15 @@
 package struct Variable: Hashable, Sendable {
     package var name: String
     package var value: String
+    /// What calls hear in place of the value; needs level 5, and repeated opens do not compare it.
+    package var spoken: String?
 
     package init(name: String, value: String) {
         self.name = name
         self.value = value
     }
+
+    var byteCount: Int { name.utf8.count + value.utf8.count + (spoken?.utf8.count ?? 0) }
 
     /// `==` follows Unicode's tables, which replicas with other toolchains need not share.
     func hasSameBytes(as other: Variable) -> Bool {
@@ -22,6 +26,10 @@ extension [UInt8] {
             append(text: variable.value)
         }
     }
+
+    mutating func append(spokenFormsOf variables: [Variable]) {
+        for variable in variables { append(optionalText: variable.spoken) }
+    }
 }
 
 extension ByteReader {
@@ -31,5 +39,9 @@ extension ByteReader {
             variables.append(Variable(name: try text("variable"), value: try text("variable")))
         }
         return variables
+    }
+
+    mutating func readSpokenForms(of variables: inout [Variable]) throws(CommandDecodeError) {
+        for index in variables.indices { variables[index].spoken = try optionalText("spoken form") }
     }
 }

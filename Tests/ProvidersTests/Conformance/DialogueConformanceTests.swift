@@ -237,13 +237,18 @@ import Verification
             "a &amp; b ]]> <!-- 'c' \\", "{b} {code} {", "é😀\u{2028}",
         ] {
             let document = try play(value)
-            #expect(document.spoken == ["\(value) B"] && document.structure == plain.structure)
+            let words =
+                platform == .jambonz
+                ? value.replacing(/[<>]/, with: " ").replacing("&", with: " and ") : value
+            #expect(document.spoken == ["\(words) B"] && document.structure == plain.structure)
         }
         #expect(try play("a\0\u{1b}\r\n\u{7f}b").spoken == ["a     b B"])
         // These two take text that begins like SSML as SSML.
         guard platform == .vonage || platform == .jambonz else { return }
         for value in ["<speak>x</speak>", "\t <speak>x</speak>"] {
-            #expect(try play(value).spoken.first?.hasPrefix(". ") == true)
+            #expect(
+                try play(value).spoken.first?.hasPrefix(platform == .vonage ? ". " : " ") == true
+            )
         }
     }
 }

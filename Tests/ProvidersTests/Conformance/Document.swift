@@ -16,6 +16,8 @@ struct Document {
     private(set) var gatherTimeout: Int?
     /// A key can cut a prompt short.
     private(set) var isInterruptible = false
+    /// The prompts that no key can cut short.
+    private(set) var spokenInFull: [String] = []
     /// Verdict's URL that the call requests if no key is pressed.
     private(set) var next: String?
     /// The bank's URL that the call is sent to.
@@ -52,7 +54,10 @@ struct Document {
                 "\(element["fallbackUsername"] ?? ""):\(element["fallbackPassword"] ?? "")"
         }
         let words = spoken.count
-        defer { played += spoken[words...] }
+        defer {
+            played += spoken[words...]
+            if !isInterruptible { spokenInFull += spoken[words...] }
+        }
         var link: String?
         switch element.name {
         case "Play", "PlayAudio", "play", "stream", "audio":

@@ -49,7 +49,10 @@ final class Stage {
         flow.call = settings
         flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
         self.flow = flow
-        let generated = Example.keys.digits(of: GeneratedCode(salt: .zero, length: 6), attempt)
+        let generated = Example.keys.digits(
+            of: GeneratedCode(salt: .zero, length: 6, reservedKeys: flow.reservedKeys),
+            attempt
+        )
         self.code = kind == .speak ? generated : kind == .approve ? settings.approveKey : code
 
         machine.activate(.newest, at: EntryIndex(index), time: LogTime(milliseconds: now))
@@ -201,7 +204,7 @@ final class Stage {
             origin: origin
         )
         callback.level = .newest
-        callback.drawnLength = Example.keys.drawnLength(of: callback)
+        Example.keys.compareWithDraw(&callback)
         return callback
     }
 

@@ -18,6 +18,11 @@ struct OpenFlowTests {
             app: { kind: 'confirm' }, otp: { kind: 'speak', digits: 8 },
             payment: { kind: 'approve', prompt: 'Pay {amount}? Press {approve_key}.' },
             transfer: { kind: 'code', full_prompt: true, fraud_key: '9', prompt: 'Pay {amount}?', languages: { de: { prompt: 'Zahlen?' } } },
+            strict: {
+              kind: 'code', full_prompt: true, fraud_key: '9', agent_key: '0', agent_url: 'https://bank.example/ivr/agent',
+              prompt: 'Pay {sum} to {who}?', entry_prompt: 'Enter.', variables: { sum: 'money', who: 'name' },
+            },
+            plain: { kind: 'approve' }, split: { kind: 'approve', prompt: 'Pay?', entry_prompt: 'Press 1.' },
             many: {
               kind: 'code',
               languages: { 'pt-BR': { prompt: 'a' }, 'pt-PT': { prompt: 'b' } },
@@ -27,11 +32,7 @@ struct OpenFlowTests {
         reader = BodyReader(
             flow: { name in
                 configuration.flow(named: name ?? "login").map {
-                    ConfiguredFlow(
-                        definition: $0.definition,
-                        targets: [],
-                        translations: $0.translations
-                    )
+                    ConfiguredFlow($0)
                 }
             },
             allowsTarget: { _ in false },
@@ -75,6 +76,77 @@ struct OpenFlowTests {
         #expect(problem?.status == 400 && problem?.field == field)
         let early = #expect(throws: Problem.self) { try open(body, level: .three) }
         #expect(early?.status == 409)
+    }
+
+    private func strict(
+        _ variables: String = #""sum":"1.250,00 €","who":"A. B""#,
+        level: FeatureLevel = .five,
+        salt: UInt64 = 1
+    ) throws -> BodyReader.Opening {
+        try open(
+            #"{"flow":"strict","challenge":{"generate":true},"variables":{\#(variables)}}"#,
+            level: level,
+            salt: salt
+        )
+    }
+
+    @Test("the log has each value as it was sent, and from level 5 on as it is spoken")
+    func spokenForms() throws {
+        let command = try strict().open
+        #expect(
+            command.variables.map { [$0.value, $0.spoken] } == [
+                ["1.250,00 €", "1250 euros"], ["A. B", "A B"],
+            ]
+        )
+        var bytes: [UInt8] = []
+        Command.open(command).encode(into: &bytes)
+        #expect(try Command(decoding: bytes) == .open(command))
+        let body = #"{"flow":"payment","variables":{"amount":"5 EUR"}}"#
+        #expect(
+            try [.four, .five].map { try open(body, level: $0).open.variables[0].spoken } == [
+                nil, "5 euros",
+            ]
+        )
+        let early = #expect(throws: Problem.self) { try strict(level: .four) }
+        #expect(early?.status == 409)
+    }
+
+    @Test(
+        "a flow that declares its variables refuses others, and values that could be misheard",
+        arguments: [
+            (#""sum":"1.250 KWD","who":"A""#, "sum"), (#""sum":"5","who":"王伟""#, "who"),
+            (#""sum":"5""#, "who"), (#""sum":"5","who":"A","x":"B""#, "x"),
+        ]
+    )
+    func refusedVariables(variables: String, name: String) {
+        let problem = #expect(throws: Problem.self) { try strict(variables) }
+        #expect(problem?.status == 400 && problem?.field == "variables.\(name)")
+    }
+
+    @Test("a generated code ends in neither the fraud key nor the agent key")
+    func reservedKeys() throws {
+        let endings = try (1...UInt64(100)).map { salt in
+            let opening = try strict(salt: salt)
+            let code = try #require(responses(opening)[0].firstMatch(of: /"digits":"(\d{6})"/)?.1)
+            #expect(Fixture.keys.digest(Array(code.utf8), of: attempt) == opening.open.challenge)
+            return code.suffix(1)
+        }
+        #expect(Set(endings.joined()) == Set("12345678"))
+    }
+
+    @Test(
+        "below level 5, the instructions are part of the request",
+        arguments: [FeatureLevel.two, .three, .four]
+    )
+    func instructionsBeforeUpgrade(level: FeatureLevel) throws {
+        let flow = try open(#"{"flow":"plain"}"#, level: level).flow
+        let split = try open(#"{"flow":"split"}"#, level: level).flow
+        #expect([Prompt.first, .retry].allSatisfy { split.speech($0).text == "Pay? Press 1." })
+        #expect(!flow.hasEntryPrompt && flow.speech(.retry) == flow.speech(.first))
+        #expect(
+            flow.words(.first, variables: [])
+                == "Press 1 to approve your request, or 9 to report fraud."
+        )
     }
 
     /// The responses to opens of one attempt in one state machine.
