@@ -26,8 +26,13 @@ struct DialBacklog {
     }
 
     /// `route` lists the carriers that may take the dial; it waits for the first.
-    mutating func append(_ key: Key, route: [Int]) {
-        if routes.updateValue(route, forKey: key) == nil { queues[route[0]].append(key) }
+    ///
+    /// - Returns: false if it is waiting already.
+    mutating func append(_ key: Key, route: [Int]) -> Bool {
+        guard routes[key] == nil else { return false }
+        routes[key] = route
+        queues[route[0]].append(key)
+        return true
     }
 
     mutating func popFirst(of carrier: Int) -> (key: Key, route: [Int])? {

@@ -67,6 +67,8 @@ package struct DialDispatcher {
     private let carriers: [Carrier]
     private let context: UInt64
     private var paces: [Pace]
+    /// By carrier.
+    package private(set) var health: [CarrierHealth]
     /// Only the leader has one.
     private var backlog: DialBacklog?
     /// The dials that have left the backlog.
@@ -82,6 +84,7 @@ package struct DialDispatcher {
     package init(carriers: [Carrier], context: UInt64) {
         (self.carriers, self.context) = (carriers, context)
         paces = carriers.map { _ in Pace() }
+        health = carriers.map { _ in CarrierHealth() }
     }
 
     /// Whether a claim is still to be used, or a result to come or to be committed.
@@ -119,7 +122,13 @@ package struct DialDispatcher {
         results = []
         deadline =
             replica.machine.hasPendingDials ? now.advanced(by: Self.scanInterval) : .distantFuture
-        let pending = current(in: replica.machine, isLeader: replica.isCurrentLeader, route)
+        updateHealth(in: replica.machine, at: now)
+        let pending = current(
+            in: replica.machine,
+            isLeader: replica.isCurrentLeader,
+            at: now,
+            route
+        )
         var load = [Int](repeating: 0, count: carriers.count)
         for (order, _) in inFlight.values { load[order.carrier] += 1 }
         var orders: [Order] = []
@@ -153,16 +162,31 @@ package struct DialDispatcher {
         return orders
     }
 
+    private mutating func updateHealth(in machine: borrowing StateMachine, at now: Instant) {
+        for carrier in carriers.indices {
+            let before = health[carrier].status
+            health[carrier].update(at: now) { machine.progress(ofDial: $0.dial, of: $0.attempt) }
+            guard health[carrier].status != before else { continue }
+            // Dials that still wait for a claim are routed again.
+            backlog = nil
+            for (key, own) in progress
+            where own.claims.isEmpty && machine.pendingDial(of: key.attempt)?.dial.claim == nil {
+                progress[key] = nil
+            }
+        }
+    }
+
     /// Returns the dials that need attention, oldest first.
     private mutating func current(
         in machine: borrowing StateMachine,
         isLeader: Bool,
+        at now: Instant,
         _ route: (PendingDial) -> [Int]
     ) -> [PendingDial] {
         for key in progress.keys where machine.pendingDial(of: key.attempt).map(Key.init) != key {
             progress[key] = nil
         }
-        if isLeader { admit(from: machine, route) } else { backlog = nil }
+        if isLeader { admit(from: machine, at: now, route) } else { backlog = nil }
         var pending: [PendingDial] = []
         for key in progress.keys {
             if let dial = machine.pendingDial(of: key.attempt) { pending.append(dial) }
@@ -173,15 +197,17 @@ package struct DialDispatcher {
     /// Queues new dials, and takes as many from each carrier's queue as it may have open.
     private mutating func admit(
         from machine: borrowing StateMachine,
+        at now: Instant,
         _ route: (PendingDial) -> [Int]
     ) {
         var backlog = self.backlog.take() ?? DialBacklog(carriers: carriers.count)
         for dial in backlog.changes(in: machine) where progress[Key(dial)] == nil {
-            let route = dial.route(among: route(dial)) { carriers[$0].name }
+            let ranked = route(dial).sorted { health[$0].rank(at: now) < health[$1].rank(at: now) }
+            let route = dial.route(among: ranked) { carriers[$0].name }
             if route.isEmpty || dial.dial.claim != nil {
                 progress[Key(dial)] = Progress(route: route, isInherited: true)
             } else {
-                backlog.append(Key(dial), route: route)
+                if backlog.append(Key(dial), route: route) { health[route[0]].noteChosen(at: now) }
             }
         }
         for carrier in carriers.indices {
@@ -277,6 +303,10 @@ package struct DialDispatcher {
             case .unknown: .unknown
             }
         let dial = order.pending.dial
+        health[order.carrier].record(
+            outcome,
+            of: .init(attempt: order.pending.attempt, dial: dial.number)
+        )
         let action = DialCommand.Action.finish(
             dial: dial.number,
             claim: dial.claim?.request,

@@ -121,6 +121,54 @@ extension ClusterTests {
             }
         }
 
+        @Test("a burst of dials leaves a carrier that answers 503, and none is sent twice")
+        func outage() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let carriers = try [FakeCarrier(503), FakeCarrier(201)]
+                try cluster.configure(carriers, rate: 5)
+                try cluster.startAll()
+                for place in 10..<50 {
+                    _ = try cluster.dial("va_\(place)", "+120255501\(place)")
+                    try carriers[0].serve()
+                }
+                let numbers = try eventually("all are sent", within: .seconds(45)) {
+                    for carrier in carriers { try carrier.serve() }
+                    let numbers = carriers.flatMap(\.requests).map { $0["To"] }
+                    return numbers.count >= 40 ? numbers : nil
+                }
+                #expect(Set(numbers).count == 40 && (3..<20).contains(carriers[0].requests.count))
+                #expect(try cluster.log(1).contains("the carrier keeps failing"))
+            }
+        }
+
+        @Test(
+            "accepted calls that fail count against their carrier, and busy or unanswered ones do not"
+        )
+        func failedCalls() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let carriers = try [FakeCarrier(201), FakeCarrier(201)]
+                try cluster.configure(carriers)
+                try cluster.startAll()
+                let ends = ["busy", "no-answer", "failed"].flatMap { [$0, $0, $0] }
+                for (place, end) in ends.enumerated() {
+                    _ = try cluster.dial("va_\(place)", "+1202555010\(place)")
+                    try #require(
+                        cluster.awaitDials(["placed"], of: "va_\(place)", carriers).dials[0].carrier
+                            == "c0"
+                    )
+                    try Phone(cluster, "va_\(place)", call: "CA\(place)").post(
+                        carriers[0].query(place),
+                        ["CallStatus": end, "CallbackSource": "call-progress-events"]
+                    )
+                }
+                _ = try cluster.dial("next")
+                #expect(
+                    try cluster.awaitDials(["placed"], of: "next", carriers).dials[0].carrier
+                        == "c1"
+                )
+            }
+        }
+
         @Test("a dial that waits for its turn is not sent once its prefix is blocked")
         func blockedWhileQueued() throws {
             try withCluster(nodes: 1, starts: false) { cluster in
@@ -254,7 +302,10 @@ extension ClusterTests {
                 let (slow, other) = try (FakeCarrier(nil), FakeCarrier(201, #"{"sid":"CA1"}"#))
                 try cluster.configure([slow, other], rate: 1000)
                 try cluster.edit(cluster.configuration(of: 1)) {
-                    $0.replacing("name: 'c0',", with: "name: 'c0', prefixes: ['+1900'],")
+                    $0.replacing("name: 'c0',", with: "name: 'c0', prefixes: ['+1900'],").replacing(
+                        "name: 'c1',",
+                        with: "name: 'c1', prefixes: ['+1500'],"
+                    )
                 }
                 try cluster.startAll()
                 for place in 100..<200 {
@@ -316,6 +367,9 @@ extension ClusterTests {
                     "HTTP/1.1 429 X\r\nContent-Length: 9\r\n\r\n",
                 ]
                 for (place, reply) in unclear.enumerated() {
+                    // A new leader has forgotten that the carrier keeps failing.
+                    cluster.kill(1)
+                    try cluster.startAll()
                     main.reply = reply
                     #expect(try dial("va_unclear\(place)", ["unknown"]).state == "open")
                 }

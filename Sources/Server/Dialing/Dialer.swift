@@ -121,6 +121,7 @@ final class Dialer {
             orders.removeAll { $0.order.id == order.id }
         }
         guard dispatcher.isDue(replica, at: now) else { return }
+        let before = dispatcher.health.map(\.status)
         let new = dispatcher.turn(&replica, origin: origin(), at: now, mayClaim: !isStopping) {
             pending in
             // A prefix may have been blocked while the dial waited.
@@ -133,6 +134,22 @@ final class Dialer {
             }
         }
         orders += new.map { ($0, now) }
+        for slot in carriers.indices where dispatcher.health[slot].status != before[slot] {
+            logHealth(of: slot)
+        }
+    }
+
+    private func logHealth(of slot: Int) {
+        let name = carriers[slot].name
+        if dispatcher.health[slot].status == .working {
+            log.info("dial", "the carrier works again", ["carrier": .text(name)])
+        } else {
+            log.warning(
+                "dial",
+                "the carrier keeps failing; new dials prefer any other",
+                ["carrier": .text(name)]
+            )
+        }
     }
 
     /// Call it after clients and peers have been written to.
