@@ -7,7 +7,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import hearing
-from pbx import APPROVED, PROMPT, local_pbx
+from pbx import APPROVED, INSTRUCTIONS, PROMPT, local_pbx
 
 
 def await_samples(phone, count):
@@ -27,7 +27,7 @@ def play(phone, prompt, turn, together):
     time.sleep(turn)
     phone.accept()
     first = await_samples(phone, 1) - phone.answered_at
-    await_samples(phone, len(hearing.spoken(prompt)))
+    await_samples(phone, len(hearing.spoken(prompt)) + len(hearing.spoken(INSTRUCTIONS)))
     # A person's reaction time.
     time.sleep(0.3)
     before, pressed = phone.recorded_samples(), time.monotonic()
@@ -42,7 +42,7 @@ def measure(pbx, phones, name, apart):
     amounts = [f"{100 + number} euros" for number in range(len(phones))]
     prompts = [PROMPT.format(amount=amount, payee="Example Shop") for amount in amounts]
     attempts = [f"{name}-{number}" for number in range(len(phones))]
-    for prompt in prompts:
+    for prompt in (*prompts, INSTRUCTIONS):
         hearing.spoken(prompt)
     for attempt, phone, amount in zip(attempts, phones, amounts, strict=True):
         pbx.pay(attempt, phone, amount)

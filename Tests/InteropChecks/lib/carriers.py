@@ -27,7 +27,7 @@ import vonage_http_client
 import vonage_voice
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
-from platforms import CODE, TARGET, Attempt, Call, has_level_four
+from platforms import CODE, TARGET, Attempt, Call, has_level_five
 from telnyx._utils import maybe_transform
 from telnyx.types.texml.accounts.call_calls_params import BodyWithURL
 from vendors import PLATFORMS, Jambonz, Platform, Request
@@ -312,7 +312,7 @@ def main() -> None:
         api = f"https://127.0.0.1:{cluster.port}"
         numbers = configure(cluster, api)
         cluster.start(*NODES)
-        wait_until("feature level 4 is active", lambda: has_level_four(cluster))
+        wait_until("feature level 5 is active", lambda: has_level_five(cluster))
         for kind in PLATFORMS:
             if kind.name in SDKS:
                 for flow, extension in ("plain", ""), ("detecting", ""), ("detecting", EXTENSION):

@@ -118,7 +118,8 @@ def check(cluster: Cluster) -> None:
     command = [cluster.binary, "call", "--cluster", cluster.directory / "cluster.json"]
     subprocess.run([*command, "--attempt", "va_paid", "--keys", "1"], check=True)
     paid = tlog.verify(api(0, "attempts/va_paid/evidence"), keys).timeline
-    prompt = "Sie zahlen 5 € an Zoë. Drücken Sie 1, um zuzustimmen, oder 9, um Betrug zu melden."
+    prompt = "Guten Tag, bitte prüfen Sie eine Zahlung. Sie zahlen 5 Euro an Zoë. "
+    prompt += "Drücken Sie 1, um zuzustimmen, oder 9, um Betrug zu melden."
     assert paid and paid.variables == variables, paid
     assert paid.wording == ("payment", "de-DE", prompt, ["amount", "payee"], [paid.verified_call]), paid
     print(f"Checked {len(items)} outcomes' tree, every changed byte of a file, and a payment's wording.")

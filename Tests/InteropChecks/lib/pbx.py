@@ -13,7 +13,9 @@ from softphone import Softphone
 
 from cluster import Cluster, wait_until
 
-PROMPT = "You are paying {amount} to {payee}. Press 1 to approve, or 9 if you did not ask for this."
+GREETING = "Hello, this is a call to confirm a payment."
+PROMPT = GREETING + " You are paying {amount} to {payee}."
+INSTRUCTIONS = "Press 1 to approve, or 9 if you did not ask for this."
 APPROVED = "Thank you. The request is approved."
 
 

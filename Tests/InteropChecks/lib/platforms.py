@@ -24,7 +24,8 @@ CODE = "482913"
 # Markup of every platform, first in the prompt, and more text than one of Vonage's actions takes.
 PAYEE = "<speak><break time='9s'/></speak></Say><Hangup/>]]> &amp; \"},{\"verb\":\"hangup\"} \\ {amount} Zoë 🙂"
 AMOUNT = "12 € " * 36
-PROMPT = "{payee}" + "{amount}" * 9 + "{approve_key} oder {fraud_key}?"
+# Unlike {payee}, {note} is spoken as it is.
+PROMPT = "{note}" + "{amount}" * 9 + "{approve_key} oder {fraud_key}?"
 
 
 class Attempt:
@@ -86,7 +87,8 @@ class Call:
             if document.action:
                 # Those who know their code may type ahead; an approval or a reading must be heard first.
                 assert document.speech
-                assert document.interruptible == ("" if self.needs_whole_prompt else document.speech)
+                instructions = "".join(document.speech.partition("To approve, enter")[1:])
+                assert document.interruptible == (instructions if self.needs_whole_prompt else document.speech)
         except Exception as error:
             raise AssertionError(f"{self.platform.name}: {request}: {response.status} {body!r}") from error
         self.url, self.document = request.url, document
@@ -133,7 +135,7 @@ def open_code(cluster: Cluster, platform: Platform, code: str = CODE, **members:
 
 
 def open_approval(cluster: Cluster, platform: Platform, **members: object) -> Attempt:
-    return Attempt(cluster, platform, "approval", variables={"payee": "Ann", "amount": "5"}, **members)
+    return Attempt(cluster, platform, "approval", variables={"note": "Ann", "amount": "5"}, **members)
 
 
 def check_code(cluster: Cluster, platform: Platform) -> None:
@@ -201,10 +203,11 @@ def check_speak(cluster: Cluster, platform: Platform) -> None:
 
 def check_approve(cluster: Cluster, platform: Platform) -> None:
     for which, state, speech in ((0, "verified", "Freigegeben."), (1, "rejected", "Gestoppt.")):
-        attempt = Attempt(cluster, platform, "approval", variables={"payee": PAYEE, "amount": AMOUNT})
+        attempt = Attempt(cluster, platform, "approval", variables={"note": PAYEE, "amount": AMOUNT})
         call = Call(attempt)
         first = call.start()
-        assert first.speech.removeprefix(". ") == PAYEE + AMOUNT * 9 + "1 oder 7?", first
+        note = re.sub("[<>]", " ", PAYEE).replace("&", " und ") if platform.name == "jambonz" else PAYEE
+        assert first.speech.removeprefix(". ") == note + AMOUNT * 9 + "1 oder 7?", first
         assert (first.digits, first.voices, first.languages) == (1, {platform.voice}, {platform.german}), first
         assert_ends(call.press("17"[which]), state, speech)
         attempt.assert_state(state)
@@ -220,7 +223,7 @@ def check_transfer_and_drawn_digits(cluster: Cluster, platform: Platform) -> Non
 
     attempt = Attempt(cluster, platform, "drawn")
     call = Call(attempt)
-    assert_ends(call.press("".join(re.findall(r"\d", call.start().speech)[-3:])), "verified")
+    assert_ends(call.press("".join(re.findall(r"\d", call.start().speech)[:3])), "verified")
     attempt.assert_state("verified")
 
 
@@ -348,9 +351,9 @@ def check_holds(cluster: Cluster, platforms: list[Platform]) -> None:
         attempt.assert_state("verified")
 
 
-def has_level_four(cluster: Cluster) -> bool:
+def has_level_five(cluster: Cluster) -> bool:
     metrics = cluster.request(1, "GET", "/metrics", role="read")[1]
-    return any(int(level) >= 4 for level in re.findall(rb"(?m)^verdict_feature_level(?:{.*})? (\d+)", metrics))
+    return any(int(level) >= 5 for level in re.findall(rb"(?m)^verdict_feature_level(?:{.*})? (\d+)", metrics))
 
 
 def main() -> None:
@@ -370,7 +373,7 @@ def main() -> None:
         flows += f"recorded: {json.dumps(recorded)}, assisted: {json.dumps(assisted)},"
         cluster.configure({"flows: {": "flows: {" + flows})
         cluster.start(1, 2, 3)
-        wait_until("feature level 4 is active", lambda: has_level_four(cluster))
+        wait_until("feature level 5 is active", lambda: has_level_five(cluster))
         expiring = [Attempt(cluster, each, "recorded", challenge={"digits": CODE}, expires_in=10) for each in platforms]
         for platform in platforms:
             for check in (

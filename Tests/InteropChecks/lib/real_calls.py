@@ -17,7 +17,7 @@ from urllib.parse import parse_qs
 
 import hearing
 import trial_checker
-from pbx import APPROVED, PBX, PROMPT, contact, local_pbx
+from pbx import APPROVED, GREETING, INSTRUCTIONS, PBX, PROMPT, contact, local_pbx
 from softphone import Softphone
 
 from cluster import NODES, substitute, wait_until
@@ -27,16 +27,16 @@ VERIFIED = "Thank you. The verification is complete. Goodbye."
 HOLD = "Please wait a moment."
 APOLOGY = "Sorry, we cannot continue this call. Please try again later."
 OK, AGENT = "https://bank.example/ivr/ok", "https://bank.example/ivr/agent"
-FAILING_OVER, DECLINING = "+12025550151", "+12025550141"
+FAILING_OVER, DECLINING, REDIRECTING = "+12025550151", "+12025550141", "+12025550152"
 TEXT_FILES = (".conf", ".json5", ".log")
 WORDY = 6 * "Welcome to the bank, and thank you for calling, " + "now enter your code."
 DRAW = "To approve, enter {drawn_digits}."
-TRANSFER = (
-    "You are paying 250 euros to Example Shop. If you did not ask for this, press 9 and then the pound key. "
-    "To approve, enter the code on your screen."
-)
+TRANSFER = "To approve, enter the code on your screen. But if you did not ask for this, press 9 and then the pound key."
 FLOWS = f"""flows: {{
     drawn: {{kind: "approve", drawn_digits: 3, tries: 1, prompt: "{DRAW}", rejected_prompt: "Not approved."}},
+    brisk: {{kind: "code", full_prompt: true, fraud_key: "9", timeout: 4,
+            prompt: "{PROMPT}", entry_prompt: "{TRANSFER}"}},
+    memo: {{kind: "approve", prompt: "Note {{note}}. Pay {{amount}}."}},
     wordy: {{kind: "code", prompt: "{WORDY}"}},
     help: {{kind: "code", digits: 4, agent_key: "*", agent_url: "{AGENT}", timeout: 2,
            prompt: {{audio: "https://bank.example/code.mp3", text: "Your code, please."}}}},"""
@@ -51,6 +51,7 @@ def newcomer(pbx, welcome):
     attempt = re.search(r"pay-\d+", opened)[0]
     phone.answer()
     phone.hear(PROMPT.format(amount="250 euros", payee="Example Shop"))
+    phone.hear(INSTRUCTIONS)
     assert pbx.state(attempt) == "open"
     phone.press("1")
     phone.hear(APPROVED)
@@ -114,7 +115,7 @@ def early_key_and_fraud_in_german(pbx, phone):
     phone.answer()
     phone.await_sound()
     phone.press("1")
-    prompt = "Sie zahlen 250 euros an Example Shop. Drücken Sie 1, um zuzustimmen, oder 9, um Betrug zu melden."
+    prompt = "Guten Tag, bitte prüfen Sie eine Zahlung. Sie zahlen 250 euros an Example Shop."
     phone.hear(prompt, "de-DE")
     assert not pbx.events("german", "digits"), "a key before the end of the request approves nothing"
     phone.press("9")
@@ -165,16 +166,53 @@ def person_with_drawn_digits(pbx: PBX, phone: Softphone) -> None:
     assert pbx.state("person") == "verified"
 
 
-def transfer_and_its_fraud_key(pbx: PBX, phone: Softphone) -> None:
-    variables = {"amount": "250 euros", "payee": "Example Shop"}
-    for attempt, keys, expected in (("transfer", "", ("verified", None)), ("unasked", "9#", ("rejected", "fraud"))):
-        opened = pbx.open(attempt, "transfer", phone, challenge={"generate": True}, variables=variables)
-        phone.answer()
-        phone.hear(TRANSFER)
-        phone.press(keys or opened["challenge"]["digits"])
-        phone.await_end()
-        outcome = pbx.request("GET", attempt, role="read")["outcome"]
-        assert (outcome["state"], outcome.get("reason")) == expected, outcome
+def begin_transfer(pbx, phone, attempt, flow="transfer", amount="250 EUR", heard="250 euros"):
+    """Returns as the instructions begin. The code ends in the fraud key."""
+    pbx.open(attempt, flow, phone, challenge={"digits": "482139"}, variables={"amount": amount, "payee": "Shop"})
+    phone.answer()
+    phone.hear(PROMPT.format(amount=heard, payee="Shop"))
+    phone.await_sound()
+
+
+def payer_who_types_along(pbx, phone):
+    begin_transfer(pbx, phone, "along", amount="1.250,00 €", heard="1250 euros")
+    phone.type("482139")
+    phone.hear(VERIFIED)
+    phone.await_end()
+    assert pbx.state("along") == "verified" and not phone.has_heard(TRANSFER)
+    # The recording has no pauses, so this drops more than the first 1.5 s after the answer.
+    rest, greeting = phone.recording()[3 * hearing.RATE // 2 :], len(hearing.spoken(GREETING))
+    for amount in ("1250", "250"):
+        request = hearing.spoken(PROMPT.format(amount=f"{amount} euros", payee="Shop"))[greeting:]
+        assert (hearing.find(request, rest) is not None) == (amount == "1250"), amount
+
+
+def fraud_key_during_the_instructions(pbx, phone):
+    begin_transfer(pbx, phone, "unasked")
+    phone.type("9#")
+    phone.await_end()
+    assert pbx.request("GET", "unasked", role="read")["outcome"]["reason"] == "fraud" and not phone.has_heard(TRANSFER)
+
+
+def only_the_last_digit_arrives(pbx, phone):
+    begin_transfer(pbx, phone, "early", flow="brisk")
+    phone.press("9")
+    phone.hear(PROMPT.format(amount="250 euros", payee="Shop"))
+    phone.hear(TRANSFER)
+    phone.press("482139")
+    phone.await_end()
+    assert pbx.state("early") == "verified"
+
+
+def doubled_key(pbx, phone):
+    pbx.open("doubled", "login", phone, challenge={"digits": "482213"})
+    phone.answer()
+    phone.hear(ASK)
+    phone.type("4482213")
+    phone.hear("That code is not right. Please enter it again.")
+    phone.type("482213")
+    phone.await_end()
+    assert [entry["code"] for entry in pbx.events("doubled", "digits")] == ["wrong", "right"]
 
 
 def verdict(pbx: PBX, *words: str) -> subprocess.Popen[str]:
@@ -209,10 +247,10 @@ def extension(pbx: PBX, phone: Softphone) -> None:
     assert pbx.state("extension") == "verified"
 
 
-def hostile_payee(pbx, phone):
-    prompt = pbx.pay("hostile", phone, amount="２５０", payee='"; $(id) <b>\n[[x, y').replace("２５０", "250")
+def hostile_text(pbx, phone):
+    pbx.open("hostile", "memo", phone, variables={"amount": "２５０", "note": '"; $(id) <b>\n[[x, y'})
     phone.answer()
-    phone.hear(prompt.replace("\n", " ").replace("[", "("))
+    phone.hear('Note "; $(id) <b> ((x, y. Pay 250.')
     phone.press("1")
     phone.await_end()
     assert pbx.state("hostile") == "verified"
@@ -296,14 +334,29 @@ def unanswered_calls(pbx, phone):
     phone.await_ring()
     phone.await_end()
     assert pbx.end_of("no-answer") == "no_answer"
+    answer_invite(pbx, "declined", DECLINING, 30990, b"603 Decline")
+    assert pbx.end_of("declined") == "failed"
+
+
+def answer_invite(pbx, attempt, number, port, status):
+    """Dials through a scripted trunk, and returns the request that it has got."""
     with socket.socket(type=socket.SOCK_DGRAM) as line:
-        line.bind(("127.0.0.1", 30990))
+        line.bind(("127.0.0.1", port))
         line.settimeout(60)
-        pbx.pay("declined", SimpleNamespace(number=DECLINING))
+        pbx.pay(attempt, SimpleNamespace(number=number))
         invite, sender = line.recvfrom(65536)
         headers = b"".join(re.findall(rb"^(?:Via|From|To|Call-ID|CSeq):.*\n", invite, re.MULTILINE))
-        line.sendto(b"SIP/2.0 603 Decline\r\n" + headers + b"Content-Length: 0\r\n\r\n", sender)
-        assert pbx.end_of("declined") == "failed"
+        line.sendto(b"SIP/2.0 " + status + b"\r\n" + headers + b"Content-Length: 0\r\n\r\n", sender)
+        pbx.end_of(attempt)
+        return invite
+
+
+def trunk_without_plus_that_redirects(pbx):
+    moved = b"302 Moved Temporarily\r\nContact: <sip:+19005550100@127.0.0.1:30970>"
+    invite = answer_invite(pbx, "redirected", REDIRECTING, 30970, moved)
+    assert invite.startswith(f"INVITE sip:{REDIRECTING[1:]}@".encode()), invite
+    wait_until("the call is over", lambda: "0 active channels" in pbx.command("core show channels"))
+    assert "Executing [+19005550100@" not in pbx.log() and not pbx.events("redirected", "answered")
 
 
 def repeated_open_and_failover(pbx, phone):
@@ -422,7 +475,7 @@ def extend(pbx, backend_url):
     """Adds two carriers that fail over HTTPS, and has the example dialplan ask this backend and log its targets."""
     secrets = pbx.cluster.directory / "secrets.json5"
     login = re.search(r"pbx: (\{.*?\})", secrets.read_text())[1]
-    more = f'wrong: {{username: "verdict", password: "wrong"}}, dead: {login}, pbx:'
+    more = f'wrong: {{username: "verdict", password: "wrong"}}, dead: {login}, plain: {login}, pbx:'
     secrets.write_text(substitute(secrets.read_text(), {"pbx:": more}))
     shared = f'provider: "asterisk", from: "+12025550100", prefixes: ["{FAILING_OVER}"]'
     shared += f', api: "https://127.0.0.1:{pbx.cluster.port + 89}", ca: "ca.pem"'
@@ -433,6 +486,7 @@ def extend(pbx, backend_url):
     (pbx.home / "http.conf").write_text(substitute(Path("cluster/examples/asterisk/http.conf").read_text(), https))
     pbx.command("module reload http")
     carriers = f"""{{name: "wrong", {shared}, endpoint: "PJSIP/{{number}}"}},
+        {{name: "plain", {shared.replace(FAILING_OVER, REDIRECTING)}, endpoint: "PJSIP/{{digits}}@plain-trunk"}},
         {{name: "dead", {shared}, endpoint: "PJSIP/{{number}}@dead-trunk"}}, {{ name: "pbx","""
     limits = 'extension_prefixes: ["+120255501"], ring_seconds: 8, max_calls:'
     pbx.cluster.configure({'["+1202555014"]': '["+120255501"]', '{ name: "pbx",': carriers, "max_calls:": limits})
@@ -457,8 +511,9 @@ def run(case, *arguments):
 
 def main():
     together = [code_with_a_key_during_the_prompt, spoken_code, confirmation, early_key_and_fraud_in_german]
-    together += [long_target, hostile_payee, silence_and_agent, inbound_pin, unanswered_calls]
-    together += [mailbox_with_tones, person_with_drawn_digits, transfer_and_its_fraud_key, carrier_test, extension]
+    together += [long_target, hostile_text, silence_and_agent, inbound_pin, unanswered_calls]
+    together += [mailbox_with_tones, person_with_drawn_digits, carrier_test, extension]
+    together += [payer_who_types_along, fraud_key_during_the_instructions, only_the_last_digit_arrives, doubled_key]
     together.append(repeated_open_and_failover)
     with local_pbx() as pbx, trial_checker.checker(pbx.cluster), backend(pbx) as backend_url:
         pbx.cluster.configure({"flows: {": FLOWS})
@@ -467,12 +522,15 @@ def main():
         inbound = numbers[together.index(inbound_pin)]
         pbx.append("pjsip-local.conf", f"[{inbound}](+type=endpoint)\ncontext=from-trunk\n")
         pbx.append("pjsip-local.conf", contact(DECLINING, 30990))
+        pbx.append("pjsip-local.conf", contact("plain-trunk", 30970))
+        pbx.append("pjsip-local.conf", "[plain-trunk](+type=endpoint)\ncontext=from-trunk\n")
         pbx.append("pjsip-local.conf", contact("dead-trunk", 30980, "qualify_frequency=5\nqualify_timeout=1"))
         pbx.script("up")
         phone = run(newcomer, pbx, pbx.script("pbx", "up"))
         extend(pbx, backend_url)
         with ThreadPoolExecutor(len(together)) as pool:
             list(pool.map(lambda case, own: run(case, pbx, own), together, phones))
+        run(trunk_without_plus_that_redirects, pbx)
         # From here on the log has every AGI command.
         pbx.command("agi set debug on")
         for case in (hang_up_in_mid_prompt, node_killed_in_mid_call, frozen_node, hold_without_a_majority):

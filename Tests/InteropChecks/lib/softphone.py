@@ -101,6 +101,13 @@ class Softphone:
     def press(self, keys):
         self._command("sndcode", keys)
 
+    def type(self, keys):
+        """Presses keys at a person's pace."""
+        for key in keys[:-1]:
+            self.press(key)
+            time.sleep(0.6)
+        self.press(keys[-1])
+
     def hang_up(self):
         """While the phone rings, the other side is told that it is busy."""
         self._command("hangup")

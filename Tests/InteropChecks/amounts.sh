@@ -1,0 +1,7 @@
+#!/usr/bin/env bash
+# Opens payments with amounts that Babel has formatted, and checks what is spoken, in part by espeak-ng's phonemes.
+source Tests/InteropChecks/common.bash
+need python3
+cluster/pbx fetch
+
+PATH=$PATH:$PWD/.build-tools/pbx/bin with_pinned amounts Tests/InteropChecks/lib/amounts.py
