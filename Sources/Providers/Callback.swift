@@ -18,7 +18,10 @@ package struct NormalizedCallback: Sendable {
     /// The URL says that a checker judges the digits.
     package var isPIN = false
     /// The entry was the fraud key without `#`, so the call is asked again.
-    var hasUnconfirmedKey = false
+    var unconfirmedKey: String?
+    var hasUnconfirmedKey: Bool { unconfirmedKey != nil }
+    /// The step at which that key was pressed.
+    var unconfirmedStep: UInt64 = 0
     /// For `ended`: how.
     package var status: EndStatus?
     /// When it happened, as the platform claims.

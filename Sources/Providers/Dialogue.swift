@@ -56,6 +56,8 @@ package struct Dialogue {
         var again: CallScript.Verb { .next(url(links, [("poll", nextPoll)])) }
         var verbs: [CallScript.Verb] = []
         switch answer.next {
+        case .hangup where received.hasUnconfirmedKey, .redirect where received.hasUnconfirmedKey:
+            verbs = [.next(url(links, reportQuery))]
         case .none: break
         case .hangup:
             verbs =
@@ -97,6 +99,13 @@ package struct Dialogue {
             result: result,
             isFraud: answer.isFraud || answer.acknowledgesFraud
         )
+    }
+
+    /// Makes an unconfirmed fraud key count when the call cannot be asked again; empty without one.
+    private var reportQuery: [(String, String)] {
+        received.unconfirmedKey.map {
+            [("step", "\(received.unconfirmedStep)"), (StepQuery.report, $0)]
+        } ?? []
     }
 
     private var nextPoll: String { "\(min(received.pollNumber, .max - 1) + 1)" }
@@ -197,9 +206,9 @@ package struct Dialogue {
         movingTo destination: PublicOrigin? = nil
     ) -> Response? {
         guard received.wantsDocument, received.isAuthentic else { return nil }
-        var query: [(String, String)] = []
+        var query = reportQuery
         let lacksDigits = callback.map { $0.event == .digits && $0.digits == nil }
-        if received.event == .poll || lacksDigits ?? (received.sequence != nil) {
+        if query.isEmpty, received.event == .poll || lacksDigits ?? (received.sequence != nil) {
             query.append(("poll", "\(received.pollNumber)"))
         }
         if received.event == .agent { query.append((StepQuery.agent, "1")) }

@@ -261,10 +261,14 @@ private struct CallbackReader {
             return callback
         }
         // A caller who has hung up cannot be asked again, so their report counts.
-        if report.lacksTerminator, report.end == nil, let key = query.first(StepQuery.confirm) {
-            callback.hasUnconfirmedKey = report.digits?.bytes.elementsEqual(key) == true
+        if report.lacksTerminator, report.end == nil, let step,
+            let key = query.first(StepQuery.confirm),
+            report.digits?.bytes.elementsEqual(key) == true
+        {
+            (callback.unconfirmedKey, callback.unconfirmedStep) = (String(asciiOnly: key), step)
         }
-        if let digits = report.digits, !digits.isEmpty, poll == nil, !callback.hasUnconfirmedKey,
+        if let digits = query.first(StepQuery.report).map({ Secret(bytes: $0) }) ?? report.digits,
+            !digits.isEmpty, poll == nil, !callback.hasUnconfirmedKey,
             !(context.rules.ignoresLetterTones
                 && digits.bytes.contains(where: "ABCD".utf8.contains))
         {

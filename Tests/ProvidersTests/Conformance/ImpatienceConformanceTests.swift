@@ -78,6 +78,23 @@ struct ImpatienceConformanceTests {
         #expect(try stage.press("448291", at: stage.send(.answer)).played == ["2s", "Again."])
     }
 
+    @Test(
+        "the fraud key without # counts if the call cannot be asked again",
+        arguments: [false, true]
+    )
+    func loneKeyWithoutRepeat(isHeld: Bool) throws {
+        let stage = try payment(.twilio)
+        let url = try #require(stage.send(.answer).gatherURL)
+        var fields = stage.platform.fields(.keys("9"), call: "CA1")
+        fields["FinishedOnKey"] = ""
+        let entry = try stage.receive(stage.platform.request(fields, to: url), at: url)
+        try stage.press(stage.code, at: stage.send(.answer, call: "CA2"), call: "CA2")
+        let page =
+            try isHeld ? stage.hold(entry, at: url) : Document(stage.respond(to: entry), from: url)
+        _ = try stage.stayQuiet(at: page)
+        #expect(stage.view?.state == .verified && stage.view?.fraudReportedAt != nil)
+    }
+
     @Test("drawn digits never end in the agent key, and only a flow with that key takes the others")
     func drawnDigits() throws {
         func stage(agentKey: String) throws -> Stage {
