@@ -116,7 +116,7 @@ def early_key_and_fraud_in_german(pbx, phone):
     phone.await_sound()
     phone.press("1")
     prompt = "Guten Tag, bitte prüfen Sie eine Zahlung. Sie zahlen 250 euros an Example Shop."
-    phone.hear(prompt, "de-DE")
+    phone.hear_request(prompt, "de-DE")
     assert not pbx.events("german", "digits"), "a key before the end of the request approves nothing"
     phone.press("9")
     phone.hear("Danke. Die Zahlung ist gestoppt.", "de-DE")
@@ -170,8 +170,7 @@ def begin_transfer(pbx, phone, attempt, flow="transfer", amount="250 EUR", heard
     """Returns as the instructions begin. The code ends in the fraud key."""
     pbx.open(attempt, flow, phone, challenge={"digits": "482139"}, variables={"amount": amount, "payee": "Shop"})
     phone.answer()
-    phone.hear(PROMPT.format(amount=heard, payee="Shop"))
-    phone.await_sound()
+    phone.hear_request(PROMPT.format(amount=heard, payee="Shop"))
 
 
 def payer_who_types_along(pbx, phone):
@@ -198,10 +197,10 @@ def only_the_last_digit_arrives(pbx, phone):
     begin_transfer(pbx, phone, "early", flow="brisk")
     phone.press("9")
     phone.hear(PROMPT.format(amount="250 euros", payee="Shop"))
-    phone.hear(TRANSFER)
-    phone.press("482139")
+    phone.await_sound()
+    phone.type("482139")
     phone.await_end()
-    assert pbx.state("early") == "verified"
+    assert [entry["code"] for entry in pbx.events("early", "digits")] == ["incomplete", "right"]
 
 
 def doubled_key(pbx, phone):
@@ -261,7 +260,7 @@ def long_target(pbx, phone):
     target = f"{OK}?{'x' * 2000}"
     prompt = pbx.pay("long", phone, targets={"verified": target}, proof=True)
     phone.answer()
-    phone.hear(prompt)
+    phone.hear_request(prompt)
     phone.press("1")
     phone.await_end()
     assert target_of(pbx, pbx.events("long", "digits")[0]["call"]).startswith(f"{target}&verdict_proof=")
@@ -364,7 +363,7 @@ def repeated_open_and_failover(pbx, phone):
     with ThreadPoolExecutor() as pool:
         (prompt,) = set(pool.map(lambda node: pbx.pay("once", phone, node=node), 2 * NODES))
     phone.answer()
-    phone.hear(prompt)
+    phone.hear_request(prompt)
     phone.press("1")
     phone.await_end()
     for node in NODES:
@@ -381,7 +380,7 @@ def node_killed_in_mid_call(pbx, phone):
     phone.await_sound()
     assert pbx.events("killed", "answered")[0]["node"] == 1
     pbx.script("kill", "1")
-    phone.hear(prompt)
+    phone.hear_request(prompt)
     phone.press("1")
     phone.hear(APPROVED)
     phone.await_end()
@@ -395,7 +394,7 @@ def frozen_node(pbx, phone):
     pbx.script("pause", "1")
     phone.accept()
     phone.hear(HOLD)
-    phone.hear(prompt)
+    phone.hear_request(prompt)
     pbx.script("resume", "1")
     phone.press("1")
     phone.hear(APPROVED)
@@ -408,7 +407,7 @@ def hold_without_a_majority(pbx, phone):
     phone.await_sound()
     for node in "23":
         pbx.script("kill", node)
-    phone.hear(prompt)
+    phone.hear_request(prompt)
     phone.press("1")
     phone.hear(HOLD)
     for node in "23":

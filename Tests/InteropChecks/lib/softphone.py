@@ -140,6 +140,11 @@ class Softphone:
 
         self.heard_until += wait_until(f"the phone hears {text!r}", end)
 
+    def hear_request(self, text, language="en-US"):
+        """Also waits for the instructions to begin, since keys count only from their first word."""
+        self.hear(text, language)
+        self.await_sound()
+
     def close(self):
         self.process.kill()
         self.process.wait()
