@@ -17,11 +17,8 @@ package struct NormalizedCallback: Sendable {
     package var digitsDigest: [UInt8]?
     /// The URL says that a checker judges the digits.
     package var isPIN = false
-    /// The entry was the fraud key without `#`, so the call is asked again.
-    var unconfirmedKey: String?
-    var hasUnconfirmedKey: Bool { unconfirmedKey != nil }
-    /// The step at which that key was pressed.
-    var unconfirmedStep: UInt64 = 0
+    /// The platform says that no `#` ended the entry.
+    var lacksTerminator = false
     /// For `ended`: how.
     package var status: EndStatus?
     /// When it happened, as the platform claims.
@@ -116,6 +113,7 @@ package struct NormalizedCallback: Sendable {
         }
         callback.origin.client = signer
         callback.shape = shape
+        callback.lacksTerminator = lacksTerminator
         callback.answeredBy = answeredBy
         callback.isFallback = isFallback
         callback.dial = dial

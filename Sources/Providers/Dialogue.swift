@@ -56,8 +56,6 @@ package struct Dialogue {
         var again: CallScript.Verb { .next(url(links, [("poll", nextPoll)])) }
         var verbs: [CallScript.Verb] = []
         switch answer.next {
-        case .hangup where received.hasUnconfirmedKey, .redirect where received.hasUnconfirmedKey:
-            verbs = [.next(url(links, reportQuery))]
         case .none: break
         case .hangup:
             verbs =
@@ -101,13 +99,6 @@ package struct Dialogue {
         )
     }
 
-    /// Makes an unconfirmed fraud key count when the call cannot be asked again; empty without one.
-    private var reportQuery: [(String, String)] {
-        received.unconfirmedKey.map {
-            [("step", "\(received.unconfirmedStep)"), (StepQuery.report, $0)]
-        } ?? []
-    }
-
     private var nextPoll: String { "\(min(received.pollNumber, .max - 1) + 1)" }
 
     /// The prompts and the gather of one step; `nil` if the platform cannot collect so many digits.
@@ -127,7 +118,7 @@ package struct Dialogue {
             singleKeys: [flow.agentKey, digits > 1 || flow.fraudKey == "*" ? flow.fraudKey : nil]
                 .compactMap(\.self),
             prompt: prompt,
-            action: url(links, gatherQuery(step: step, digits: digits))
+            action: url(links, gatherQuery(step: step))
         )
         guard flow.needsPromptBeforeKey else { return [.gather(gather)] }
         var verbs = code.map { readOut($0, as: prompt) } ?? [.say(prompt)]
@@ -137,18 +128,13 @@ package struct Dialogue {
         return verbs + [.gather(gather)]
     }
 
-    private func gatherQuery(step: UInt32, digits: UInt8) -> [(String, String)] {
+    private func gatherQuery(step: UInt32) -> [(String, String)] {
         var query = [("step", "\(step)")]
         if traits.postsSilence || countsSilence && received.pollNumber > 0 {
             query.append(("silent", nextPoll))
         }
         if flow.checker != nil {
             query.append((StepQuery.pin, flow.fraudKey.map(StepQuery.pinMark) ?? "1"))
-        }
-        if digits > 1, let key = flow.fraudKey, key != "*", flow.rules.confirmsLoneFraudKey,
-            !received.hasUnconfirmedKey
-        {
-            query.append((StepQuery.confirm, key))
         }
         return query
     }
@@ -206,9 +192,9 @@ package struct Dialogue {
         movingTo destination: PublicOrigin? = nil
     ) -> Response? {
         guard received.wantsDocument, received.isAuthentic else { return nil }
-        var query = reportQuery
+        var query: [(String, String)] = []
         let lacksDigits = callback.map { $0.event == .digits && $0.digits == nil }
-        if query.isEmpty, received.event == .poll || lacksDigits ?? (received.sequence != nil) {
+        if received.event == .poll || lacksDigits ?? (received.sequence != nil) {
             query.append(("poll", "\(received.pollNumber)"))
         }
         if received.event == .agent { query.append((StepQuery.agent, "1")) }

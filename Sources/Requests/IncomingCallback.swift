@@ -76,6 +76,7 @@ package struct IncomingCallback {
         (command.level, command.notDecidedBefore) = (machine.level, nil)
         if !rules.recordsCallDetails { command.origin.client = nil }
         command.isNotification = rules.requiresPromptBeforeKey && isNotification
+        if !rules.confirmsLoneFraudKey { command.lacksTerminator = false }
         command.dial = rules.placesCalls ? dial : nil
         if let flow, let bare = unterminated.take(), flow.rules.dropsTerminators,
             !machine.codeHasSymbols(of: command.attempt)

@@ -260,15 +260,7 @@ private struct CallbackReader {
             }
             return callback
         }
-        // A caller who has hung up cannot be asked again, so their report counts.
-        if report.lacksTerminator, report.end == nil, let step,
-            let key = query.first(StepQuery.confirm),
-            report.digits?.bytes.elementsEqual(key) == true
-        {
-            (callback.unconfirmedKey, callback.unconfirmedStep) = (String(asciiOnly: key), step)
-        }
-        if let digits = query.first(StepQuery.report).map({ Secret(bytes: $0) }) ?? report.digits,
-            !digits.isEmpty, poll == nil, !callback.hasUnconfirmedKey,
+        if let digits = report.digits, !digits.isEmpty, poll == nil,
             !(context.rules.ignoresLetterTones
                 && digits.bytes.contains(where: "ABCD".utf8.contains))
         {
@@ -277,6 +269,7 @@ private struct CallbackReader {
             else { throw .malformed(field: "Digits", detail: "not 1 to 32 keys of a telephone") }
             callback.digits = digits
             callback.shape = shape
+            callback.lacksTerminator = report.lacksTerminator
             if let mark = query.first(StepQuery.pin) {
                 callback.isPIN =
                     shape.length > 1
@@ -292,8 +285,6 @@ private struct CallbackReader {
         let silent = try query.number("silent")
         let isFirstSilence = step != nil && context.rules.countsEverySilence
         callback.pollNumber = UInt32(poll ?? silent ?? (isFirstSilence ? 1 : 0))
-        // It is no silence, so even the last prompt is repeated.
-        if callback.hasUnconfirmedKey { callback.pollNumber -= min(callback.pollNumber, 1) }
         return callback
     }
 }

@@ -15,13 +15,8 @@ enum StepQuery {
     ///
     /// Its value is `1`, or `not` and the fraud key.
     static let pin = "verdict_pin"
-    /// The fraud key, which needs `#` or a repeat at this step: alone it may be the first or last digit of a code.
-    static let confirm = "verdict_confirm"
-    /// That key, for a call that cannot be asked to repeat it; the request then counts as its entry.
-    static let report = "verdict_report"
     private static let names = [
-        "step", "silent", "poll", "digest", "shape", "held", failed, call, agent, pin, confirm,
-        report,
+        "step", "silent", "poll", "digest", "shape", "held", failed, call, agent, pin,
     ]
 
     /// Platforms differ in whether they escape `*` before they sign a URL.

@@ -64,7 +64,7 @@ extension AttemptRecord {
         let isNew =
             hasNoStep
             ? since.contains { callback.event == .agent ? $0.gavePrompt : $0.reply == .agent }
-            : callbacks[newest].check != .fraud
+            : ![.fraud, .loneFraudKey].contains(callbacks[newest].check)
                 && callbacks[..<newest].contains { $0.gavePrompt && $0.call == callback.call }
         return isNew ? CallbackKey(logged: "\(numbered)\(same.count + 1)") : callbacks[newest].key
     }

@@ -54,6 +54,7 @@ extension Callback {
     /// Puts `entry` in the place of everything that was derived from the digits.
     package mutating func redact(as entry: DigitsEntry) {
         (self.entry, digits, shape, drawnLength, redrawnKey) = (entry, nil, nil, 0, 0)
+        if entry != .fraudKey { lacksTerminator = false }
         // A platform's digits that name no step have their digest in the key.
         if isFromPlatform, sequence == nil, let call {
             key = CallbackKey(provider: provider, call: call, event: event, sequence: nil)

@@ -376,7 +376,7 @@ extension Callback {
         bytes.append(optionalText: publicOrigin)
         if level >= .three { bytes += [isNotification ? 1 : 0, dial ?? 0, entry?.rawValue ?? 0] }
         if level >= .four { bytes.append(drawnLength) }
-        if level >= .five { bytes.append(redrawnKey) }
+        if level >= .five { bytes += [redrawnKey, lacksTerminator ? 1 : 0] }
     }
 
     /// Skips through `encode`'s fields.
@@ -438,7 +438,9 @@ extension Callback {
         dial = number == 0 ? nil : number
         entry = try reader.rawOrZero("entry")
         if level >= .four { drawnLength = try reader.byte() }
-        if level >= .five { redrawnKey = try reader.byte() }
+        if level >= .five {
+            (redrawnKey, lacksTerminator) = try (reader.byte(), reader.flag("terminator"))
+        }
     }
 }
 

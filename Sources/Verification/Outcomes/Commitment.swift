@@ -93,7 +93,7 @@ extension CallbackRecord {
         // Released verifiers know no such values, and the digits were indeed not compared.
         bytes.append(
             orZero: check == .ignored || check == .unchecked
-                ? nil : check == .wrongDraw ? .wrong : check
+                ? nil : check == .wrongDraw ? .wrong : check == .loneFraudKey ? .incomplete : check
         )
         bytes.append(orZero: answeredBy)
     }

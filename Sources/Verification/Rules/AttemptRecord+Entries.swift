@@ -17,11 +17,14 @@ struct Classification {
 extension AttemptRecord {
     func classify(_ callback: Callback, _ standing: SubjectStanding) -> Classification {
         let isSubjectLocked = standing.isLocked
-        let compared = check(callback)
+        var compared = check(callback)
+        if compared == .fraud, !isSubjectLocked, needsRepeat(callback) { compared = .loneFraudKey }
         let isFree =
             switch compared {
             case nil, .duplicate, .keyPress, .ignored, .agentKey: true
-            case .right, .wrong, .incomplete, .locked, .fraud, .unchecked, .wrongDraw: false
+            case .right, .wrong, .incomplete, .locked, .fraud, .unchecked, .wrongDraw,
+                .loneFraudKey:
+                false
             }
         let isOutsider = state == .open && isOutsider(callback, compared)
         // Each of these free callbacks would be given the request or the code.
@@ -37,6 +40,19 @@ extension AttemptRecord {
             call: callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil,
             isLastGuess: standing.isLastGuess
         )
+    }
+
+    /// Whether a fraud key may be part of a longer entry, and its call can be asked again.
+    private func needsRepeat(_ callback: Callback) -> Bool {
+        let (flow, call) = (flow.definition, callback.call)
+        let asksForSeveralKeys =
+            flow.kind == .code || flow.drawnDigits != nil && readings(to: call) == 0
+        let previous = callbacks.last { $0.call == call && $0.event == .digits }
+        return attemptRules.confirmsLoneFraudKey && callback.lacksTerminator && flow.fraudKey != "*"
+            && asksForSeveralKeys && previous?.check != .loneFraudKey
+            && state == .open && callback.status == nil && currentStep(of: call) == .gather
+            && calls.contains { $0.id == call && $0.progress.isLive }
+            && callbacks.count { $0.check == .loneFraudKey } < Self.maxIncompleteEntries
     }
 
     func dependsOnSubject(_ callback: Callback) -> Bool {

@@ -122,7 +122,7 @@ extension AttemptRecord {
             return
         }
         switch kind.check {
-        case .ignored, .agentKey, .unchecked, .incomplete, .duplicate: break
+        case .ignored, .agentKey, .unchecked, .incomplete, .duplicate, .loneFraudKey: break
         case .keyPress: if callback.status == nil { graceEnds = nil }
         case .wrongDraw:
             if drawsLeft(after: callbacks.count) == 1, needsCall {

@@ -9,7 +9,7 @@ extension AttemptRecord {
             switch lines[position].check {
             case nil, .right, .locked, .keyPress, .fraud, .ignored, .agentKey: .first
             case .wrong, .duplicate, .wrongDraw: .retry
-            case .incomplete: .incomplete
+            case .incomplete, .loneFraudKey: .incomplete
             case .unchecked: .unchecked
             }
         var answer = openAnswer(

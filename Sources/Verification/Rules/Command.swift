@@ -470,6 +470,8 @@ package struct Callback: Hashable, Sendable {
     ///
     /// It needs level 5.
     package var redrawnKey: UInt8 = 0
+    /// The platform says that no `#` ended the entry; it needs level 5.
+    package var lacksTerminator = false
 
     /// The provider of callbacks in Verdict's own form.
     package static let ownProvider = "verdict"

@@ -49,13 +49,15 @@ package enum DigitsCheck: UInt8, Hashable, Sendable, CaseIterable {
     case unchecked = 10
     /// Not the digits that were drawn for a call of a `speak` flow; they are no guess at its code.
     case wrongDraw = 11
+    /// The fraud key without `#`, which may be the first or last digit of an entry; it used no try.
+    case loneFraudKey = 12
 
     /// The name used in timelines.
     package var name: String {
         switch self {
         case .right: "right"
         case .wrong, .wrongDraw: "wrong"
-        case .incomplete: "incomplete"
+        case .incomplete, .loneFraudKey: "incomplete"
         case .duplicate: "duplicate"
         case .locked: "locked"
         case .keyPress: "key_press"
@@ -85,7 +87,7 @@ extension AttemptRecord {
     func freeEntries(before position: Int) -> Int {
         callbacks[..<position].count {
             $0.check == .incomplete || $0.check == .keyPress || $0.check == .unchecked
-                || $0.check == .wrongDraw
+                || $0.check == .wrongDraw || $0.check == .loneFraudKey
                 || $0.check == .agentKey && $0.reply == .agent
                 || $0.check == .ignored && $0.reply == .gather
         }

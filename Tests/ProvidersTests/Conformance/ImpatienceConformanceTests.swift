@@ -50,7 +50,12 @@ struct ImpatienceConformanceTests {
         var last = try stage.send(.answer)
         for _ in 0..<Dialogue.maxSilentPolls { last = try stage.stayQuiet(at: last) }
         let again = try stage.send(.keys("9"), changing: timeout, to: last.gatherURL)
-        #expect(again.spoken == ["Pay 5 euros?", "Enter."] && stage.view?.triesLeft == 3)
+        #expect(
+            again.spoken.dropFirst() == ["Pay 5 euros?", "Enter."] && stage.view?.triesLeft == 3
+        )
+        // The platform's retry is no repeat.
+        try stage.send(.keys("9"), changing: timeout, to: last.gatherURL)
+        #expect(stage.view?.state == .open && stage.view?.counts.callbacks == 2)
         try stage.send(.keys("9"), changing: timeout, to: again.gatherURL)
         #expect(stage.view?.outcome?.isFraud == true)
     }
