@@ -139,10 +139,20 @@ let package = Package(
                 "Reactor", "TLS",
             ]
         ),
+        // It has no I/O, and uses only the values that Configuration has read.
+        room(
+            "API",
+            [
+                "Configuration", "Raft", "Verification", "Replica", "Requests", "Providers", "HTTP",
+                "Digest",
+            ],
+            flags: inlinable + unchecked
+        ),
         room(
             "Server",
             [
-                "Configuration", "Raft", "Verification", "Journal", "Store", "Replica", "Digest",
+                "API", "Configuration", "Raft", "Verification", "Journal", "Store", "Replica",
+                "Digest",
                 "HTTP",
                 "Providers", "Reactor", "Requests", "TLS", "Console",
             ],
@@ -152,21 +162,33 @@ let package = Package(
         // The command line.
         room(
             "Client",
-            ["Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS"],
+            [
+                "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS",
+                "CLinux",
+            ],
             flags: unoptimized
+        ),
+        // Optimised, because `verdict agi` serves real callers.
+        room(
+            "Calls",
+            [
+                "Client", "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor",
+                "Audio",
+            ],
+            flags: []
         ),
         room(
             "CLI",
             [
                 "Client", "Configuration", "Backup", "Raft", "Verification", "Journal", "Store",
-                "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux", "Audio",
+                "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux", "Calls",
             ],
             flags: unoptimized
         ),
         room(
             "Harness",
             [
-                "CLI", "Client", "Configuration", "Chaos", "Backup",
+                "CLI", "Calls", "Client", "Configuration", "Chaos", "Backup",
                 "Replica", "Raft", "Verification", "Journal", "Store", "Digest", "HTTP",
                 "Providers", "Reactor", "TLS",
             ],
@@ -183,9 +205,18 @@ let package = Package(
             swiftSettings: strict + unoptimized
         ),
 
+        // Shared by test targets, which import it with @testable.
+        .testTarget(
+            name: "TestSupport",
+            dependencies: [
+                "Configuration", "Replica", "Raft", "Verification", "Journal", "Store", "Digest",
+                "HTTP", "Providers",
+            ],
+            swiftSettings: strict + unoptimized + [.unsafeFlags(["-enable-testing"])]
+        ),
         tests(of: "Digest", ["Digest"]),
         tests(of: "Raft", ["Raft"]),
-        tests(of: "Verification", ["Verification", "Digest"]),
+        tests(of: "Verification", ["Verification", "Digest", "TestSupport"]),
         tests(of: "HTTP", ["HTTP"]),
         tests(of: "Audio", ["Audio"]),
         tests(
@@ -198,14 +229,20 @@ let package = Package(
             ["Journal", "Raft", "Digest"],
             resources: [.copy("Fixtures")]
         ),
-        tests(of: "Store", ["Store", "Raft", "Verification", "Journal"]),
+        tests(of: "Store", ["Store", "Raft", "Verification", "Journal", "TestSupport"]),
         tests(
             of: "Replica",
-            ["Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store", "Digest"]
+            [
+                "Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store",
+                "Digest", "TestSupport",
+            ]
         ),
         tests(
             of: "Backup",
-            ["Backup", "Replica", "Raft", "Verification", "Journal", "Store", "Digest"],
+            [
+                "TestSupport", "Backup", "Replica", "Raft", "Verification", "Journal", "Store",
+                "Digest",
+            ],
             resources: [.copy("Fixtures")]
         ),
         tests(of: "Simulator", ["Simulator"]),
@@ -214,8 +251,25 @@ let package = Package(
         tests(of: "TLS", ["TLS"]),
         tests(of: "Reactor", ["Reactor", "CLinux", "Journal", "Raft"]),
         tests(
+            of: "Configuration",
+            [
+                "Configuration", "HTTP", "Providers", "Raft", "Requests", "Verification",
+                "TestSupport",
+            ]
+        ),
+        tests(
+            of: "API",
+            [
+                "API", "Configuration", "Digest", "HTTP", "Providers", "Raft", "Replica",
+                "Requests", "Verification", "TestSupport",
+            ]
+        ),
+        tests(
             of: "Server",
-            ["Server", "Configuration", "HTTP", "Providers", "Raft", "Requests", "Verification"]
+            [
+                "API", "TestSupport", "Server", "Configuration", "HTTP", "Providers", "Raft",
+                "Requests", "Verification",
+            ]
         ),
 
         // Real processes of the command, whole clusters of them.
@@ -223,8 +277,7 @@ let package = Package(
             of: "Cluster",
             [
                 "verdict", "Server", "Configuration", "HTTP", "Providers", "Digest", "Reactor",
-                "TLS", "Raft",
-                "Replica",
+                "TLS", "Raft", "Replica", "API", "TestSupport",
             ],
             resources: [.copy("Fixtures")]
         ),
@@ -234,7 +287,8 @@ let package = Package(
         tests(
             of: "Command",
             [
-                "verdict", "CLI", "Client", "Harness", "Server", "Configuration", "HTTP",
+                "verdict", "API", "CLI", "Calls", "Client", "Harness", "Server", "Configuration",
+                "HTTP",
                 "Providers", "Verification", "Replica", "Simulator", "SimulatorCommands",
                 "TLS",
             ]

@@ -1,52 +1,73 @@
 import Configuration
 import HTTP
-import Journal
-import Raft
+package import Raft
 import Requests
 import Verification
 
 /// An HTTP request that has no response yet.
-final class Exchange {
-    /// What it waits for, other than its handler.
-    enum Step {
-        /// A poll is held; it gets this answer unless the attempt is decided first.
-        indirect case awaitingOutcome(Answer)
-        case transferring(NodeID)
-        /// The leader was asked to transfer leadership to this node.
-        case awaitingLeader(NodeID, until: Instant)
-        /// An erasure is applied here by this index, and waits for the other members.
-        indirect case confirmingErasure(count: UInt32, LogIndex, until: Instant)
-        case readingBackup
-        indirect case querying(QueryHandler, then: (QueryReply, Exchange) -> Void)
-        /// An operator's command is on its way through the log.
-        case committing(then: (Applied, Exchange) -> Void)
+package final class Exchange {
+    enum Wait {
+        /// Nothing that the replica reports: the request is new or queued, or the server or a component has it.
+        case nothing
+        /// The load, read, commit or check that its handler has started.
+        case attempt(AttemptRequest)
+        /// A poll gets this answer unless its attempt is decided first.
+        indirect case outcome(AttemptRequest, Answer)
+        indirect case query(QueryHandler, QueryPurpose)
+        indirect case commit(QueryPurpose)
     }
 
-    /// Names the request to `HTTPServer` and to the replica.
-    let context: UInt64
-    let startedAt: Instant
-    var route: Route?
+    /// Names the request to its connection and to the replica.
+    package let context: UInt64
+    package let startedAt: Instant
+    package let route: Route
+    let isBulkRead: Bool
+    var wait = Wait.nothing
+    /// Dropped once a callback is read, since it may hold digits.
+    var request: Request?
     /// Set once a bearer token is accepted.
     var client: APIClient?
-    /// Kept while the handler may ask for a restart.
-    var request: Request?
-    var isBulkRead = false
-    var handler: RequestHandler?
-    var step: Step?
+    /// Set once a platform's signature is accepted; other requests get JSON.
+    var platform: PlatformCallback?
+    /// At a platform's fixed URL, set once the call's attempt is found.
+    var attempt: AttemptID?
+    /// Takes the place of any error: the request came to the fallback URL, so the platform has nowhere else to go.
+    var apology: Response?
     /// When a request with `wait` is answered at the latest, or a stream sends its next keep-alive.
     var waitsUntil: Instant?
     /// The client's limit on all waits together.
     var holdLimit: Duration?
-    /// Set for a platform's callback; other requests get JSON.
-    var platform: PlatformCallback?
-    /// The attempt of a platform's callback; at a fixed URL, set once the call's attempt is found.
-    var platformAttempt: AttemptID?
-    /// Takes the place of any error: the request came to the fallback URL, so the platform has nowhere else to go.
-    var apology: Response?
 
-    init(context: UInt64, at now: Instant) {
-        self.context = context
-        startedAt = now
+    init(_ request: Request, _ route: Route, context: UInt64, at now: Instant) {
+        (self.request, self.route, self.context, startedAt) = (request, route, context, now)
+        attempt = route.attemptID
+        // The queue may refuse with 503, which `EventSource` never retries. Streams have a limit of their own.
+        let isStream =
+            (route.kind == .feed || route.kind == .alerts)
+            && FeedRequest.acceptsEvents(request.headers)
+        isBulkRead = route.kind.isBulkRead && !isStream
+    }
+
+    var attemptRequest: AttemptRequest? {
+        switch wait {
+        case .attempt(let request), .outcome(let request, _): request
+        default: nil
+        }
+    }
+
+    /// Whether a request that has nothing to report yet has time left.
+    func mayWait(at now: Instant) -> Bool { waitsUntil.map { now < $0 } ?? false }
+
+    /// For routes that span all flows: leaving items out would put gaps into the feed.
+    package func requireAllFlows() throws(Problem) {
+        guard client?.flows != nil else { return }
+        throw Problem(.forbidden, "this route covers all flows, but the client is limited to some")
+    }
+
+    /// A reader that is waiting already has only `waitsUntil`.
+    func readWaitLimits(_ request: Request, isWaiting: Bool) throws(Problem) {
+        if route.kind.takesHoldLimit, !isWaiting { holdLimit = try HoldLimit.read(request) }
+        if route.kind == .showAttempt { allowWait(try Duration.wait(inQuery: request.query)) }
     }
 
     /// Lets the request wait for something to report, within its hold limit.
@@ -60,30 +81,32 @@ final class Exchange {
     }
 }
 
-/// The next step of a request that goes through `BulkReadQueue`.
-struct BulkRead {
-    enum Step {
-        case start(Route, Request)
-        case resume(RequestHandler.Event)
-    }
+/// Keeps a handler, which is large, in place while its exchange goes from one wait to the next.
+final class AttemptRequest {
+    var handler: RequestHandler
 
-    let exchange: Exchange
-    let step: Step
+    init(_ attempt: AttemptID, _ exchange: Exchange, longestWait: Duration) {
+        handler = RequestHandler(
+            attempt,
+            context: exchange.context,
+            arrivedAt: exchange.startedAt,
+            deadline: exchange.deadline(within: longestWait),
+            flows: exchange.client?.flows
+        )
+    }
 }
 
 /// Exchanges by the slot of their connection, which has one at a time.
 struct ExchangeTable {
     private var slots: [Exchange?] = []
 
-    var all: [Exchange] { slots.compactMap { $0 } }
-
     subscript(context: UInt64) -> Exchange? {
         get {
-            let slot = PollToken.slot(context)
+            let slot = Int(context & 0xffff_ffff)
             return slot < slots.count && slots[slot]?.context == context ? slots[slot] : nil
         }
         set {
-            let slot = PollToken.slot(context)
+            let slot = Int(context & 0xffff_ffff)
             while slots.count <= slot { slots.append(nil) }
             slots[slot] = newValue
         }

@@ -1,4 +1,3 @@
-package import Client
 import Glibc
 import Reactor
 
@@ -34,7 +33,7 @@ package final class ChildProcess {
     /// Starts another program, named by its path or found in PATH, with this process's environment.
     ///
     /// `input` must fit into a pipe, which holds 64 KiB.
-    init(_ arguments: [String], program: String, input: [UInt8]) throws(CommandFailure) {
+    package init(_ arguments: [String], program: String, input: [UInt8]) throws(CommandFailure) {
         var ends: [Int32] = [-1, -1]
         guard unsafe pipe(&ends) == 0 else {
             throw CommandFailure(.no, "cannot create a pipe for a child process: errno \(errno)")
@@ -142,13 +141,13 @@ package final class ChildProcess {
     package var isSilent: Bool { ended.count == 2 }
 
     /// `end` will not wait.
-    var hasExited: Bool {
+    package var hasExited: Bool {
         var info = unsafe siginfo_t()
         return unsafe waitid(P_PID, id_t(pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0
             || info.si_signo != 0
     }
 
-    var unreadOutput: [UInt8] { buffer }
+    package var unreadOutput: [UInt8] { buffer }
 
     /// The next whole line of its output.
     package func nextLine() -> String? {

@@ -6,10 +6,17 @@ extension ReplicaNode {
     /// Entries applied in one turn, at most, so that a backlog does not hold the loop.
     static var maxAppliedPerTurn: Int { 2048 }
 
-    /// See `StateMachine.newlyDecided`; it is no part of the replicated state.
-    package var newlyDecided: [AttemptID]? {
-        get { machine.newlyDecided }
-        set { machine.newlyDecided = newValue }
+    /// Starts collecting the attempts that entries decide, for `takeDecisions`.
+    package mutating func watchDecisions() {
+        if machine.newlyDecided == nil { machine.newlyDecided = [] }
+    }
+
+    package mutating func stopWatchingDecisions() { machine.newlyDecided = nil }
+
+    package mutating func takeDecisions() -> [AttemptID] {
+        guard let decided = machine.newlyDecided, !decided.isEmpty else { return [] }
+        machine.newlyDecided = []
+        return decided
     }
 
     /// See `StateMachine.observations`.

@@ -1,3 +1,4 @@
+import API
 import Configuration
 
 private import Digest

@@ -19,7 +19,7 @@ enum SimulateMutants {
         // Most mutants fall to the same few seeds, so each control run is made once.
         var clean: Set<RunOptions> = []
         // The simulator has no dialogue; `verdict explore` finds those.
-        for name in Mutants.names where !name.hasPrefix("promise-") {
+        for name in Mutants.names where !["promise-", "api-"].contains(where: name.hasPrefix) {
             var search = search
             search.extra = ["--mutant", name]
             if search.options.scenario == nil, search.options.nodes == nil {

@@ -1,4 +1,4 @@
-import Server
+import API
 import Testing
 
 @Suite("The queue of bulk reads")

@@ -1,4 +1,4 @@
-import Server
+import API
 import Testing
 import Verification
 

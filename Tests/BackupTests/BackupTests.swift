@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Backup
 import Journal
 import Raft
@@ -110,7 +111,7 @@ struct BackupTests {
         let node = try LoneNode.withAttempts()
         var copy = MemoryDisk()
         let plan = try node.beginBackup()
-        node.disk.flip(plan.files[1].name, at: 100)
+        node.disk.flip(plan.files[1].name, at: 100, bit: 0x10)
         var writer = try BackupWriter(plan, on: &copy)
         while let wanted = writer.wanted { try writer.take(try node.piece(wanted), on: &copy) }
         #expect(throws: JournalError.self) { _ = try writer.finish(at: 1, on: &copy) }

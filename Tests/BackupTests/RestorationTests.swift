@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Backup
 import Journal
 import Raft
@@ -178,8 +179,8 @@ struct RestorationTests {
         }
         var damaged = disk
         // Both copies of it.
-        damaged.flip(RunName.manifest, at: 4096 + 70)
-        damaged.flip(RunName.manifest, at: try damaged.size(of: RunName.manifest) - 70)
+        damaged.flip(RunName.manifest, at: 4096 + 70, bit: 0x10)
+        damaged.flip(RunName.manifest, at: try damaged.size(of: RunName.manifest) - 70, bit: 0x10)
         let (node, other) = (try start(on: disk), try start(on: damaged))
         let isSetAside = other.notices.contains {
             if case .checkpointSetAside = $0 { true } else { false }
@@ -213,7 +214,7 @@ struct RestorationTests {
             let step = max(1, bytes.count / 61)
             for at in Array(stride(from: 0, to: bytes.count, by: step)) + [bytes.count - 1] {
                 var damaged = backup
-                damaged.flip(file, at: at)
+                damaged.flip(file, at: at, bit: 0x10)
                 expectRefused(damaged, "\(file) byte \(at)")
             }
         }

@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Backup
 import Journal
 import Raft
@@ -194,7 +195,10 @@ struct SurvivorTests {
         #expect(refusal(MemoryDisk()) == .empty)
 
         var corrupt = good
-        corrupt.flip(try #require(good.files.keys.filter { $0.hasSuffix(".seg") }.min()), at: 520)
+        try corrupt.flip(
+            try #require(good.files.keys.filter { $0.hasSuffix(".seg") }.min()),
+            at: 520
+        )
         let isCorrupt = if case .unreadable(.damaged) = refusal(corrupt) { true } else { false }
         #expect(isCorrupt)
 

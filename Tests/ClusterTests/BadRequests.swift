@@ -1,3 +1,5 @@
+@testable import TestSupport
+
 /// Bad requests, whole as they go over the wire.
 struct BadRequests {
     private let tokens: ClusterDocument.Tokens

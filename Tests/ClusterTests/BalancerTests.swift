@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Glibc
 import HTTP
 import Providers

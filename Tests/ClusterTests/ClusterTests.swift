@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Testing
 
 /// Everything here starts processes: one cluster at a time, so that two cores are enough.

@@ -1,3 +1,4 @@
+@testable import TestSupport
 import FoundationEssentials
 import Glibc
 import HTTP

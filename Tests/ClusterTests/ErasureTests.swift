@@ -1,24 +1,13 @@
+@testable import TestSupport
 import FoundationEssentials
 import HTTP
 import Testing
 
 extension LocalCluster {
-    /// `path` is `subjects/NAME` or `attempts/ID`.
-    func erase(_ path: String, at node: Int = 1, token: String? = nil) throws -> Response {
-        try send("POST", "/v1/\(path)/erase", at: node, token: token ?? document.tokens.operate)
-    }
-
     fileprivate func run(_ line: String) throws -> (status: Int32, output: String, errors: String) {
         try command(line.split(separator: " ").map { String($0) } + ["--cluster", clusterFile])
     }
 
-    fileprivate func cancel(_ attempt: String) throws {
-        try #require(try report(attempt, #"{"event":"cancel"}"#, key: "cancel").status == 200)
-    }
-
-    fileprivate func isErased(_ attempt: String, at node: Int = 1) throws -> Bool {
-        try get("/v1/attempts/\(attempt)", at: node).text.contains(#""erased":true"#)
-    }
 }
 
 extension ClusterTests {
@@ -26,33 +15,6 @@ extension ClusterTests {
     struct Erasures {
         private static let ada = #""subject":"lovelace","#
         private static let nothing = #"{"attempts":[],"next":null}"#
-
-        @Test("an erasure needs the scope operate, and decided attempts")
-        func refused() throws {
-            try withCluster(nodes: 1, starts: false) { cluster in
-                // A client that is limited to flows cannot have the scope `operate`.
-                try cluster.add(clients: ["desk": "scopes: ['read'], flows: ['login']"])
-                try cluster.start(1)
-                try cluster.awaitReady()
-                for attempt in ["va_1", "va_2"] { try cluster.begin(attempt, Self.ada) }
-                try cluster.cancel("va_1")
-                let tokens = cluster.document.tokens
-                for path in ["subjects/lovelace", "attempts/va_1"] {
-                    for token in [tokens.read, tokens.ingest, LocalCluster.token(of: "desk")] {
-                        #expect(try cluster.erase(path, token: token).status == 403)
-                    }
-                    #expect(try cluster.erase(path, token: "unknown").status == 401)
-                }
-                for path in ["subjects/lovelace", "attempts/va_2"] {
-                    let response = try cluster.erase(path)
-                    #expect(response.status == 409 && response.problem?.name == "attempt-open")
-                }
-                #expect(try cluster.erase("attempts/va_3").status == 404)
-                #expect(try cluster.erase("subjects/%ff").problem?.field == "subject")
-                #expect(try cluster.erase("subjects/nobody").text == #"{"erased":0}"#)
-                #expect(try !cluster.isErased("va_1"))
-            }
-        }
 
         @Test("a locked subject with more attempts than one command takes is erased at every node")
         func subject() throws {

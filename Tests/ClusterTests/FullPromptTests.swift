@@ -1,3 +1,4 @@
+@testable import TestSupport
 import HTTP
 import Testing
 

@@ -1,3 +1,4 @@
+@testable import TestSupport
 import FoundationEssentials
 import HTTP
 import Testing

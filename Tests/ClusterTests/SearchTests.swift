@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Digest
 import HTTP
 import Testing
@@ -47,11 +48,6 @@ extension LocalCluster {
         try awaitReady()
     }
 
-    fileprivate func guess(_ digits: String, _ attempt: String, at node: Int = 1) throws {
-        let body = #"{"event":"digits","digits":"\#(digits)"}"#
-        try #require(try report(attempt, body, key: digits, at: node).status == 200)
-    }
-
     /// Restarts all nodes from a checkpoint that has everything so far.
     fileprivate func restartFromCheckpoints() throws {
         let index = try commitIndex(at: leader())
@@ -69,41 +65,6 @@ extension ClusterTests {
     @Suite("searches and the guess limit")
     struct Searches {
         private static let ada = #""subject":"ada","#
-
-        @Test("attempts are found by subject, by call and while open, newest first")
-        func found() throws {
-            try withCluster { cluster in
-                for number in 1...5 {
-                    let call = number == 2 ? #""call":"CA7","# : ""
-                    try cluster.begin("va_\(number)", Self.ada + call, at: number % 3 + 1)
-                    try cluster.begin("other_\(number)", #""subject":"bob","#)
-                    try cluster.guess(LocalCluster.digits, "other_\(number)")
-                }
-                try Phone(cluster, "va_4", call: "CA7").post()
-                try cluster.guess(LocalCluster.digits, "va_3")
-                #expect(
-                    try cluster.find("subject=ada") == ["va_5", "va_4", "va_3", "va_2", "va_1"]
-                )
-                #expect(try cluster.find("call=CA7", limit: 1) == ["va_4", "va_2"])
-                #expect(try cluster.find("state=open") == ["va_5", "va_4", "va_2", "va_1"])
-                let shown = try cluster.get("/v1/attempts/va_5", at: 1).text
-                let first = try cluster.get("/v1/attempts?subject=ada&limit=1", at: 2)
-                #expect(first.text.hasPrefix(#"{"attempts":[\#(shown)],"next":""#))
-                #expect(
-                    try cluster.get("/v1/attempts?call=CA8", at: 3).text
-                        == #"{"attempts":[],"next":null}"#
-                )
-                let page: Page = try cluster.decode(first)
-                let cursor = try #require(page.next)
-                for query in [
-                    "subject=bob&cursor=\(cursor)", "subject=ada&cursor=\(cursor.dropLast(2))",
-                ] {
-                    #expect(
-                        try cluster.get("/v1/attempts?\(query)", at: 1).problem?.field == "cursor"
-                    )
-                }
-            }
-        }
 
         @Test("subjects are any text, and differ if their bytes do")
         func subjects() throws {
@@ -133,45 +94,6 @@ extension ClusterTests {
             }
         }
 
-        @Test("bad parameters are named, and a client limited to flows is refused")
-        func refused() throws {
-            try withCluster(nodes: 1, starts: false) { cluster in
-                try cluster.add(clients: ["desk": "scopes: ['read'], flows: ['login']"])
-                try cluster.start(1)
-                try cluster.awaitReady()
-                let long = String(repeating: "a", count: 257)
-                let queries = [
-                    ("", "query"), ("limit=1", "query"), ("subject=a&call=b", "query"),
-                    ("subject=%zz", "query"), ("state=open&%0a=1", "query"),
-                    ("subject=", "subject"), ("subject=%ff", "subject"),
-                    ("subject=\(long)", "subject"), ("subject=a&subject=a", "subject"),
-                    ("call=a%20b", "call"), ("state=verified", "state"),
-                    ("state=open&limit=0", "limit"), ("state=open&limit=1001", "limit"),
-                    ("state=open&limit=x", "limit"), ("state=open&cursor=", "cursor"),
-                    ("state=open&cursor=x", "cursor"), ("state=open&flow=login", "flow"),
-                ]
-                for (query, field) in queries {
-                    let response = try cluster.get("/v1/attempts?\(query)", at: 1)
-                    #expect(response.status == 400 && response.problem?.field == field, "\(query)")
-                }
-                for subject in ["%", "%ff", long] {
-                    #expect(
-                        try cluster.get("/v1/subjects/\(subject)", at: 1).problem?.field
-                            == "subject"
-                    )
-                }
-                let token = LocalCluster.token(of: "desk")
-                for target in ["/v1/attempts?state=open", "/v1/subjects/ada"] {
-                    #expect(try cluster.send("GET", target, at: 1, token: token).status == 403)
-                }
-                let read = cluster.document.tokens.read
-                #expect(
-                    try cluster.send("POST", "/v1/subjects/a/unlock", at: 1, token: read).status
-                        == 403
-                )
-            }
-        }
-
         @Test("exactly 100 concurrent guesses are judged, and the lock outlasts restarts")
         func limit() throws {
             try withCluster(starts: false) { cluster in
@@ -181,7 +103,7 @@ extension ClusterTests {
                 let attempts = (0..<40).map { "va_\($0)" }
                 for attempt in attempts { try cluster.begin(attempt, Self.ada) }
                 try cluster.begin("early", Self.ada + #""call":"CA7","#)
-                var guesses: [Connection] = []
+                var guesses: [any TestConnection] = []
                 for attempt in attempts {
                     for node in cluster.numbers {
                         let phone = Phone(cluster, attempt, at: node)
@@ -244,19 +166,6 @@ extension ClusterTests {
                     try cluster.open("va_2", at: 1, body: body).status == 201
                 }
                 #expect(try cluster.subject("ada").failures == 0)
-            }
-        }
-
-        @Test("max_failures 0 counts and never locks")
-        func unlimited() throws {
-            try withCluster(nodes: 1, starts: false) { cluster in
-                try cluster.start(subjects: "max_failures: 0")
-                for number in 0...100 {
-                    try cluster.begin("va_\(number)", Self.ada)
-                    try cluster.guess("000000", "va_\(number)")
-                }
-                let state = try cluster.subject("ada")
-                #expect(state.failures == 101 && !state.locked)
             }
         }
 

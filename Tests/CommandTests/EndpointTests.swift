@@ -1,7 +1,7 @@
 import Client
 import Configuration
 import HTTP
-import Server
+import API
 import Testing
 
 @Suite("the client's endpoints")

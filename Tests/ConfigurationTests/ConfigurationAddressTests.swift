@@ -1,5 +1,4 @@
 import Configuration
-import Server
 import Testing
 
 @Suite("addresses, origins and the targets that calls may go to")

@@ -1,7 +1,7 @@
+@testable import TestSupport
 import Configuration
 import HTTP
 import Providers
-import Server
 import Testing
 import Verification
 
@@ -34,7 +34,7 @@ struct ConfigurationCallTests {
                 request,
                 in: CallbackContext(
                     origins: [origin],
-                    keys: Fixture.keys,
+                    keys: AttemptKeys(secrets.digestKey),
                     now: WallTime(milliseconds: 0),
                     attempt: nil
                 )

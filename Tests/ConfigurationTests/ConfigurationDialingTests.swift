@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Configuration
 import Foundation
 import HTTP

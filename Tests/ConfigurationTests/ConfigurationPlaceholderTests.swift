@@ -1,4 +1,4 @@
-import Server
+@testable import TestSupport
 import Testing
 
 @Suite("configuration: placeholders and peer names")

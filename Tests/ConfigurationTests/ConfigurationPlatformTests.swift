@@ -1,6 +1,6 @@
+@testable import TestSupport
 import Configuration
 import Providers
-import Server
 import Testing
 import Verification
 

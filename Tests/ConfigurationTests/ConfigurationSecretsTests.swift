@@ -1,8 +1,8 @@
+@testable import TestSupport
 import Configuration
 import FoundationEssentials
 import Glibc
 import Providers
-import Server
 import Testing
 
 @Suite("the file of secrets")

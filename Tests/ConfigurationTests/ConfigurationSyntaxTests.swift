@@ -1,7 +1,9 @@
+@testable import TestSupport
 import Configuration
 import HTTP
-import Server
 import Testing
+
+private let manyMarks = "a" + String(repeating: "\u{301}\u{316}", count: 16)
 
 @Suite("the text of a configuration")
 struct ConfigurationSyntaxTests {
@@ -76,9 +78,9 @@ struct ConfigurationSyntaxTests {
                 "1: a comma or the end of the object is expected; found the character U+200B"
             ),
             (#"{ a: ['\1'] }"#, #"1: a[0]: contains an invalid escape; write a backslash as \\"#),
-            ("{ a: '\(Fixture.marks(16))' }", "1: a: has more than 30 combining marks in a row"),
+            ("{ a: '\(manyMarks)' }", "1: a: has more than 30 combining marks in a row"),
             (
-                "{ \(Fixture.marks(16)): 1 }",
+                "{ \(manyMarks): 1 }",
                 "1: a field's name has more than 30 combining marks in a row"
             ),
             (

@@ -1,5 +1,5 @@
+@testable import TestSupport
 import Configuration
-import Server
 import Testing
 import Verification
 

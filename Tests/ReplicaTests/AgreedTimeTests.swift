@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Raft
 import Replica
 import Testing

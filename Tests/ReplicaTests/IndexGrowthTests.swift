@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Digest
 import Journal
 import Raft

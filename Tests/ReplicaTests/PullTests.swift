@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Journal
 import Raft
 import Replica
@@ -21,7 +22,7 @@ struct PullTests {
         try #require(segments.count > 7)
         let size = try cluster.members[2].disk.size(of: segments[1])
         let first = try cluster.members[2].disk.read(segments[1], at: 0, count: size)
-        for file in segments[1...4] { try cluster.members[2].disk.lose(file) }
+        for file in segments[1...4] { try cluster.members[2].disk.lose(segment: file) }
         // Of several entries a batch more go into a segment: the second one begins later than it did.
         cluster.intercept = { _, to, message in
             guard to == 2, case .pull(.entries(let from, let first, let entries)) = message else {
@@ -36,7 +37,7 @@ struct PullTests {
         try #require(isMade)
         cluster.crash(2)
         cluster.intercept = { $2 }
-        try cluster.members[2].disk.lose(segments[1])
+        try cluster.members[2].disk.lose(segment: segments[1])
         try cluster.members[2].disk.perform(.create(file: segments[1], size: 0))
         try cluster.members[2].disk.perform(.write(file: segments[1], offset: 0, bytes: first))
         try cluster.start(2)
@@ -77,7 +78,7 @@ struct PullTests {
         cluster.run(for: .seconds(1))
         cluster.crash(2)
         let segments = try cluster.members[2].disk.list().filter { $0.hasSuffix(".seg") }
-        for file in [segments[2], segments[5]] { try cluster.members[2].disk.lose(file) }
+        for file in [segments[2], segments[5]] { try cluster.members[2].disk.lose(segment: file) }
         // The others have lost a part of the first one as well, one of them for a while.
         var lost: ClosedRange<LogIndex>?
         var isBack = false
@@ -109,7 +110,7 @@ struct PullTests {
 
 extension MemoryDisk {
     /// A segment is gone, and its index.
-    fileprivate mutating func lose(_ segment: String) throws {
+    fileprivate mutating func lose(segment: String) throws {
         let name = segment.dropLast(4)
         for file in try list() where file.hasPrefix(name) { try perform(.remove(file: file)) }
     }

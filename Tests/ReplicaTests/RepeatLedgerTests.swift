@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Replica
 import Testing
 import Verification

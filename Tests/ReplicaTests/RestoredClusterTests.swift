@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Backup
 import Journal
 import Raft

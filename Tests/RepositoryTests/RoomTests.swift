@@ -18,6 +18,13 @@ struct RoomTests {
         ("Backup", ["Raft", "Verification", "Journal", "Store", "Digest"]),
         ("Providers", ["Verification", "HTTP", "Digest"]),
         ("Chaos", []),
+        (
+            "API",
+            [
+                "Configuration", "Raft", "Verification", "Replica", "Requests", "Providers", "HTTP",
+                "Digest",
+            ]
+        ),
         ("Explorer", ["Requests", "Providers", "Verification", "HTTP", "Digest"]),
     ]
 

@@ -1,5 +1,4 @@
 import Configuration
-import Server
 
 /// A configuration that is good, and what makes it bad.
 enum ConfigurationFixture {

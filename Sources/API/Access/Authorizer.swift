@@ -64,7 +64,28 @@ package struct Authorizer: Sendable {
     }
 }
 
+extension Problem {
+    func audited(as reason: Authorizer.Denial.Reason) -> Problem {
+        var problem = self
+        problem.denial = reason
+        return problem
+    }
+}
+
 extension APIClient {
+    func require(_ scope: Scope) throws(Problem) {
+        if let problem = refusal(needing: [scope]) { throw problem.audited(as: .missingScope) }
+    }
+
+    /// Checked before the callback's key is looked up, so that a repeat needs the scope too.
+    ///
+    /// - Returns: the client's name, if it may report the event only for attempts that it opened.
+    func authorize(_ event: EventKind) throws(Problem) -> String? {
+        if event == .cancel, scopes.contains(.open), !scopes.contains(.decide) { return name }
+        try require(Scope(reporting: event))
+        return nil
+    }
+
     /// - Returns: the refusal to send, unless the client has one of the scopes.
     package func refusal(needing needed: [Scope]) -> Problem? {
         guard let first = needed.first, !needed.contains(where: scopes.contains) else { return nil }

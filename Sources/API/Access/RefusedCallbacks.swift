@@ -1,13 +1,13 @@
-import HTTP
+package import HTTP
 import Providers
 import Raft
-import Verification
+package import Verification
 
 /// The callbacks whose signatures this node has lately refused.
 ///
 /// Anybody can cause a refusal, so they are only counted by cause. Those of carrier tests are also kept one by one,
 /// where no flood can displace them.
-struct RefusedCallbacks {
+package struct RefusedCallbacks {
     struct Test {
         var attempt: AttemptID
         var reason: String
@@ -50,7 +50,7 @@ struct RefusedCallbacks {
         time.milliseconds < milliseconds + memoryMilliseconds
     }
 
-    func write(at time: WallTime, to json: inout JSONText) {
+    package func write(at time: WallTime, to json: inout JSONText) {
         json.key("refused_signatures")
         json.beginArray()
         for tally in tallies where Self.isRecent(tally.lastAt, at: time) {

@@ -319,13 +319,13 @@ package struct BodyReader {
     }
 
     /// Reads whom the leadership is to be handed to.
-    package func handOver(_ request: Request) throws(Problem) -> UInt32 {
+    package static func handOver(_ request: Request) throws(Problem) -> UInt32 {
         try JSONBody.checkType(request.headers)
         return try LeaderBody(JSONBody.parse(request.body), members: ["node"]).node
     }
 
     /// Reads a leadership transfer, which may also ask to be forwarded.
-    func transfer(_ request: Request) throws(Problem) -> LeaderBody {
+    package static func transfer(_ request: Request) throws(Problem) -> LeaderBody {
         try JSONBody.checkType(request.headers)
         return try LeaderBody(JSONBody.parse(request.body), members: ["node", "forward"])
     }

@@ -1,11 +1,11 @@
-import Configuration
-import HTTP
-import Providers
+package import Configuration
+package import HTTP
+package import Providers
 import Requests
-import Verification
+package import Verification
 
 /// Dials and carriers, as the API shows them.
-enum DialBody {
+package enum DialBody {
     private static func object(_ members: (inout JSONText) -> Void) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
@@ -56,7 +56,7 @@ enum DialBody {
     }
 
     /// This node's carriers, each with the cluster's latest results, newest first.
-    static func carriers(
+    package static func carriers(
         _ carriers: [CarrierSettings],
         _ ledger: DialLedger,
         at time: WallTime,
@@ -120,7 +120,7 @@ extension Callee {
 
 extension DialSettings {
     /// Why this node refuses to call somebody, if it does.
-    func problem(with callee: Callee) -> Problem? {
+    package func problem(with callee: Callee) -> Problem? {
         guard allows(callee.number) else {
             return .destinationNotAllowed(
                 field: "dial.to",

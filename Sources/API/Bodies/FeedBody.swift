@@ -1,10 +1,10 @@
 internal import Digest
-internal import HTTP
+package import HTTP
 internal import Verification
 
 extension FeedItem {
     /// The item as the feed and webhooks show it.
-    func write(into json: inout JSONText, origin: String? = nil) {
+    package func write(into json: inout JSONText, origin: String? = nil) {
         json.beginObject()
         json.member("sequence", sequence)
         if let alert { json.member("type", alert.name) }

@@ -1,10 +1,10 @@
 internal import HTTP
 
 /// The body of `POST /v1/cluster/leader`.
-struct LeaderBody {
-    var node: UInt32
+package struct LeaderBody {
+    package var node: UInt32
     /// A follower passes the request to the leader instead of refusing it.
-    var forwards: Bool
+    package var forwards: Bool
 
     init(_ body: JSONNode, members: [String]) throws(Problem) {
         let object = try StrictObject(body, members: members)

@@ -1,16 +1,16 @@
-internal import HTTP
+package import HTTP
 
 /// A JSON object whose members must all be known and appear once; `null` counts as absent.
 ///
 /// Numbers and Booleans may be strings, since forms and many IVRs have nothing else.
 /// Errors name the member by its path and never quote a value, since a value may be digits.
 /// Text is compared by its bytes: `==` normalizes it, in quadratic time for combining marks.
-struct StrictObject {
+package struct StrictObject {
     private let entries: [JSONNode.Entry]
     private let path: FieldPath
 
     /// Opens the object; `path` is where it stands in the body.
-    init(_ node: JSONNode, at path: FieldPath = .root, members: [String]) throws(Problem) {
+    package init(_ node: JSONNode, at path: FieldPath = .root, members: [String]) throws(Problem) {
         guard case .object(let entries) = node else { throw .invalid(path, "must be an object") }
         for index in entries.indices {
             let name = entries[index].name
@@ -40,7 +40,9 @@ struct StrictObject {
         }
     }
 
-    func integer<Value: BinaryInteger>(_ name: String, expected: String) throws(Problem) -> Value? {
+    package func integer<Value: BinaryInteger>(_ name: String, expected: String) throws(Problem)
+        -> Value?
+    {
         guard let node = node(name) else { return nil }
         let number: Int128? =
             switch node {
@@ -132,13 +134,13 @@ extension Problem {
 }
 
 /// Reads JSON bodies.
-enum JSONBody {
+package enum JSONBody {
     static let contentType = "application/json"
 
     /// Parses a whole body.
     ///
     /// - Throws: `Problem` naming the member whose string is invalid, or else `body`.
-    static func parse(_ bytes: [UInt8]) throws(Problem) -> JSONNode {
+    package static func parse(_ bytes: [UInt8]) throws(Problem) -> JSONNode {
         do throws(JSONSyntaxError) {
             return try JSONParser.parse(bytes, as: .json).value
         } catch {
@@ -150,7 +152,9 @@ enum JSONBody {
     /// Refuses a body of another type than JSON.
     ///
     /// Absent passes: then the body itself has to show that it is JSON.
-    static func checkType(_ headers: Headers, expected: String = contentType) throws(Problem) {
+    package static func checkType(_ headers: Headers, expected: String = contentType)
+        throws(Problem)
+    {
         guard headers.count("content-type") > 0 else { return }
         guard headers.hasMediaType(contentType) else {
             throw .unsupportedType(expected: expected)

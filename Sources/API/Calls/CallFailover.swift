@@ -1,7 +1,9 @@
 import Configuration
 import Providers
 import Raft
-import Reactor
+
+/// What a probe of a peer's `/readyz` has found.
+package enum PeerHealth: Sendable { case unknown, ready, notReady, unreachable }
 
 /// Finds out where a call can go on while this node is not ready.
 ///
@@ -15,16 +17,13 @@ struct CallFailover {
         case fallbackURL
     }
 
-    private enum Health { case unknown, ready, notReady, unreachable }
-
     private struct Peer {
         var settings: NodeConfiguration.Peer
-        var health = Health.unknown
+        var health = PeerHealth.unknown
         /// `nil` while a probe is in flight.
         var nextProbeAt: Instant? = Instant(nanoseconds: 0)
     }
 
-    static let probeTimeout = Duration.seconds(2)
     private static let probeInterval = Duration.seconds(1)
     /// Longer than any pause between two requests of a live call that is held.
     private static let callMemory = Duration.seconds(30)
@@ -63,14 +62,10 @@ struct CallFailover {
         return due
     }
 
-    mutating func probed(_ node: NodeID, _ result: Probe.Result, at now: Instant) {
+    mutating func probed(_ node: NodeID, _ health: PeerHealth, at now: Instant) {
         guard let at = peers.firstIndex(where: { $0.settings.node == node }) else { return }
         peers[at].nextProbeAt = now.advanced(by: CallFailover.probeInterval)
-        peers[at].health =
-            switch result {
-            case .reached(let bytes): bytes.starts(with: "HTTP/1.1 200 ".utf8) ? .ready : .notReady
-            case .unreachable: .unreachable
-            }
+        peers[at].health = health
     }
 
     /// The peer's process has probably ended, so no call goes there before the next probe.

@@ -5,7 +5,7 @@
 /// nothing is allocated.
 package struct Histogram: Sendable {
     /// Everything up to 2^14 ns, 21 powers of two cut in two, and all that is longer.
-    static let bucketCount = 44
+    package static let bucketCount = 44
     private static let firstPower = 14
     private static let lastPower = 35
 

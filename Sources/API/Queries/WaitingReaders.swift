@@ -14,7 +14,6 @@ final class WaitingReader {
     }
 
     var kind: Kind
-    let request: Request
     let exchange: Exchange
     let since: Instant
     /// Its handler has taken over again, and may wait for the disk.
@@ -22,9 +21,8 @@ final class WaitingReader {
     fileprivate var isQueued = false
     fileprivate let limitedClient: String?
 
-    init(_ kind: Kind, _ request: Request, _ exchange: Exchange, since: Instant) {
+    init(_ kind: Kind, _ exchange: Exchange, since: Instant) {
         self.kind = kind
-        self.request = request
         self.exchange = exchange
         self.since = since
         limitedClient = exchange.client.flatMap { $0.flows == nil ? nil : $0.name }
@@ -48,7 +46,6 @@ struct WaitingReaders {
         var waiting: Set<UInt64> = []
     }
 
-    var renderer = FeedRenderer()
     private var readers: [UInt64: WaitingReader] = [:]
     private var byAttempt = HeldPolls()
     private var ends: [FeedStream: StreamEnd] = [:]

@@ -39,6 +39,8 @@ package struct Problem: Error, Hashable, Sendable {
     package var headers: [Header] = []
     /// Set if a node that has caught up might not refuse the request; it is not sent.
     package var doubt: RequestHandler.Doubt?
+    /// Set if it refuses a client's token or rights, which the audit log records; it is not sent.
+    var denial: Authorizer.Denial.Reason?
 
     package struct Header: Hashable, Sendable {
         package var name: String

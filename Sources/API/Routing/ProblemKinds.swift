@@ -13,7 +13,7 @@ extension Problem.Kind {
     static let unknownProvider = Self("unknown-provider", 404, "No such provider")
     static let unknownAttempt = Self("unknown-attempt", 404, "No such attempt")
     static let unknownBackup = Self("unknown-backup", 404, "No such backup")
-    static let unknownWebhook = Self("unknown-webhook", 404, "No such webhook")
+    package static let unknownWebhook = Self("unknown-webhook", 404, "No such webhook")
     static let wrongMethod = Self("wrong-method", 405, "The route has other methods")
     static let requestTimedOut = Self("request-timed-out", 408, "The request was too slow")
     static let openedDifferently = Self("opened-differently", 409, "Opened with another meaning")
@@ -39,11 +39,19 @@ extension Problem.Kind {
     static let upgradeRefused = Self("upgrade-refused", 409, "Not every node supports the level")
     static let notDecided = Self("not-decided", 409, "The attempt has no outcome yet")
     static let noEvidence = Self("no-evidence", 409, "There is no evidence")
-    static let unknownMember = Self("unknown-member", 404, "No such member")
-    static let memberRefused = Self("member-refused", 409, "The change of members is refused")
-    static let memberUnreachable = Self("member-unreachable", 409, "The node does not answer")
-    static let changePending = Self("change-pending", 409, "Another change is in progress")
-    static let notCaughtUp = Self("not-caught-up", 409, "The learner has not caught up")
+    package static let unknownMember = Self("unknown-member", 404, "No such member")
+    package static let memberRefused = Self(
+        "member-refused",
+        409,
+        "The change of members is refused"
+    )
+    package static let memberUnreachable = Self(
+        "member-unreachable",
+        409,
+        "The node does not answer"
+    )
+    package static let changePending = Self("change-pending", 409, "Another change is in progress")
+    package static let notCaughtUp = Self("not-caught-up", 409, "The learner has not caught up")
     static let tooLarge = Self("too-large", 413, "The request is too large")
     static let unsupportedType = Self("unsupported-type", 415, "Unsupported content type")
     static let mismatched = Self("mismatched", 422, "The key was used with another meaning")
@@ -230,7 +238,7 @@ extension Problem {
         return problem
     }
 
-    static func cursorForgotten(field: String, oldest: UInt64) -> Problem {
+    package static func cursorForgotten(field: String, oldest: UInt64) -> Problem {
         var problem = Problem(
             .cursorForgotten,
             "the outcomes after the cursor were deleted after their retention period; the feed now starts at \(oldest)"
@@ -380,7 +388,9 @@ extension Problem {
         return problem
     }
 
-    static func upgradeRefused(by blockers: [UpgradeBlocker], level: FeatureLevel) -> Problem {
+    package static func upgradeRefused(by blockers: [UpgradeBlocker], level: FeatureLevel)
+        -> Problem
+    {
         let reasons = blockers.map { blocker in
             "node \(blocker.node.number) "
                 + (blocker.release.map { "runs \($0.version), which supports level \($0.level)" }

@@ -106,6 +106,20 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     package var scopes: [Scope] { row.scopes }
     /// Whether a request may limit how long the node waits.
     var takesHoldLimit: Bool { row.takesHoldLimit }
+    enum Owner { case attempts, platforms, queries, proofKeys, server }
+
+    /// Who serves it once `FrontEnd` has authorised it.
+    var owner: Owner {
+        switch self {
+        case .openAttempt, .showAttempt, .callback, .timeline, .dial: .attempts
+        case .platformCallback, .inboundCallback: .platforms
+        case .feed, .alerts, .findAttempts, .showSubject, .unlockSubject, .eraseSubject,
+            .eraseAttempt, .evidence, .checkpoint, .checkpointKeys, .consistency:
+            .queries
+        case .proofKeys: .proofKeys
+        default: .server
+        }
+    }
     /// Whether its work grows with the size of its response, so that live calls go first.
     var isBulkRead: Bool {
         switch self {
@@ -136,20 +150,20 @@ private struct Row {
 /// The route of a request, with the parameters of its path.
 package struct Route: Hashable, Sendable {
     package let kind: RouteKind
-    fileprivate var attemptID: AttemptID?
+    fileprivate(set) var attemptID: AttemptID?
     /// The provider, subject, webhook or backup, still percent-encoded.
-    fileprivate(set) var name: String
-    fileprivate(set) var file = ""
+    package fileprivate(set) var name: String
+    package fileprivate(set) var file = ""
     fileprivate(set) var member: UInt32?
     /// Set for `/console`, which redirects to `/console/`.
-    fileprivate(set) var isRedirect = false
+    package fileprivate(set) var isRedirect = false
 
     package init(_ kind: RouteKind, name: String = "", attempt: AttemptID? = nil) {
         (self.kind, self.name, attemptID) = (kind, name, attempt)
     }
 
     var attempt: AttemptID { required(attemptID) }
-    var node: UInt32 { required(member) }
+    package var node: UInt32 { required(member) }
 
     private func required<Value>(_ parameter: Value?) -> Value {
         guard let parameter else { fatalError("\(kind.template) has no \(Value.self)") }

@@ -1,3 +1,4 @@
+import Calls
 package import Client
 package import Configuration
 import HTTP

@@ -1,3 +1,4 @@
+import Client
 import HTTP
 import Journal
 import Raft

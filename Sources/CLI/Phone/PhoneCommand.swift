@@ -1,3 +1,4 @@
+import Calls
 import Client
 
 /// `verdict phone`: a carrier and a handset for a local cluster.

@@ -1,10 +1,10 @@
-import Client
-import Configuration
+package import Client
+package import Configuration
 import Providers
 import Verification
 
 /// What `verdict agi` does on a channel.
-struct AGICall {
+package struct AGICall {
     /// The log needs the cause, not every node's share of it.
     private static let maxMessageBytes = 900
 
@@ -12,12 +12,12 @@ struct AGICall {
     private let settings: Result<AGISettings, CommandFailure>
 
     /// Bad settings are reported like any other failure, so that the caller hears of it.
-    init(on channel: AGIChannel, settings: Result<AGISettings, CommandFailure>) {
+    package init(on channel: AGIChannel, settings: Result<AGISettings, CommandFailure>) {
         (self.channel, self.settings) = (channel, settings)
     }
 
     /// Plays the attempt's documents, and hangs up unless the call goes to a target.
-    func play() -> ExitStatus {
+    package func play() -> ExitStatus {
         // An earlier attempt on this channel may have left its own.
         for name in [AsteriskVariable.target, AsteriskVariable.plainTarget] {
             channel.set(name, to: "")
@@ -51,7 +51,7 @@ struct AGICall {
     }
 
     /// Tells Verdict how the call has ended; for the channel's hang-up handler.
-    func reportEnd() -> ExitStatus {
+    package func reportEnd() -> ExitStatus {
         let end = Self.end(
             state: channel.value(of: "CHANNEL(state)"),
             cause: Int(channel.value(of: "HANGUPCAUSE")) ?? 0

@@ -1,8 +1,8 @@
-import Client
+package import Client
 import Configuration
 
 /// One Asterisk channel, controlled through the Asterisk Gateway Interface on standard input and output.
-final class AGIChannel {
+package final class AGIChannel {
     /// How the playback of a file has ended.
     enum Playback: Equatable {
         case finished
@@ -19,7 +19,7 @@ final class AGIChannel {
     private(set) var hasHungUp = false
 
     /// Reads the lines with which Asterisk starts a program.
-    init() throws(CommandFailure) {
+    package init() throws(CommandFailure) {
         var id: String?
         while let line = readLine(), line.hasPrefix("agi_") {
             // The first one counts: later lines hold the caller ID, which the caller chooses.

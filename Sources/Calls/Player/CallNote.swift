@@ -1,6 +1,6 @@
 /// One line of a simulated call's transcript.
 package struct CallNote: Encodable, Sendable {
-    enum Kind: String, Encodable, Sendable {
+    package enum Kind: String, Encodable, Sendable {
         case request, retry
         /// A node did not serve a request.
         case failure
@@ -15,15 +15,28 @@ package struct CallNote: Encodable, Sendable {
         case rings, ended
     }
 
-    static let (caller, backend, phone) = ("caller", "backend", "phone")
+    package static let (caller, backend, phone) = ("caller", "backend", "phone")
 
-    var kind: Kind
+    package var kind: Kind
     /// The caller, the backend, the phone, or a provider's name.
-    var who: String
-    var text: String?
-    var language: String?
-    var node: Int?
-    var region: String?
+    package var who: String
+    package var text: String?
+    package var language: String?
+    package var node: Int?
+    package var region: String?
     /// A response's disposition, `hold` or `intake`; or why there is no response.
-    var result: String?
+    package var result: String?
+
+    package init(
+        kind: Kind,
+        who: String,
+        text: String? = nil,
+        language: String? = nil,
+        node: Int? = nil,
+        region: String? = nil,
+        result: String? = nil
+    ) {
+        (self.kind, self.who, self.text, self.language) = (kind, who, text, language)
+        (self.node, self.region, self.result) = (node, region, result)
+    }
 }

@@ -12,7 +12,7 @@ package struct CallPlayer {
         /// Status callbacks are delivered out of order.
         let reorders: Bool
         /// The caller hangs up after waiting this long without being asked for keys.
-        var maxWait: Duration
+        package var maxWait: Duration
         /// Added to the error if a node refuses the signature.
         var signatureAdvice = ""
 
@@ -28,6 +28,12 @@ package struct CallPlayer {
         let status: CallURL?
         /// The statuses to report, by Twilio's names for them.
         let events: [String]
+
+        package init(voice: CallURL, fallback: CallURL?, status: CallURL?, events: [String]) {
+            (self.voice, self.fallback, self.status, self.events) = (
+                voice, fallback, status, events
+            )
+        }
 
         fileprivate func url(for event: CallEvent) -> CallURL? {
             guard let reported = event.status else { return voice }

@@ -1,6 +1,6 @@
 package import Client
 import Glibc
-import HTTP
+package import HTTP
 
 /// Carries the requests of a call to the nodes of a cluster file, and never to another host.
 package final class CallTransport {
@@ -21,10 +21,10 @@ package final class CallTransport {
         }
     }
 
-    struct Delivery {
+    package struct Delivery {
         var node: ClusterFile.Node
         var request: PlatformRequest
-        var response: Response
+        package var response: Response
         /// Another node has failed to serve the request.
         var hasMoved: Bool
 
@@ -50,10 +50,10 @@ package final class CallTransport {
     }
 
     /// Builds a request for a node; `failed` is the URL of a try that has failed.
-    typealias Builder = (_ node: ClusterFile.Node, _ failed: CallURL?) -> PlatformRequest?
+    package typealias Builder = (_ node: ClusterFile.Node, _ failed: CallURL?) -> PlatformRequest?
 
-    let file: ClusterFile
-    let note: (CallNote) -> Void
+    package let file: ClusterFile
+    package let note: (CallNote) -> Void
     private let options: Options
     private var current: ClusterFile.Node
     /// Nodes whose last request failed; they are asked last.
@@ -80,7 +80,12 @@ package final class CallTransport {
     /// Sends a request with the options' faults; a refusal is returned without a note or a retry.
     ///
     /// The node at `fallbackOrigin` is asked second. The result is `nil` if `build` has no request.
-    func send(_ text: String, from who: String, fallbackOrigin: String? = nil, _ build: Builder)
+    package func send(
+        _ text: String,
+        from who: String,
+        fallbackOrigin: String? = nil,
+        _ build: Builder
+    )
         throws(CommandFailure) -> Delivery?
     {
         guard let first = try deliver(from: who, at: current, then: fallbackOrigin, build) else {
@@ -111,7 +116,7 @@ package final class CallTransport {
     }
 
     /// Reads from the JSON API, without faults.
-    func get<Body>(_ endpoint: Endpoint<Body>) throws(CommandFailure) -> Reply<Body> {
+    package func get<Body>(_ endpoint: Endpoint<Body>) throws(CommandFailure) -> Reply<Body> {
         let request = PlatformRequest(try endpoint.request(file.tokens))
         let delivery = try deliver(from: CallNote.backend, at: current) { _, _ in request }
         return Reply(delivery?.response ?? Response(status: 500))

@@ -1,5 +1,5 @@
-import Client
-import Configuration
+package import Client
+package import Configuration
 import HTTP
 
 /// The user's own voice application on this machine, to which the phone may take a call.
@@ -10,13 +10,13 @@ package struct LocalBackend: Sendable {
     private let allowed: TargetAllowList
 
     /// Keeps only the targets on loopback, so that the phone never requests another host.
-    init(_ targets: TargetAllowList) {
+    package init(_ targets: TargetAllowList) {
         allowed = TargetAllowList(
             targets.prefixes.filter { !$0.origin.isSecure && $0.origin.host == "127.0.0.1" }
         )
     }
 
-    func serves(_ url: CallURL) -> Bool { allowed.refusal(of: url.text) == nil }
+    package func serves(_ url: CallURL) -> Bool { allowed.refusal(of: url.text) == nil }
 
     /// Returns the body of a successful response.
     func send(_ request: PlatformRequest) throws(CommandFailure) -> [UInt8] {

@@ -1,3 +1,4 @@
+import Client
 import CLI
 import Chaos
 

@@ -1,3 +1,4 @@
+import Calls
 import CLI
 import Client
 import Providers

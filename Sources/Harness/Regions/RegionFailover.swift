@@ -1,3 +1,4 @@
+import Client
 import CLI
 
 /// How the leader's region is lost.

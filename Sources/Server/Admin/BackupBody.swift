@@ -1,3 +1,4 @@
+package import API
 internal import HTTP
 internal import Raft
 package import Replica

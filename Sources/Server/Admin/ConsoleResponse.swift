@@ -1,3 +1,4 @@
+import API
 internal import Console
 internal import HTTP
 

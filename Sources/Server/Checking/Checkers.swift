@@ -1,3 +1,4 @@
+import API
 import Configuration
 import HTTP
 import Providers
@@ -35,10 +36,7 @@ final class Checkers {
     }
 
     let settings: [CheckerSettings]
-    let names: [String]
     private(set) var statistics: [Statistics]
-    /// The contexts of repeats that wait for another request's result.
-    private var waiting: [UInt64] = []
     private let clients: [OutboundClient]
     private let trust: OutboundTrust
     private let log: Log
@@ -55,7 +53,6 @@ final class Checkers {
         log: Log
     ) {
         (self.settings, self.trust, self.log) = (settings, trust, log)
-        names = settings.map(\.name)
         statistics = settings.map { _ in Statistics() }
         var limits = OutboundClient.Limits()
         limits.connections = Self.maxInFlight
@@ -74,15 +71,6 @@ final class Checkers {
     }
 
     var isBusy: Bool { !inFlight.isEmpty }
-    /// A node without checkers has work too if it is asked for one.
-    var isIdle: Bool { clients.isEmpty && finished.isEmpty && waiting.isEmpty }
-
-    func wait(_ context: UInt64) { waiting.append(context) }
-
-    func takeWaiting() -> [UInt64] {
-        defer { waiting = [] }
-        return waiting
-    }
 
     var deadline: Instant {
         guard finished.isEmpty, !clients.contains(where: \.hasResults) else {

@@ -1,3 +1,4 @@
+import API
 import Raft
 import Replica
 
@@ -9,7 +10,7 @@ struct MemberOperations {
         /// The commit index when it was asked for.
         let caughtUpAt: LogIndex
         /// The requests that wait for it; it goes on without them.
-        var contexts: [UInt64]
+        var exchanges: [Exchange]
         /// The probe, transfer or stop that has been started; each is tried once.
         fileprivate var started: MemberChangeStep?
         fileprivate(set) var probe: Result<PeerIdentity, PeerTransport.ProbeFailure>?
@@ -24,15 +25,15 @@ struct MemberOperations {
     /// - Returns: false if another change is in progress.
     mutating func begin(
         _ change: MemberChange,
-        context: UInt64,
+        for exchange: Exchange,
         caughtUpAt: LogIndex,
         until deadline: Instant
     ) -> Bool {
         var operation =
             current
-            ?? Operation(change: change, deadline: deadline, caughtUpAt: caughtUpAt, contexts: [])
+            ?? Operation(change: change, deadline: deadline, caughtUpAt: caughtUpAt, exchanges: [])
         guard operation.change == change else { return false }
-        operation.contexts.append(context)
+        operation.exchanges.append(exchange)
         // The request to stop may have been lost.
         if operation.started == .needsStop { operation.started = nil }
         current = operation
@@ -52,7 +53,7 @@ struct MemberOperations {
     }
 
     /// - Returns: the requests to answer.
-    mutating func finish() -> [UInt64] { current.take()?.contexts ?? [] }
+    mutating func finish() -> [Exchange] { current.take()?.exchanges ?? [] }
 
     /// True once.
     mutating func takeWarning() -> Bool {

@@ -1,3 +1,4 @@
+import API
 import Configuration
 import Digest
 import HTTP
@@ -20,19 +21,19 @@ extension NodeLoop {
         }
         log.info("backup", "backup started", ["backup": .text(BackupBody.name(id))])
         needsTurn = true
-        var response = json(try backupBody(id))
+        var response = Response.json(try backupBody(id))
         response.status = 201
-        answer(exchange, response)
+        frontEnd.respond(exchange, response)
     }
 
     func showBackup(_ name: String, _ exchange: Exchange) throws(Problem) {
-        answer(exchange, json(try backupBody(try backupID(name))))
+        frontEnd.respond(exchange, .json(try backupBody(try backupID(name))))
     }
 
     func endBackup(_ name: String, _ exchange: Exchange) throws(Problem) {
         guard replica.endBackup(try backupID(name)) else { throw .unknownBackup }
         log.info("backup", "backup finished", ["backup": .text(name)])
-        answer(exchange, Response(status: 204))
+        frontEnd.respond(exchange, Response(status: 204))
     }
 
     func readBackup(
@@ -75,26 +76,25 @@ extension NodeLoop {
     ) throws(Problem) {
         switch reading {
         case .begun:
-            exchange.step = .readingBackup
+            admin.add(exchange, .readingBackup)
             needsTurn = true
-        case .known(let bytes): answer(exchange, octets(bytes))
+        case .known(let bytes): frontEnd.respond(exchange, octets(bytes))
         case .unknownBackup: throw .unknownBackup
         case .notInIt: throw .notInBackup
         }
     }
 
     func backupPieceIsRead(_ piece: BackupPiece) {
-        guard let exchange = exchanges[piece.context], case .readingBackup = exchange.step
-        else { return }
+        guard let exchange = admin.take(piece.context)?.exchange else { return }
         do {
-            answer(exchange, octets(try piece.result.get()))
+            frontEnd.respond(exchange, octets(try piece.result.get()))
         } catch {
             log.error(
                 "backup",
                 "cannot read a backup chunk; run the backup again, or on another node",
                 ["error": .text(describe(error))]
             )
-            answer(exchange, Problem.noBackupNow("a file cannot be read on this node").response)
+            frontEnd.refuse(exchange, Problem.noBackupNow("a file cannot be read on this node"))
         }
     }
 

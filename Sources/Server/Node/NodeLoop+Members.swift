@@ -1,3 +1,4 @@
+import API
 import Configuration
 import HTTP
 import Providers
@@ -9,20 +10,14 @@ import Verification
 /// `/v1/cluster/members`, and the links that follow the membership.
 extension NodeLoop {
     /// The committed members.
-    var currentPeers: [NodeConfiguration.Peer] {
-        replica.raft.committedMembership.members.compactMap(NodeConfiguration.Peer.init)
-    }
+    var currentPeers: [NodeConfiguration.Peer] { replica.raft.committedMembership.peers }
 
     func followMembers() {
         if replica.isRemoved { beginLeaving() }
         guard members.takeChange(to: replica.raft.membershipVersion) else { return }
         let membership = replica.raft.committedMembership
         peers.follow(membership)
-        failover.follow(
-            currentPeers.filter { $0.node != configuration.node },
-            quorum: membership.quorum,
-            learners: membership.nodes.filter { !membership.isVoter($0) }
-        )
+        frontEnd.calls.follow(membership)
         needsTurn = true
         warnOfIgnoredOrigins()
         guard configuration.peers.count == 1, membership.members.count > 1, members.takeWarning()
@@ -74,7 +69,7 @@ extension NodeLoop {
             rows: rows,
             removed: membership.removed
         )
-        return json(body.bytes)
+        return .json(body.bytes)
     }
 
     func changeMembers(_ change: MemberChange, _ exchange: Exchange) throws(Problem) {
@@ -85,7 +80,7 @@ extension NodeLoop {
         guard
             members.begin(
                 change,
-                context: exchange.context,
+                for: exchange,
                 caughtUpAt: replica.raft.commitIndex,
                 until: now.advanced(by: patience)
             )
@@ -121,7 +116,7 @@ extension NodeLoop {
                 finishMemberChange(Problem(refusal, of: node))
             }
         case .catchingUp where isOverdue: finishMemberChange(.notCaughtUp(node))
-        case _ where isOverdue: finishMemberChange(problem(.undecided))
+        case _ where isOverdue: finishMemberChange(Problem(.undecided, replica))
         case .waiting, .catchingUp: break
         case .needsProbe(let text):
             guard members.start(step), let address = SocketAddress(text) else { break }
@@ -136,9 +131,11 @@ extension NodeLoop {
     }
 
     private func finishMemberChange(_ problem: Problem?) {
-        for context in members.finish() {
-            if let exchange = exchanges[context] {
-                answer(exchange, problem?.response ?? membersBody())
+        for exchange in members.finish() {
+            if let problem {
+                frontEnd.refuse(exchange, problem)
+            } else {
+                frontEnd.respond(exchange, membersBody())
             }
         }
     }

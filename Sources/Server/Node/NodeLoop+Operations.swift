@@ -1,3 +1,4 @@
+import API
 import Configuration
 import HTTP
 import Journal
@@ -13,10 +14,10 @@ extension NodeLoop {
     func handOver(to target: NodeID, forwards: Bool, _ exchange: Exchange) throws(Problem) {
         switch replica.transferLeadership(to: target, at: now) {
         case nil:
-            exchange.step = .transferring(target)
+            admin.add(exchange, .transferring(target))
             needsTurn = true
         case .alreadyLeader:
-            answer(exchange, handedOver())
+            frontEnd.respond(exchange, handedOver())
         case .notLeader(let known):
             guard forwards else { throw .notLeader(leader: known?.number) }
             try forwardTransfer(to: target, exchange)
@@ -31,14 +32,14 @@ extension NodeLoop {
         guard replica.raft.membership.isVoter(target) else {
             throw .invalid(field: "node", "is not a voter")
         }
-        if isLeading(target) { return answer(exchange, handedOver()) }
+        if isLeading(target) { return frontEnd.respond(exchange, handedOver()) }
         guard replica.requestTransfer(to: target, at: now) else {
             throw .notHandedOver(to: target.number, leader: replica.raft.leader?.number)
         }
         // The leader's own time limit, and time for the request and the news to travel.
         let timing = replica.raft.timing
         let deadline = now.advanced(nanoseconds: timing.transferTimeout + timing.replyTimeout)
-        exchange.step = .awaitingLeader(target, until: deadline)
+        admin.add(exchange, .awaitingLeader(target, until: deadline))
         needsTurn = true
     }
 
@@ -51,36 +52,29 @@ extension NodeLoop {
 
     /// Answers the forwarded transfers that have succeeded or timed out.
     func finishForwardedTransfers() {
-        for exchange in exchanges.all {
-            guard case .awaitingLeader(let target, let deadline) = exchange.step else { continue }
-            if isLeading(target) {
-                answer(exchange, handedOver())
-            } else if deadline <= now {
-                let leader = replica.raft.leader?.number
-                answer(exchange, Problem.notHandedOver(to: target.number, leader: leader).response)
-            }
+        for case (let exchange, .awaitingLeader(let target, let deadline)) in admin.all
+        where isLeading(target) || deadline <= now {
+            finishTransfer(to: target, succeeded: isLeading(target), exchange)
         }
     }
 
     func transferEnded(to target: NodeID, succeeded: Bool) {
-        for exchange in exchanges.all {
-            guard case .transferring(target) = exchange.step else { continue }
-            if succeeded {
-                answer(exchange, handedOver())
-            } else {
-                answer(
-                    exchange,
-                    Problem.notHandedOver(
-                        to: target.number,
-                        leader: replica.raft.leader?.number
-                    ).response
-                )
-            }
+        for case (let exchange, .transferring(target)) in admin.all {
+            finishTransfer(to: target, succeeded: succeeded, exchange)
         }
     }
 
+    private func finishTransfer(to target: NodeID, succeeded: Bool, _ exchange: Exchange) {
+        admin.take(exchange.context)
+        guard !succeeded else { return frontEnd.respond(exchange, handedOver()) }
+        frontEnd.refuse(
+            exchange,
+            .notHandedOver(to: target.number, leader: replica.raft.leader?.number)
+        )
+    }
+
     private func handedOver() -> Response {
-        json(
+        .json(
             HandOverBody.bytes(
                 leader: replica.raft.leader?.number ?? 0,
                 term: replica.raft.currentTerm.number
@@ -99,7 +93,7 @@ extension NodeLoop {
             high: directory.high,
             low: directory.low,
             replaces: replica.directory(of: node).map { .init(high: $0.high, low: $0.low) },
-            request: RequestID(node: configuration.node.number, incarnation: 0, sequence: 0)
+            request: configuration.unnumberedRequest
         )
         switch replica.submit(
             .readmit(readmission),
@@ -109,7 +103,7 @@ extension NodeLoop {
         )
         {
         case .taken:
-            exchange.step = .committing { [unowned self] in readmitted(node, directory, $1) }
+            admin.add(exchange, .committing { [unowned self] in readmitted(node, directory, $0) })
             needsTurn = true
         case .refused: throw .overloaded(retryAfter: 1)
         }
@@ -118,11 +112,11 @@ extension NodeLoop {
     private func readmitted(_ node: NodeID, _ directory: DirectoryID, _ exchange: Exchange) {
         // Another one may have been let in meanwhile.
         guard replica.directory(of: node) == directory else {
-            return answer(exchange, Problem.notWaiting(node.number).response)
+            return frontEnd.refuse(exchange, Problem.notWaiting(node.number))
         }
-        answer(
+        frontEnd.respond(
             exchange,
-            json(ReadmissionBody.bytes(node: node.number, directory: "\(directory)"))
+            .json(ReadmissionBody.bytes(node: node.number, directory: "\(directory)"))
         )
     }
 
@@ -130,12 +124,12 @@ extension NodeLoop {
     func rebuild(_ node: NodeID, _ exchange: Exchange) throws(Problem) {
         guard node == configuration.node else { throw .otherNode(node.number) }
         // Nobody would give it a state.
-        if let problem = admissionProblem { throw problem }
+        if let problem = Problem(admissionOf: replica) { throw problem }
         if case .refused(let refusal) = replica.rebuild(at: now) { throw Problem(refusal) }
         needsTurn = true
-        answer(
+        frontEnd.respond(
             exchange,
-            json(RebuildBody.bytes(node: node.number, condition: replica.condition.name))
+            .json(RebuildBody.bytes(node: node.number, condition: replica.condition.name))
         )
     }
 
@@ -145,9 +139,12 @@ extension NodeLoop {
         guard blockers.isEmpty else {
             throw .upgradeRefused(by: blockers, level: replica.configuration.release.level)
         }
-        exchange.step = .committing { [unowned self] in
-            answer($1, json(UpgradeBody.bytes(level: replica.machine.level.number)))
-        }
+        admin.add(
+            exchange,
+            .committing { [unowned self] in
+                frontEnd.respond($0, .json(UpgradeBody.bytes(level: replica.machine.level.number)))
+            }
+        )
         needsTurn = true
     }
 }

@@ -1,3 +1,4 @@
+import API
 import Raft
 import Replica
 
@@ -24,7 +25,7 @@ extension NodeLoop {
             case .connected(let peer): replica.peerConnected(peer, at: now)
             case .disconnected(let peer, let isBroken):
                 replica.peerDisconnected(peer, broken: isBroken, at: now)
-                if isBroken { failover.connectionClosed(by: peer) }
+                if isBroken { frontEnd.calls.connectionClosed(by: peer) }
             case .refused(let peer, let reason, let kind):
                 replica.refused(by: peer, reason, kind: kind, at: now)
             }

@@ -1,3 +1,4 @@
+import API
 import Configuration
 import HTTP
 import Providers
@@ -87,8 +88,7 @@ extension NodeLoop {
 
     private func use(_ fresh: Secrets) {
         secrets = fresh
-        authorizer = Authorizer(fresh)
-        signer = ProofSigner(issuer: configuration.cluster, seeds: fresh.signingKeys)
+        frontEnd.reload(configuration, fresh)
         replica.useEvidenceKeys(fresh.evidence.keys(for: configuration))
         log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
     }

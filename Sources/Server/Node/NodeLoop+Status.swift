@@ -1,3 +1,5 @@
+import Providers
+import API
 import Configuration
 import HTTP
 import Journal
@@ -98,73 +100,14 @@ extension NodeLoop {
         return body
     }
 
-    /// Why nothing can be asked of the others from here, where the cluster does not count this node in.
-    ///
-    /// It may be well and have a majority. `nil` if it counts this node in.
-    var admissionProblem: Problem? {
-        switch replica.condition {
-        case .excluded:
-            .notAdmitted(
-                replica.exclusion ?? "the cluster does not accept this node's data directory"
-            )
-        case .forming where !replica.raft.membership.isVoter(configuration.node):
-            .notAdmitted("this node waits to be added; run verdict member add")
-        case .forming: .notAdmitted("the cluster has not formed yet; start all its nodes")
-        case .healthy, .damaged, .repairing, .quarantined, .rebuilding: nil
+    func carriersBody() -> [UInt8] {
+        DialBody.carriers(dialer.carriers, replica.machine.dialLedger, at: clusterTime) { json in
+            json.key("public")
+            json.beginArray()
+            for origin in configuration.publicOrigins { json.string(origin.text) }
+            json.endArray()
+            frontEnd.refusedCallbacks.write(at: clusterTime, to: &json)
         }
-    }
-
-    /// Why no request should be sent here, with or without a quorum.
-    private var outOfService: Problem? {
-        if shutdown.isRequested { return .stopping(retryAfter: 1) }
-        switch replica.condition {
-        case .quarantined, .rebuilding: return .quarantined(isRebuilding: replica.isRebuilding)
-        case .excluded, .forming, .healthy, .damaged, .repairing: return admissionProblem
-        }
-    }
-
-    /// 200 while the node can answer repeats and queue status callbacks, which needs no quorum.
-    func routability() -> Response {
-        if let problem = outOfService { return problem.response }
-        if replica.isDiskStalled { return Problem.diskStalled(retryAfter: 2).response }
-        // A full disk does not count: all nodes may be full, and they still answer repeats.
-        if replica.lag(at: now) == .behind, replica.clusterRoom(at: now) != .none {
-            return Problem.behind(retryAfter: 2, leader: replica.raft.leader?.number).response
-        }
-        return plain(200, "serving\n")
-    }
-
-    func readiness() -> Response {
-        if let problem = outOfService { return problem.response }
-        let depth = replica.intakeDepth(wall: wall)
-        let intakeLine = depth.records > 0 ? depth.words + "\n" : ""
-        guard replica.canCommit else {
-            var problem = Problem.noQuorum(retryAfter: 1, leader: replica.raft.leader?.number)
-            if depth.records > 0 { problem.detail += "; \(depth.words)" }
-            return problem.response
-        }
-        if replica.isActivating(at: now) {
-            return Problem.notAdmitted("the new cluster is activating its feature level").response
-        }
-        // It says what it knows, but may not learn what the others decide.
-        if replica.isDiskStalled { return Problem.diskStalled(retryAfter: 2).response }
-        let room = replica.clusterRoom(at: now)
-        // A node that repairs its log does not vote yet, so stopping another one could cost the majority.
-        let isCaughtUp = replica.lag(at: now) == .caughtUp && replica.raft.role != .repairing
-        if room != .none, !isCaughtUp {
-            return Problem.behind(retryAfter: 2, leader: replica.raft.leader?.number).response
-        }
-        switch room {
-        case .none: return problem(.diskFull).response
-        case .reserve:
-            return plain(200, "ready, but there is no room for new attempts\n" + intakeLine)
-        case .enough: break
-        }
-        return plain(
-            200,
-            (replica.diskRoom == .enough ? "ready\n" : "ready, but this node's disk is full\n")
-                + intakeLine
-        )
     }
 
     func metricsPage() -> Response {
@@ -180,11 +123,5 @@ extension NodeLoop {
         var history = metrics.history
         history.totals = MetricsPage(of: self, recordsTotals: true).text.totals
         return history
-    }
-}
-
-extension IntakeDepth {
-    fileprivate var words: String {
-        "\(records) \(records == 1 ? "callback" : "callbacks") of \(bytes) bytes in the intake, the oldest for \(oldestMilliseconds / 1000) s"
     }
 }

@@ -1,20 +1,9 @@
+import API
 import Configuration
 import HTTP
 import Raft
 import Reactor
 import Replica
-
-/// The phases of a graceful stop.
-enum Shutdown {
-    case notRequested
-    /// Health checks fail, so that load balancers turn away, but requests are still served.
-    case draining(until: Instant)
-    /// The port is closed; the node transfers leadership and answers what waits.
-    case stopping(by: Instant)
-
-    var isRequested: Bool { if case .notRequested = self { false } else { true } }
-    var deadline: Instant? { if case .stopping(let time) = self { time } else { nil } }
-}
 
 extension NodeLoop {
     func beginStopping(_ signal: Int32) {

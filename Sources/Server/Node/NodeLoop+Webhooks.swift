@@ -1,3 +1,4 @@
+import API
 import Configuration
 import HTTP
 import Raft
@@ -24,14 +25,16 @@ extension NodeLoop {
     }
 
     func showWebhooks(_ request: Request, _ exchange: Exchange) throws(Problem) {
-        try requireAllFlows(exchange)
-        guard !webhooks.endpoints.isEmpty else { return answer(exchange, webhookList()) }
+        try exchange.requireAllFlows()
+        guard !webhooks.endpoints.isEmpty else { return frontEnd.respond(exchange, webhookList()) }
         // Asking for the newest item brings this node up to date, if there is a quorum.
         var newest = FeedRange(limit: 1)
         newest.isDescending = true
         run(.feed(newest), exchange) { [unowned self] reply, exchange in
-            guard case .feed = reply else { return answer(exchange, problem(reply).response) }
-            answer(exchange, webhookList())
+            guard case .feed = reply else {
+                return frontEnd.refuse(exchange, Problem(failed: reply, replica))
+            }
+            frontEnd.respond(exchange, webhookList())
         }
     }
 
@@ -43,7 +46,7 @@ extension NodeLoop {
         for status in webhookStatuses { status.write(into: &body) }
         body.endArray()
         body.endObject()
-        return json(body.bytes)
+        return .json(body.bytes)
     }
 
     func replayWebhook(_ name: String, _ request: Request, _ exchange: Exchange) throws(Problem) {
@@ -56,7 +59,7 @@ extension NodeLoop {
             do throws(Problem) {
                 try changeWebhook(name, .rewind(to: try rewindTarget(reply)), exchange)
             } catch {
-                answer(exchange, error.response)
+                frontEnd.refuse(exchange, error)
             }
         }
     }
@@ -75,7 +78,7 @@ extension NodeLoop {
         case .beyondEnd(let count):
             throw .invalid(field: "from", "is beyond the end of the feed, which has \(count) items")
         case .forgotten(let oldest): throw .cursorForgotten(field: "from", oldest: oldest)
-        default: throw problem(reply)
+        default: throw Problem(failed: reply, replica)
         }
     }
 
@@ -86,25 +89,32 @@ extension NodeLoop {
         guard !replica.isServing || replica.machine.level >= settings.stream.level else {
             throw .upgradeNotFinished(settings.stream.level, field: nil)
         }
-        try commit(.webhook(WebhookCommand(action, name: settings.stateName)), exchange) {
-            [unowned self] _, exchange in
-            guard var status = webhookStatuses.first(where: { $0.settings.name == name }),
-                status.state != nil
-            else {
-                let detail = "the webhook is not registered; add it to the leader's configuration"
-                return answer(exchange, Problem(.unknownWebhook, detail).response)
-            }
-            log.info(
-                "webhook",
-                "operator action applied",
-                ["webhook": .text(name), "route": .text(exchange.route?.kind.name ?? "-")]
-            )
-            // The action has ended the receiver's pause; the leader commits that next.
-            status.pausedUntil = nil
-            var body = JSONText()
-            status.write(into: &body)
-            answer(exchange, json(body.bytes))
+        try exchange.submit(
+            .webhook(WebhookCommand(action, name: settings.stateName)),
+            to: &replica,
+            at: now
+        )
+        admin.add(exchange, .committing { [unowned self] in webhookChanged(name, $0) })
+        needsTurn = true
+    }
+
+    private func webhookChanged(_ name: String, _ exchange: Exchange) {
+        guard var status = webhookStatuses.first(where: { $0.settings.name == name }),
+            status.state != nil
+        else {
+            let detail = "the webhook is not registered; add it to the leader's configuration"
+            return frontEnd.refuse(exchange, Problem(.unknownWebhook, detail))
         }
+        log.info(
+            "webhook",
+            "operator action applied",
+            ["webhook": .text(name), "route": .text(exchange.route.kind.name)]
+        )
+        // The action has ended the receiver's pause; the leader commits that next.
+        status.pausedUntil = nil
+        var body = JSONText()
+        status.write(into: &body)
+        frontEnd.respond(exchange, .json(body.bytes))
     }
 
     private func requireWebhook(_ name: String) throws(Problem) -> WebhookSettings {

@@ -1,3 +1,4 @@
+import API
 import Configuration
 import Digest
 import HTTP
@@ -20,19 +21,10 @@ final class NodeLoop {
     let configuration: NodeConfiguration
     var secrets: Secrets
     let tls: NodeTLS
-    var authorizer: Authorizer
-    var audit: AuditLog
-    var refusedCallbacks = RefusedCallbacks()
-    var bodies: BodyReader
-    var salts = SaltSource()
-    var signer: ProofSigner
-    var heldPolls = HeldPolls()
-    var readers = WaitingReaders()
-    var bulkReads = BulkReadQueue<BulkRead>()
-    var failover: CallFailover
+    let keys: AttemptKeys
+    let frontEnd: FrontEnd
+    var admin = AdminRequests()
     var members = MemberOperations()
-    /// Definitions and targets of the configured flows, ready for the log.
-    let flows: [String: ConfiguredFlow]
     let log: Log
     var metrics = Metrics()
     private var quorumLog = QuorumLog()
@@ -47,12 +39,11 @@ final class NodeLoop {
     let webhooks: WebhookSender
     let dialer: Dialer
     let checkers: Checkers
-    var exchanges = ExchangeTable()
 
-    private(set) var now: Instant
-    private(set) var wall: WallTime
-    /// For what the node signs, sends or compares with a sender's timestamp.
-    var clusterTime: WallTime { replica.corrected(wall) }
+    var now: Instant { frontEnd.clocks.now }
+    var wall: WallTime { frontEnd.clocks.wall }
+    var clusterTime: WallTime { frontEnd.clocks.cluster }
+    var health: Health { frontEnd.health }
 
     private var events: [Poller.Event] = []
     private var mail: [LoopMessage] = []
@@ -61,7 +52,7 @@ final class NodeLoop {
     /// Nanoseconds of this turn that the replica spent on replication ahead of it, and on what the disks have done.
     private var replicaTime: UInt64 = 0
     private var nextSweepAt: Instant
-    var shutdown = Shutdown.notRequested
+    var shutdown = Shutdown.notRequested { didSet { frontEnd.shutdown = shutdown } }
     var transferIsUnderWay = false
     /// Set once the loop is to end.
     private(set) var ending: Ending?
@@ -88,17 +79,15 @@ final class NodeLoop {
         self.disk = disk
         let incarnation = replica.configuration.incarnation
         replica.useEvidenceKeys(secrets.evidence.keys(for: configuration))
+        let clocks = Clocks(
+            now: now,
+            wall: WallTime(milliseconds: Clock.wallMilliseconds()),
+            replica
+        )
         self.replica = replica
-        self.now = now
-        self.wall = WallTime(milliseconds: Clock.wallMilliseconds())
         self.nextSweepAt = now
-        self.authorizer = Authorizer(secrets)
-        self.audit = AuditLog(log)
-        self.signer = ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys)
-        self.failover = CallFailover()
-        self.flows = NodeLoop.prepare(configuration.flows)
-        self.metrics.outcomes = OutcomeMetrics(flows: flows.keys)
-        self.bodies = NodeLoop.makeBodyReader(configuration, flows, secrets)
+        self.metrics.outcomes = OutcomeMetrics(flows: configuration.flows.map(\.name))
+        keys = AttemptKeys(secrets.digestKey)
         poller = try Poller()
         let refusal = Problem.overloaded(retryAfter: 1).response
         http = try HTTPServer(
@@ -109,6 +98,13 @@ final class NodeLoop {
             log: log,
             at: now
         )
+        let host = Host(
+            connections: http,
+            log: log,
+            random: SecureRandom.bytes,
+            stopwatch: Clock.monotonic
+        )
+        frontEnd = FrontEnd(configuration, secrets, host: host, at: clocks)
         peers = try PeerTransport(
             configuration,
             incarnation: incarnation,
@@ -187,8 +183,11 @@ final class NodeLoop {
     }
 
     private func readClocks() {
-        now = Instant(nanoseconds: Clock.monotonic())
-        wall = WallTime(milliseconds: Clock.wallMilliseconds())
+        frontEnd.clocks = Clocks(
+            now: Instant(nanoseconds: Clock.monotonic()),
+            wall: WallTime(milliseconds: Clock.wallMilliseconds()),
+            replica
+        )
         http.setTime(now, wallMilliseconds: clusterTime.milliseconds)
         peers.setTime(now)
         // No wait is longer than until the next sweep, so the process was stopped or its machine suspended.
@@ -198,7 +197,7 @@ final class NodeLoop {
     }
 
     private func timeout() -> UInt64 {
-        if needsTurn { return 0 }
+        if needsTurn || frontEnd.needsTurn { return 0 }
         let deadline = min(replica.nextDeadline(at: now, wall: wall), nextSweepAt, peers.deadline)
         return min(deadline, webhooks.deadline, dialer.deadline, checkers.deadline).nanoseconds(
             since: now
@@ -206,32 +205,28 @@ final class NodeLoop {
     }
 
     private func turn() {
-        needsTurn = false
+        (needsTurn, frontEnd.needsTurn) = (false, false)
         peers.connectDueLinks()
         takePeerEvents()
         for step in TurnStep.order(for: replica) { run(step) }
-        releaseDecidedPolls()
+        // The last iteration ends every wait.
+        if ending != nil { frontEnd.shutdown = .stopping(by: now) }
+        let isSweep = nextSweepAt <= now || ending != nil
+        frontEnd.endWaits(isSweep: isSweep, &replica)
         if nextSweepAt <= now {
-            sweepCalls()
-            for exchange in exchanges.all { confirmErasure(exchange) }
+            startActions()
             finishForwardedTransfers()
         }
-        if ending != nil { releasePolls(dueBy: .distantFuture) }
         let hadPipelined = http.hasPipelined
         http.servePipelined(serve)
         http.flush()
         peers.flush()
-        serveBulkReads(isSweepDue: nextSweepAt <= now)
-        serveReaders(isSweepDue: nextSweepAt <= now)
+        serveReaders(isSweep: isSweep)
         if webhooks.send(secrets, itemCount: replica.machine.itemCount, at: now) {
             needsTurn = true
         }
-        let hasDialled = dialer.send(secrets, keys: bodies.keys, at: now, wall: clusterTime) {
-            failover.origins(
-                forDialOf: $0,
-                own: (configuration.node, configuration.publicOrigins.first),
-                isUp: isReachable
-            )
+        let hasDialled = dialer.send(secrets, keys: keys, at: now, wall: clusterTime) {
+            frontEnd.calls.origins(forDialOf: $0, replica, at: now)
         }
         if hasDialled || dialer.isDue(replica, at: now) { needsTurn = true }
         if nextSweepAt <= now { sweep() }
@@ -257,14 +252,18 @@ final class NodeLoop {
         case .apply:
             let nanoseconds = time { replica.applyCommitted(at: now) }
             metrics.applyTime.observe(nanoseconds: nanoseconds)
-        case .resumeChecks: resumeChecks()
+        case .resumeChecks:
+            for done in checkers.takeFinished(at: now) {
+                frontEnd.checked(done.callback, on: done.context, &replica)
+            }
+            frontEnd.resumeRetriesOfChecks(&replica)
         case .changeMembers: driveMemberChange()
         case .dispatchWebhooks: webhooks.dispatch(&replica, at: now, wall: wall)
         case .dispatchDials:
             dialer.dispatch(
                 &replica,
-                keys: bodies.keys,
-                origin: makeOrigin(),
+                keys: keys,
+                origin: configuration.origin(at: wall),
                 isStopping: shutdown.deadline != nil,
                 at: now
             )
@@ -339,10 +338,25 @@ final class NodeLoop {
         peers.flush()
         takePeerEvents()
         for notice in notices { note(notice) }
-        for completion in completions { complete(completion) }
+        for completion in completions {
+            frontEnd.metrics.commitTime.observe(
+                nanoseconds: now.nanoseconds(since: completion.submittedAt)
+            )
+            resume(completion.context, .completed(completion.result))
+        }
+        startActions()
         for read in reads { resume(read.context, .read(isReady: read.isReady)) }
         for load in loaded { resume(load.context, .loaded(isReady: load.isReady)) }
         for piece in pieces { backupPieceIsRead(piece) }
+    }
+
+    private func takeSignals() {
+        while let signal = signals.next() {
+            switch signal {
+            case SignalSource.hangUp: reload()
+            default: beginStopping(signal)
+            }
+        }
     }
 
     private func takeMail() {
@@ -363,7 +377,7 @@ final class NodeLoop {
                 dialer.resolved(slot: slot, result, at: now)
             case .checkerResolved(let slot, let result):
                 checkers.resolved(slot: slot, result, at: now)
-            case .probed(let node, let result): failover.probed(node, result, at: now)
+            case .probed(let node, let health): frontEnd.calls.probed(node, health, at: now)
             }
         }
         mail.removeAll(keepingCapacity: true)
@@ -468,7 +482,7 @@ enum LoopMessage: Sendable {
     case carrierResolved(slot: Int, Result<[ResolvedAddress], SystemError>)
     case checkerResolved(slot: Int, Result<[ResolvedAddress], SystemError>)
     /// What a peer's `/readyz` said.
-    case probed(NodeID, Probe.Result)
+    case probed(NodeID, PeerHealth)
 }
 
 extension HostPort {

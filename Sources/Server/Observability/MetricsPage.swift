@@ -1,3 +1,4 @@
+import API
 import Configuration
 import HTTP
 import Journal
@@ -58,11 +59,15 @@ struct MetricsPage {
             "Time since the process started.",
             metrics.history.uptimeSeconds
         )
-        text.gauge("verdict_ready", "1 while /readyz returns 200.", node.readiness().status == 200)
+        text.gauge(
+            "verdict_ready",
+            "1 while /readyz returns 200.",
+            node.health.readiness(node.replica).status == 200
+        )
         text.gauge(
             "verdict_routable",
             "1 while /routez returns 200.",
-            node.routability().status == 200
+            node.health.routability(node.replica).status == 200
         )
         text.gauge(
             "verdict_behind",
@@ -87,26 +92,26 @@ struct MetricsPage {
             "verdict_http_request_duration_seconds",
             "Time from a complete request to its response, by route.",
             by: "route",
-            RouteKind.allCases.map { ($0.name, metrics.requestTime[$0.rawValue]) }
+            RouteKind.allCases.map { ($0.name, node.frontEnd.metrics.requestTime[$0.rawValue]) }
         )
         text.begin(
             "verdict_http_requests_total",
             .counter,
             help: "Requests answered, by route and status; route none matched no route."
         )
-        let requests = metrics.requests
+        let requests = node.frontEnd.metrics.requests
         requests.forEach { route, status, count in
             text.sample([("route", route), ("status", status)], count)
         }
         text.counter(
             "verdict_http_malformed_total",
             "Malformed HTTP messages refused.",
-            metrics.malformed
+            node.frontEnd.metrics.malformed
         )
         text.counter(
             "verdict_http_unauthenticated_total",
             "Requests without a valid token or signature.",
-            metrics.unauthenticated
+            node.frontEnd.metrics.unauthenticated
         )
         text.gauge("verdict_http_connections", "Open HTTP connections.", http.connectionCount)
         text.counter(
@@ -142,20 +147,28 @@ struct MetricsPage {
         text.counter(
             "verdict_attempts_opened_total",
             "Attempts opened at this node.",
-            metrics.opened
+            node.frontEnd.metrics.opened
         )
         text.counter(
             "verdict_callbacks_total",
             "Callbacks answered at this node, by disposition.",
             by: "disposition",
-            metrics.dispositions.series { "\($0)" }
+            node.frontEnd.metrics.dispositions.series { "\($0)" }
         )
-        text.counter("verdict_polls_total", "Polls answered from state.", metrics.polls)
-        text.counter("verdict_holds_total", "Hold responses sent to calls.", metrics.holds)
+        text.counter(
+            "verdict_polls_total",
+            "Polls answered from state.",
+            node.frontEnd.metrics.polls
+        )
+        text.counter(
+            "verdict_holds_total",
+            "Hold responses sent to calls.",
+            node.frontEnd.metrics.holds
+        )
         text.counter(
             "verdict_calls_moved_total",
             "Calls sent to another node or to their fallback URL.",
-            metrics.movedCalls
+            node.frontEnd.metrics.movedCalls
         )
         text.counter(
             "verdict_outcomes_total",
@@ -169,7 +182,7 @@ struct MetricsPage {
             "verdict_refusals_total",
             "This node's requests that the state machine refused, by reason; sum over the nodes.",
             by: "reason",
-            metrics.refusals.series(named: \.name)
+            node.frontEnd.metrics.refusals.series(named: \.name)
         )
     }
 
@@ -187,17 +200,17 @@ struct MetricsPage {
         text.gauge(
             "verdict_queued_reads",
             "Searches, feed pages, timelines and evidence requests that wait behind live calls.",
-            node.bulkReads.count
+            node.frontEnd.queuedReads
         )
         text.gauge(
             "verdict_waiting_requests",
             "Requests held by their wait parameter, and open event streams.",
-            node.readers.count
+            node.frontEnd.waitingReaders.count
         )
         text.gauge(
             "verdict_waiting_requests_limit",
             "Waiting requests beyond which new ones get 503.",
-            node.waitingLimit
+            node.frontEnd.waitingReaders.limit
         )
     }
 
@@ -205,7 +218,7 @@ struct MetricsPage {
         text.histogram(
             "verdict_commit_duration_seconds",
             "Time from proposal to commit.",
-            metrics.commitTime
+            node.frontEnd.metrics.commitTime
         )
         text.histogram(
             "verdict_apply_duration_seconds",

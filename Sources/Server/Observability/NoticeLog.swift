@@ -1,3 +1,4 @@
+import API
 import Digest
 import Journal
 import Raft

@@ -1,3 +1,5 @@
+package import API
+
 /// Writes the Prometheus text exposition format, version 0.0.4.
 package struct PrometheusText {
     package enum Kind: String, Sendable {

@@ -1,3 +1,4 @@
+package import API
 package import Raft
 
 /// Logs one line when the node loses the ability to commit, and one when it regains it.

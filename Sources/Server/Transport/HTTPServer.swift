@@ -1,3 +1,4 @@
+import API
 import Configuration
 import HTTP
 import Raft
@@ -8,7 +9,7 @@ import TLS
 ///
 /// A call that can produce requests takes a sink. Each input needs one `respond` or `beginStream`, from inside the sink
 /// or later.
-final class HTTPServer {
+final class HTTPServer: Connections {
     enum Input {
         case request(Request)
         case malformed(MessageError)

@@ -1,3 +1,4 @@
+import API
 import Configuration
 internal import Digest
 internal import HTTP

@@ -50,7 +50,8 @@ extension AttemptRecord {
         let previous = callbacks.last { $0.call == call && $0.event == .digits }
         return attemptRules.confirmsLoneFraudKey && callback.lacksTerminator && flow.fraudKey != "*"
             && asksForSeveralKeys && previous?.check != .loneFraudKey
-            && state == .open && callback.status == nil && currentStep(of: call) == .gather
+            && state == .open && callback.status == nil
+            && [.gather, .hangup].contains(currentStep(of: call))
             && calls.contains { $0.id == call && $0.progress.isLive }
             && callbacks.count { $0.check == .loneFraudKey } < Self.maxIncompleteEntries
     }

@@ -1,6 +1,7 @@
+@testable import TestSupport
 import Configuration
 import HTTP
-import Server
+import API
 import Testing
 import Verification
 

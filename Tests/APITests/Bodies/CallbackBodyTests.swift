@@ -1,5 +1,5 @@
 import HTTP
-import Server
+import API
 import Testing
 import Verification
 
@@ -170,11 +170,10 @@ struct CallbackBodyTests {
 
     @Test("a hand-over names a node")
     func handOver() throws {
-        let reader = Fixture.reader()
-        #expect(try reader.handOver(Fixture.request(#"{"node": 2}"#)) == 2)
+        #expect(try BodyReader.handOver(Fixture.request(#"{"node": 2}"#)) == 2)
         for body in ["", "{}", #"{"node": 0}"#, #"{"node": "two"}"#, #"{"node": 4294967296}"#] {
             let problem = try #require(throws: Problem.self) {
-                try reader.handOver(Fixture.request(body))
+                try BodyReader.handOver(Fixture.request(body))
             }
             #expect(problem.field == (body.isEmpty ? "body" : "node"))
         }

@@ -1,5 +1,5 @@
 import FoundationEssentials
-import Server
+import API
 import Testing
 import Verification
 

@@ -1,6 +1,6 @@
 import HTTP
 import Providers
-import Server
+import API
 import Testing
 import Verification
 

@@ -1,6 +1,6 @@
 import HTTP
 import Requests
-import Server
+import API
 import Testing
 import Verification
 

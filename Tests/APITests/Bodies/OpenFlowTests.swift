@@ -1,8 +1,9 @@
+@testable import TestSupport
 import Configuration
 import HTTP
 import Providers
 import Requests
-import Server
+import API
 import Testing
 import Verification
 

@@ -1,5 +1,5 @@
 import HTTP
-import Server
+import API
 import Testing
 import Verification
 

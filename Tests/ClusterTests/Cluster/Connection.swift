@@ -1,21 +1,10 @@
+@testable import TestSupport
 import Glibc
 import HTTP
 
 /// A TCP connection to a port of this machine, with time limits.
-final class Connection {
-    struct Failure: Error, CustomStringConvertible {
-        var description: String
-    }
-
-    /// How a response ended.
-    enum Outcome {
-        case response(Response, keepsAlive: Bool)
-        /// Closed before the first byte of a response.
-        case closed
-        var response: Response? {
-            if case .response(let response, _) = self { response } else { nil }
-        }
-    }
+final class Connection: TestConnection {
+    typealias Failure = ConnectionFailure
 
     private let descriptor: Int32
     private var parser = ResponseParser()
@@ -83,7 +72,7 @@ final class Connection {
 
     /// The next response of the connection.
     func receive(within limit: Duration = .seconds(15), isHead: Bool = false) throws(Failure)
-        -> Outcome
+        -> Received
     {
         let deadline = ContinuousClock.now + limit
         while true {

@@ -1,3 +1,4 @@
+@testable import TestSupport
 import HTTP
 
 /// A reader of the Prometheus text format, strict enough to refuse what a scraper would.

@@ -94,9 +94,10 @@ struct ImpatienceConformanceTests {
         fields["FinishedOnKey"] = ""
         let entry = try stage.receive(stage.platform.request(fields, to: url), at: url)
         try stage.press(stage.code, at: stage.send(.answer, call: "CA2"), call: "CA2")
-        let page =
-            try isHeld ? stage.hold(entry, at: url) : Document(stage.respond(to: entry), from: url)
-        _ = try stage.stayQuiet(at: page)
+        _ =
+            try isHeld
+            ? stage.stayQuiet(at: stage.hold(entry, at: url))
+            : Document(stage.respond(to: entry), from: url)
         #expect(stage.view?.state == .verified && stage.view?.fraudReportedAt != nil)
     }
 

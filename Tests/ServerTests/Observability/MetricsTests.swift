@@ -1,3 +1,4 @@
+import API
 import Server
 import Testing
 import Verification
@@ -5,61 +6,73 @@ import Verification
 /// Counting and formatting; the cluster tests check the page that a node serves.
 @Suite("Metrics")
 struct MetricsTests {
-    private func busy() -> Metrics {
-        var metrics = Metrics()
-        metrics.answered(.callback, status: 200, nanoseconds: 1_500_000)
-        metrics.answered(.callback, status: 200, nanoseconds: 40_000_000_000)
-        metrics.answered(.openAttempt, status: 201, nanoseconds: 10)
-        metrics.answered(.openAttempt, status: 418, nanoseconds: 10)
-        metrics.answeredNoRoute(status: 404)
-        metrics.syncTime.observe(nanoseconds: 230_000)
-        metrics.turned(nanoseconds: 12_000_000)
-        metrics.turned(nanoseconds: 40_000)
-        metrics.replicaTurned(nanoseconds: 3_000_000)
-        metrics.replicaTurned(nanoseconds: 20_000)
-        metrics.decided(.accepted)
-        metrics.decided(.accepted)
-        metrics.decided(.stale)
-        metrics.refused(.tooManyCalls(limit: 1))
+    private struct Counted {
+        var node = Metrics()
+        let api = RequestMetrics()
+    }
+
+    private func busy() -> Counted {
+        var metrics = Counted()
+        metrics.api.answered(.callback, status: 200, nanoseconds: 1_500_000)
+        metrics.api.answered(.callback, status: 200, nanoseconds: 40_000_000_000)
+        metrics.api.answered(.openAttempt, status: 201, nanoseconds: 10)
+        metrics.api.answered(.openAttempt, status: 418, nanoseconds: 10)
+        metrics.api.answeredNoRoute(status: 404)
+        metrics.node.syncTime.observe(nanoseconds: 230_000)
+        metrics.node.turned(nanoseconds: 12_000_000)
+        metrics.node.turned(nanoseconds: 40_000)
+        metrics.node.replicaTurned(nanoseconds: 3_000_000)
+        metrics.node.replicaTurned(nanoseconds: 20_000)
+        metrics.api.decided(.accepted)
+        metrics.api.decided(.accepted)
+        metrics.api.decided(.stale)
+        metrics.api.refused(.tooManyCalls(limit: 1))
         return metrics
     }
 
     /// Writes each kind of series that `Metrics` holds, and two values that it does not.
     private func page(
-        _ metrics: Metrics,
+        _ metrics: Counted,
         outcomes: UInt64 = 0,
         term: UInt64 = 0,
         after earlier: PrometheusText? = nil
     ) -> PrometheusText {
         var text = PrometheusText(continuing: earlier?.totals ?? [:], recordsTotals: true)
         var requests: [(String, UInt64)] = []
-        metrics.requests.forEach { requests.append(("\($0) \($1)", $2)) }
+        metrics.api.requests.forEach { requests.append(("\($0) \($1)", $2)) }
         text.counter("requests", "", by: "key", requests)
         text.histogram(
             "request",
             "",
             by: "route",
-            RouteKind.allCases.map { ($0.name, metrics.requestTime[$0.rawValue]) }
+            RouteKind.allCases.map { ($0.name, metrics.api.requestTime[$0.rawValue]) }
         )
-        text.histogram("sync", "", metrics.syncTime)
-        text.histogram("turn", "", metrics.turnTime)
-        text.histogram("replica", "", metrics.replicaTime)
-        text.gauge("turn_longest", "", Seconds.nanoseconds(metrics.longestTurn), carry: .highest)
+        text.histogram("sync", "", metrics.node.syncTime)
+        text.histogram("turn", "", metrics.node.turnTime)
+        text.histogram("replica", "", metrics.node.replicaTime)
+        text.gauge(
+            "turn_longest",
+            "",
+            Seconds.nanoseconds(metrics.node.longestTurn),
+            carry: .highest
+        )
         text.gauge(
             "replica_longest",
             "",
-            Seconds.nanoseconds(metrics.longestReplicaTurn),
+            Seconds.nanoseconds(metrics.node.longestReplicaTurn),
             carry: .highest
         )
-        text.counter("callbacks", "", by: "key", metrics.dispositions.series { "\($0)" })
-        text.counter("refusals", "", by: "key", metrics.refusals.series(named: \.name))
+        text.counter("callbacks", "", by: "key", metrics.api.dispositions.series { "\($0)" })
+        text.counter("refusals", "", by: "key", metrics.api.refusals.series(named: \.name))
         text.counter("outcomes", "", outcomes, carry: .highest)
         text.gauge("term", "", term)
         return text
     }
 
     private func samples(_ text: PrometheusText) -> [String] {
-        Fixture.text(text.bytes).split(separator: "\n").filter { $0.first != "#" }.map(String.init)
+        String(decoding: text.bytes, as: UTF8.self).split(separator: "\n").filter {
+            $0.first != "#"
+        }.map(String.init)
     }
 
     @Test(
@@ -97,13 +110,13 @@ struct MetricsTests {
     @Test("every series exists at 0 before its first event")
     func startAtZero() {
         let zeros = samples(page(busy())).map { $0.replacing(/\S+$/, with: "0") }
-        #expect(samples(page(Metrics())) == zeros)
+        #expect(samples(page(Counted())) == zeros)
     }
 
     @Test("a new loop continues every counter, and does not count the state's twice")
     func continued() {
         let first = page(busy(), outcomes: 1, term: 4)
-        let second = page(Metrics(), after: first)
+        let second = page(Counted(), after: first)
         #expect(samples(second) == samples(first).dropLast() + ["term 0"])
 
         let third = samples(page(busy(), outcomes: 1, after: second))

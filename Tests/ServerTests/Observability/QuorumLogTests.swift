@@ -1,3 +1,4 @@
+import API
 import Raft
 import Server
 import Testing
@@ -9,7 +10,7 @@ struct QuorumLogTests {
     private func logged(_ seconds: String) -> String {
         var text = ""
         let log = Log(level: .warning, format: .logfmt, clock: { WallTime(milliseconds: 0) }) {
-            text += Fixture.text($0).contains("cannot commit") ? "L" : "R"
+            text += String(decoding: $0, as: UTF8.self).contains("cannot commit") ? "L" : "R"
         }
         var quorum = QuorumLog()
         for (second, state) in seconds.enumerated() {

@@ -89,3 +89,18 @@ struct ProblemDocument: Decodable {
 
     var name: String { String(type.dropFirst("urn:verdict:problem:".count)) }
 }
+
+struct FeedPageDocument: Decodable, Equatable {
+    struct Item: Decodable, Equatable {
+        var sequence: Int
+        var attempt: String
+        var flow: String
+        var state: String
+        var decided_at: String
+        var leaf: String
+    }
+
+    var origin: String
+    var items: [Item]
+    var sequences: [Int] { items.map(\.sequence) }
+}

@@ -5,7 +5,7 @@ import Testing
 final class Phone {
     static let verifiedTarget = "https://bank.example/ivr/ok"
 
-    private let cluster: LocalCluster
+    private let cluster: any TestCluster
     private let attempt: String
     private let call: String
     /// The node that the call talks to.
@@ -15,7 +15,7 @@ final class Phone {
     var document = Response(status: 0)
 
     /// Without an attempt, it requests the fixed URL.
-    init(_ cluster: LocalCluster, _ attempt: String, call: String = "CA1", at node: Int = 1) {
+    init(_ cluster: any TestCluster, _ attempt: String, call: String = "CA1", at node: Int = 1) {
         self.cluster = cluster
         self.attempt = attempt
         self.call = call
@@ -23,7 +23,8 @@ final class Phone {
     }
 
     /// Sends a request without waiting for its response; a field that is `nil` is left out.
-    func send(_ query: String = "", _ fields: [String: String?] = [:]) throws -> Connection {
+    func send(_ query: String = "", _ fields: [String: String?] = [:]) throws -> any TestConnection
+    {
         let standard: [String: String?] = [
             "AccountSid": "AC1", "CallSid": call, "CallStatus": "in-progress",
         ]
@@ -31,7 +32,7 @@ final class Phone {
             $0.key < $1.key
         }
         let callback = TwilioCallback(query: query, form: form.map { ($0.key, $0.value) })
-        let connection = try Connection(port: cluster.httpPort(node))
+        let connection = try cluster.connect(node)
         try connection.send(cluster.request(callback, of: attempt, at: node, origin: origin))
         return connection
     }
@@ -81,10 +82,6 @@ final class Phone {
     }
 }
 
-extension Connection {
-    func answer() throws -> Response { try #require(try receive().response) }
-}
-
 extension Response {
     var passes: Bool { redirect == Phone.verifiedTarget }
     var isAlreadyHandled: Bool {
@@ -94,75 +91,5 @@ extension Response {
     var isTurnedAway: Bool {
         text
             == #"<Response><Say language="en-US">This call could not be verified. Goodbye.</Say><Hangup/></Response>"#
-    }
-}
-
-extension LocalCluster {
-    /// Opens an attempt with the usual code and target; `members` are added to its body.
-    func begin(
-        _ attempt: String,
-        flow: String = "login",
-        code: String = LocalCluster.digits,
-        _ members: String = "",
-        at node: Int = 1
-    ) throws {
-        let body = """
-            {"flow":"\(flow)","challenge":{"digits":"\(code)"},\(members)\
-            "targets":{"verified":"\(Phone.verifiedTarget)","rejected":"https://bank.example/ivr/no"}}
-            """
-        let response = try open(attempt, at: node, body: body)
-        try #require(response.status == 201, "\(response.text)")
-    }
-
-    /// Opens an attempt of the subject `ann` without a challenge; `members` are added to its body.
-    func ask(_ attempt: String, flow: String, _ members: String = "") throws {
-        let body =
-            #"{"flow":"\#(flow)","subject":"ann",\#(members)"targets":{"verified":"\#(Phone.verifiedTarget)"}}"#
-        let response = try open(attempt, at: 1, body: body)
-        try #require(response.status == 201, "\(response.text)")
-    }
-
-    /// A callback in Verdict's own form.
-    @discardableResult
-    func report(_ attempt: String, _ body: String, key: String? = nil, at node: Int = 1) throws
-        -> Response
-    {
-        try send(
-            "POST",
-            "/v1/attempts/\(attempt)/callbacks",
-            at: node,
-            token: document.tokens.ingest,
-            headers: key.map { [("Idempotency-Key", $0)] } ?? [],
-            body: body
-        )
-    }
-
-    func attempt(_ attempt: String, at node: Int = 1) throws -> AttemptDocument {
-        try decode(get("/v1/attempts/\(attempt)", at: node))
-    }
-
-    /// The callbacks on a timeline, once it has so many.
-    func callbacks(_ attempt: String, count: Int, at node: Int = 1) throws -> [TimelineDocument
-        .Entry]
-    {
-        try eventually("\(attempt) has \(count) callbacks") {
-            let entries = try timeline(attempt, at: node).entries.filter { $0.disposition != nil }
-            return entries.count >= count ? entries : nil
-        }
-    }
-
-    func add(flows: String, at some: [Int]? = nil) throws {
-        for node in some ?? numbers {
-            try edit(configuration(of: node)) {
-                $0.replacingFirst("flows: {", with: "flows: { \(flows),")
-            }
-        }
-    }
-
-    /// Adds flows to the configurations, and starts all nodes.
-    func start(flows: String) throws {
-        try add(flows: flows)
-        for node in numbers { try start(node) }
-        try awaitReady()
     }
 }

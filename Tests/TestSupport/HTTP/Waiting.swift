@@ -5,6 +5,18 @@ struct TimedOut: Error, CustomStringConvertible {
     var description: String
 }
 
+/// Real or virtual time.
+struct TestClock {
+    let elapsed: () -> Duration
+    /// Between two tries only: no test waits for a time to pass.
+    let pause: () -> Void
+
+    static var real: TestClock {
+        let start = ContinuousClock.now
+        return TestClock(elapsed: { start.duration(to: .now) }, pause: { _ = poll(nil, 0, 10) })
+    }
+}
+
 /// Waits until a value is there, asking again and again until the time is over.
 ///
 /// A connection that fails meanwhile, as those to a node that starts or dies do, counts as not yet.
@@ -12,28 +24,29 @@ struct TimedOut: Error, CustomStringConvertible {
 func eventually<Value>(
     _ what: String,
     within limit: Duration = .seconds(20),
+    on clock: TestClock = .real,
     value: () throws -> Value?
 ) throws -> Value {
-    let deadline = ContinuousClock.now + limit
+    let deadline = clock.elapsed() + limit
     var last = "it never came"
     while true {
         do {
             if let value = try value() { return value }
-        } catch let failure as Connection.Failure {
+        } catch let failure as ConnectionFailure {
             last = failure.description
         }
-        guard ContinuousClock.now < deadline else {
+        guard clock.elapsed() < deadline else {
             throw TimedOut(description: "not in \(limit): \(what) (\(last))")
         }
-        // Between two tries only: no test waits for a time to pass.
-        _ = poll(nil, 0, 10)
+        clock.pause()
     }
 }
 
 func eventually(
     _ what: String,
     within limit: Duration = .seconds(20),
+    on clock: TestClock = .real,
     isTrue: () throws -> Bool
 ) throws {
-    let _: Void = try eventually(what, within: limit) { try isTrue() ? () : nil }
+    let _: Void = try eventually(what, within: limit, on: clock) { try isTrue() ? () : nil }
 }

@@ -16,6 +16,8 @@ final class Cluster {
         var batch: DiskBatch?
         var intake: DiskBatch?
         var needsTurn = true
+        /// Takes the place of the bare replica's turn.
+        var turn: (() -> Void)?
         init(_ replica: consuming ReplicaNode) { self.replica = replica }
     }
     struct Member {
@@ -303,59 +305,13 @@ final class Cluster {
             let wall = wall(node)
             let deadline = process.replica.nextDeadline(at: now, wall: wall)
             guard process.needsTurn || deadline <= now else { continue }
+            if let turn = process.turn {
+                turn()
+                continue
+            }
             process.needsTurn = process.replica.turn(at: now, wall: wall)
             let output = process.replica.takeOutput()
-            for envelope in output.messages { send(envelope, from: node) }
-            if let batch = output.batch {
-                #expect(process.batch == nil, "two batches at a time")
-                process.batch = batch
-                if !members[node].holdsDisk {
-                    let done = Event.batchDone(node, run: members[node].run, batch.number)
-                    let syncs = batch.operations.count {
-                        if case .sync = $0 { true } else { false }
-                    }
-                    schedule(done, after: Cluster.diskTime + members[node].syncTime * syncs)
-                }
-            }
-            if let batch = output.intake {
-                #expect(process.intake == nil, "two batches of the intake at a time")
-                process.intake = batch
-                let done = Event.intakeDone(node, run: members[node].run)
-                if !members[node].holdsIntake { schedule(done, after: Cluster.diskTime) }
-            }
-            for peer in output.disconnects {
-                let other = Int(peer.number) - 1
-                loseLink(node, other)
-                with(other) {
-                    $0.peerDisconnected(self.members[node].id, broken: false, at: self.now)
-                }
-                with(node) { $0.peerDisconnected(peer, broken: false, at: self.now) }
-            }
-            if let batch = output.background {
-                schedule(
-                    .backgroundDone(node, run: members[node].run, batch),
-                    after: Cluster.diskTime
-                )
-            }
-            for read in output.loads {
-                guard !members[node].holdsLoads else {
-                    members[node].heldReads.append(read)
-                    continue
-                }
-                schedule(
-                    .readDone(node, run: members[node].run, read),
-                    after: Cluster.diskTime
-                )
-            }
-            for read in output.diskReads {
-                diskReads += 1
-                guard !members[node].holdsReads else {
-                    members[node].heldReads.append(read)
-                    continue
-                }
-                let done = Event.readDone(node, run: members[node].run, read)
-                schedule(done, after: Cluster.diskTime)
-            }
+            startIO(output, of: node)
             for completion in output.completions {
                 #expect(completions[completion.context] == nil, "answered twice")
                 completions[completion.context] = completion
@@ -375,6 +331,62 @@ final class Cluster {
             guard process.replica.isRetired else { continue }
             crash(node)
             do { try start(node) } catch { Issue.record(error) }
+        }
+    }
+
+    /// Sends the messages and starts the disk work.
+    func startIO(_ output: borrowing ReplicaOutput, of node: Int) {
+        guard let process = members[node].process else { return }
+        for envelope in output.messages { send(envelope, from: node) }
+        if let batch = output.batch {
+            #expect(process.batch == nil, "two batches at a time")
+            process.batch = batch
+            if !members[node].holdsDisk {
+                let done = Event.batchDone(node, run: members[node].run, batch.number)
+                let syncs = batch.operations.count {
+                    if case .sync = $0 { true } else { false }
+                }
+                schedule(done, after: Cluster.diskTime + members[node].syncTime * syncs)
+            }
+        }
+        if let batch = output.intake {
+            #expect(process.intake == nil, "two batches of the intake at a time")
+            process.intake = batch
+            let done = Event.intakeDone(node, run: members[node].run)
+            if !members[node].holdsIntake { schedule(done, after: Cluster.diskTime) }
+        }
+        for peer in output.disconnects {
+            let other = Int(peer.number) - 1
+            loseLink(node, other)
+            with(other) {
+                $0.peerDisconnected(self.members[node].id, broken: false, at: self.now)
+            }
+            with(node) { $0.peerDisconnected(peer, broken: false, at: self.now) }
+        }
+        if let batch = output.background {
+            schedule(
+                .backgroundDone(node, run: members[node].run, batch),
+                after: Cluster.diskTime
+            )
+        }
+        for read in output.loads {
+            guard !members[node].holdsLoads else {
+                members[node].heldReads.append(read)
+                continue
+            }
+            schedule(
+                .readDone(node, run: members[node].run, read),
+                after: Cluster.diskTime
+            )
+        }
+        for read in output.diskReads {
+            diskReads += 1
+            guard !members[node].holdsReads else {
+                members[node].heldReads.append(read)
+                continue
+            }
+            let done = Event.readDone(node, run: members[node].run, read)
+            schedule(done, after: Cluster.diskTime)
         }
     }
 

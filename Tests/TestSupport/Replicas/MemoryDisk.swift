@@ -3,6 +3,9 @@ import Journal
 /// The files of one node, durable as soon as a step is done.
 struct MemoryDisk: Disk {
     private(set) var files: [String: [UInt8]] = [:]
+    private(set) var performed = 0
+    /// Every operation after so many fails.
+    var failsFrom: Int?
     /// No file can be made.
     var isFull = false
     /// Bytes that all files may take up together.
@@ -32,6 +35,8 @@ struct MemoryDisk: Disk {
         bytes[offset] ^= 1
         files[file] = bytes
     }
+    mutating func flip(_ file: String, at offset: Int, bit: UInt8) { files[file]?[offset] ^= bit }
+    mutating func lose(_ file: String) { files[file] = nil }
     private func hasRoom(for more: Int) -> Bool {
         capacity == .max || bytes + more <= capacity
     }
@@ -40,6 +45,10 @@ struct MemoryDisk: Disk {
         return bytes
     }
     mutating func perform(_ operation: DiskOperation) throws(DiskError) {
+        performed += 1
+        if let failsFrom, performed > failsFrom {
+            throw DiskError(operation: "\(operation)", code: 5)
+        }
         switch operation {
         case .create(let file, let size):
             guard files[file] == nil else {
@@ -60,6 +69,8 @@ struct MemoryDisk: Disk {
                 }
                 bytes += [UInt8](repeating: 0, count: offset + new.count - bytes.count)
             }
+            // Avoids a copy of the file.
+            files[file] = nil
             bytes.replaceSubrange(offset..<offset + new.count, with: new)
             files[file] = bytes
         case .sync, .syncDirectory: break

@@ -1,0 +1,222 @@
+import Configuration
+import HTTP
+import Providers
+import Raft
+import Replica
+import Requests
+import Verification
+
+/// Decides who has sent a request and whether they may, and audits each refusal.
+struct AccessControl {
+    private let origins: [PublicOrigin]
+    private let keys: AttemptKeys
+    private let connections: any Connections
+    private let metrics: RequestMetrics
+    private var authorizer: Authorizer
+    private var providers: [String: any Provider]
+    private var audit: AuditLog
+    private(set) var refusedCallbacks = RefusedCallbacks()
+
+    init(
+        _ configuration: NodeConfiguration,
+        _ secrets: Secrets,
+        _ connections: any Connections,
+        _ metrics: RequestMetrics,
+        _ log: Log
+    ) {
+        (origins, keys) = (configuration.publicOrigins, AttemptKeys(secrets.digestKey))
+        (self.connections, self.metrics, audit) = (connections, metrics, AuditLog(log))
+        (authorizer, providers) = (Authorizer(secrets), secrets.providers)
+    }
+
+    mutating func use(_ secrets: Secrets) {
+        (authorizer, providers) = (Authorizer(secrets), secrets.providers)
+    }
+
+    // MARK: Bearer tokens
+
+    /// The request's client, who has one of the route's scopes; `nil` if the route needs no token.
+    mutating func client(of request: Request, _ exchange: Exchange, at clocks: Clocks)
+        throws(Problem) -> APIClient?
+    {
+        let route = exchange.route.kind
+        let scopes = route.scopes
+        guard !scopes.isEmpty else { return nil }
+        let client: APIClient
+        do {
+            client = try authorizer.client(request.headers, needing: [], at: clocks.cluster)
+        } catch {
+            throw deny(error, exchange, at: clocks.now)
+        }
+        if let refusal = client.refusal(needing: scopes) {
+            // Only a callback's event says which of its route's scopes is missing.
+            let event = route == .callback ? try? CallbackBody(FormBody.parse(request)).event : nil
+            let problem =
+                event.flatMap { client.refusal(needing: [Scope(reporting: $0)]) } ?? refusal
+            throw deny(
+                .init(reason: .missingScope, client: client.name, problem: problem),
+                exchange,
+                at: clocks.now
+            )
+        }
+        guard route.isOperatorAction else { return client }
+        audit.operatorAction(
+            route,
+            node: exchange.route.member ?? (try? BodyReader.transfer(request).node)
+                ?? (try? MemberChange(adding: request).node.number),
+            by: client.name,
+            from: connections.remoteAddress(of: exchange.context)
+        )
+        return client
+    }
+
+    /// Records a right that a known client has turned out to lack, and an operator's action that has failed.
+    mutating func record(_ problem: Problem, _ exchange: Exchange, at now: Instant) {
+        guard let client = exchange.client?.name else { return }
+        if let reason = problem.denial {
+            _ = deny(.init(reason: reason, client: client, problem: problem), exchange, at: now)
+        }
+        guard exchange.route.kind.isOperatorAction else { return }
+        audit.operatorActionFailed(
+            exchange.route.kind,
+            status: problem.status,
+            by: client,
+            from: connections.remoteAddress(of: exchange.context)
+        )
+    }
+
+    private mutating func deny(_ denial: Authorizer.Denial, _ exchange: Exchange, at now: Instant)
+        -> Problem
+    {
+        metrics.unauthenticated += 1
+        audit.denied(
+            denial,
+            exchange.route.kind,
+            from: connections.remoteAddress(of: exchange.context),
+            at: now
+        )
+        return denial.problem
+    }
+
+    // MARK: Signatures
+
+    /// A platform's request with a valid signature, read by the rules of `level`.
+    mutating func callback(
+        in request: Request,
+        level: FeatureLevel,
+        _ exchange: Exchange,
+        _ replica: inout ReplicaNode,
+        at clocks: Clocks
+    ) throws(Problem) -> (NormalizedCallback, any Provider) {
+        guard let provider = providers[exchange.route.name] else {
+            throw denySignature(nil, exchange, &replica, at: clocks)
+        }
+        let context = CallbackContext(
+            origins: origins,
+            keys: keys,
+            now: clocks.cluster,
+            level: level,
+            attempt: exchange.attempt,
+            isAtFixedURL: exchange.route.kind == .inboundCallback
+        )
+        do {
+            return (try provider.receive(request, in: context), provider)
+        } catch {
+            switch error {
+            case .unauthenticated(let reason):
+                guard reason == .missingHeader, let challenge = provider.traits.challenge else {
+                    diagnose(reason, of: request, from: provider, in: context, &replica)
+                    throw denySignature(reason, exchange, &replica, at: clocks)
+                }
+                if !provider.traits.awaitsChallenge {
+                    _ = denySignature(reason, exchange, &replica, at: clocks)
+                }
+                var problem = Problem(.unauthenticated, reason.rawValue)
+                problem.headers = [.init(name: "WWW-Authenticate", value: challenge)]
+                throw problem
+            case .malformed(let field, let detail): throw .invalid(field: field, detail)
+            case .unsupportedType(let expected): throw .unsupportedType(expected: expected)
+            }
+        }
+    }
+
+    /// Refuses a call that no attempt has named; whoever has no token must not learn which calls exist.
+    mutating func refuseUnknownCall(
+        _ exchange: Exchange,
+        _ replica: inout ReplicaNode,
+        at clocks: Clocks
+    ) -> Problem {
+        guard exchange.platform?.received.isAuthentic == true else {
+            return denySignature(.urlTokenMismatch, exchange, &replica, at: clocks)
+        }
+        return Problem(
+            .unknownAttempt,
+            "no attempt has named this call; open one with the call's ID in the member call"
+        )
+    }
+
+    /// `failure` is `nil` if this node has no secrets for the provider.
+    private mutating func denySignature(
+        _ failure: AuthenticationFailure?,
+        _ exchange: Exchange,
+        _ replica: inout ReplicaNode,
+        at clocks: Clocks
+    ) -> Problem {
+        let provider = exchange.route.name
+        audit.signatureRefused(
+            failure,
+            provider: provider,
+            attempt: exchange.attempt,
+            origins: origins,
+            from: connections.remoteAddress(of: exchange.context),
+            at: clocks.now
+        )
+        let reason = AuditLog.reason(failure)
+        refusedCallbacks.count(reason, of: provider, at: clocks.cluster)
+        if let test = refusedTest(of: exchange.attempt, reason: reason, &replica) {
+            refusedCallbacks.add(test)
+        }
+        guard let failure else { return .unknownProvider }
+        metrics.unauthenticated += 1
+        return .badSignature(failure.rawValue)
+    }
+
+    /// Looks for the URL that a test call's refused callback was signed for.
+    ///
+    /// The response does not depend on the result. Only a test's first refusal is examined, so that a sender can neither
+    /// time the search nor load the node with it.
+    private mutating func diagnose(
+        _ failure: AuthenticationFailure,
+        of request: Request,
+        from provider: any Provider,
+        in context: CallbackContext,
+        _ replica: inout ReplicaNode
+    ) {
+        guard var test = refusedTest(of: context.attempt, reason: failure.rawValue, &replica) else {
+            return
+        }
+        test.signsURL = provider.traits.authentication == .signedURL
+        if test.signsURL, failure == .signatureMismatch {
+            test.signedFor =
+                (request.claimedOrigins
+                + replica.raft.committedMembership.peers.compactMap(\.publicOrigin))
+                .first {
+                    var context = context
+                    context.origins = [$0]
+                    return (try? provider.read(request, in: context)) != nil
+                }
+        }
+        refusedCallbacks.add(test)
+    }
+
+    /// `nil` unless the attempt is a carrier test without an earlier refusal.
+    private func refusedTest(of attempt: AttemptID?, reason: String, _ replica: inout ReplicaNode)
+        -> RefusedCallbacks.Test?
+    {
+        guard let attempt, attempt.text.hasPrefix(CarrierTestFlow.attemptPrefix),
+            !refusedCallbacks.hasTest(attempt),
+            RequestHandler.knownFlow(of: attempt, in: &replica)?.name == CarrierTestFlow.name
+        else { return nil }
+        return .init(attempt: attempt, reason: reason, signsURL: false)
+    }
+}

@@ -1,0 +1,295 @@
+package import Configuration
+import HTTP
+import Providers
+import Raft
+import Replica
+import Requests
+package import Verification
+
+/// Decides which operation an authenticated request asks for on its attempt.
+struct OperationReader {
+    private let configuration: NodeConfiguration
+    private let bodies: BodyReader
+    private let checkers: [String]
+    private let signingKey: String?
+    private let metrics: RequestMetrics
+    private let log: Log
+    private var salts: SaltSource
+
+    init(
+        _ configuration: NodeConfiguration,
+        _ secrets: Secrets,
+        _ metrics: RequestMetrics,
+        _ log: Log,
+        random: @escaping (Int) -> [UInt8]
+    ) {
+        (self.configuration, self.metrics, self.log, salts) = (
+            configuration, metrics, log, SaltSource(random)
+        )
+        checkers = configuration.checkers.map(\.name)
+        signingKey =
+            ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys).currentKey
+        let named = (configuration.flows + [CarrierTestFlow.settings]).map {
+            ($0.name, ConfiguredFlow($0))
+        }
+        let (flows, allowed) = (Dictionary(named) { own, _ in own }, configuration.allowedTargets)
+        bodies = BodyReader(
+            flow: { flows[$0 ?? FlowSettings.unnamed] },
+            allowsTarget: { allowed.refusal(of: $0) == nil },
+            keys: AttemptKeys(secrets.digestKey)
+        )
+    }
+
+    /// The attempt's record must be loaded; the result is `nil` for a callback that is only acknowledged.
+    mutating func read(
+        _ request: Request,
+        about attempt: AttemptID,
+        _ exchange: Exchange,
+        _ replica: inout ReplicaNode,
+        at clocks: Clocks
+    ) throws(Problem) -> RequestHandler.Operation? {
+        if let platform = exchange.platform {
+            return callback(platform, attempt, exchange, &replica, clocks)
+        }
+        return switch exchange.route.kind {
+        case .openAttempt: try opening(attempt, request, exchange, replica, clocks)
+        case .callback: try reporting(attempt, request, exchange, replica, clocks)
+        case .dial: try redial(attempt, request, exchange, replica, clocks)
+        case .timeline: .timeline(isLocal: try ReadConsistency(query: request.query) == .local)
+        case .showAttempt: .attempt(isLocal: try ReadConsistency(query: request.query) == .local)
+        default: fatalError("invariant broken: \(exchange.route.kind) has no operation")
+        }
+    }
+
+    /// The callback that a hold's URL repeats; `nil` while the call's attempt is unknown.
+    func heldCallback(_ exchange: Exchange, at wall: WallTime) -> IncomingCallback? {
+        guard let platform = exchange.platform, let attempt = exchange.attempt else { return nil }
+        return exchange.attemptRequest?.handler.incoming
+            ?? incoming(platform, for: attempt, at: wall)
+    }
+
+    private func incoming(_ platform: PlatformCallback, for attempt: AttemptID, at wall: WallTime)
+        -> IncomingCallback
+    {
+        var incoming = platform.incoming(
+            for: attempt,
+            origin: configuration.origin(at: wall),
+            hasChecker: !checkers.isEmpty
+        )
+        incoming.checkers = checkers
+        return incoming
+    }
+
+    private func callback(
+        _ platform: PlatformCallback,
+        _ attempt: AttemptID,
+        _ exchange: Exchange,
+        _ replica: inout ReplicaNode,
+        _ clocks: Clocks
+    ) -> RequestHandler.Operation? {
+        if mustCatchUp(.unknownAttempt, exchange, replica, clocks),
+            replica.machine.level(of: attempt) == nil
+        {
+            return .catchUp(maxHold: platform.provider.traits.maxHold / 2)
+        }
+        if platform.received.isIgnored, platform.acknowledgement != nil { return nil }
+        if let field = platform.received.unreadableField {
+            let call = replica.isErased(attempt) ? "-" : platform.received.call
+            metrics.malformed += 1
+            log.warning(
+                "http",
+                "a live call's request could not be read and was not recorded; the call is told its current step",
+                [
+                    "attempt": .text(attempt.text), "call": .text(call),
+                    "field": .text(field),
+                ]
+            )
+        }
+        return .callback(incoming(platform, for: attempt, at: clocks.wall))
+    }
+
+    private func mustCatchUp(
+        _ doubt: RequestHandler.Doubt,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
+        _ clocks: Clocks
+    ) -> Bool {
+        exchange.attemptRequest?.handler.mustCatchUp(doubt, replica, at: clocks.now) == true
+    }
+
+    private mutating func opening(
+        _ attempt: AttemptID,
+        _ request: Request,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
+        _ clocks: Clocks
+    ) throws(Problem)
+        -> RequestHandler.Operation
+    {
+        var origin = configuration.origin(at: clocks.wall)
+        origin.client = exchange.client?.name
+        if let repeated = try repeatedOpen(attempt, request, origin, exchange, replica) {
+            return repeated
+        }
+        do {
+            var opening = try bodies.open(
+                attempt,
+                request,
+                origin: origin,
+                level: replica.machine.level,
+                signingKey: signingKey,
+                salt: salts.next()
+            )
+            opening.open.guessLimit = configuration.guessLimit
+            opening.open.isClientLimited = exchange.client?.flows != nil
+            if let callee = opening.dial {
+                try exchange.client?.require(.dial)
+                try callee.checkNumberingPlan()
+                guard let terms = try dialTerms(for: callee, exchange, replica, clocks) else {
+                    return .catchUp()
+                }
+                opening.open.dial = FirstDial(
+                    to: bodies.keys.destination(
+                        callee,
+                        of: attempt,
+                        opening.open.salt,
+                        opening.flow.rules
+                    ),
+                    terms
+                )
+            }
+            return .open(IncomingOpen(opening.open, of: opening.flow))
+        } catch {
+            guard let doubt = error.doubt, mustCatchUp(doubt, exchange, replica, clocks) else {
+                throw error
+            }
+            return .catchUp()
+        }
+    }
+
+    /// Reads a callback of the JSON API.
+    private func reporting(
+        _ attempt: AttemptID,
+        _ request: Request,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
+        _ clocks: Clocks
+    ) throws(Problem)
+        -> RequestHandler.Operation
+    {
+        var (callback, digits) = try bodies.callback(
+            attempt,
+            request,
+            origin: configuration.origin(at: clocks.wall)
+        )
+        let opener = try exchange.client?.authorize(callback.event)
+        if callback.event == .agent, !replica.machine.clusterRules.hasAgents {
+            if mustCatchUp(.levelTooLow, exchange, replica, clocks) { return .catchUp() }
+            throw .upgradeNotFinished(.three, field: "event")
+        }
+        callback.origin.client = exchange.client?.name
+        var unterminated = bodies.withoutTerminator(callback, digits: digits)
+        if exchange.client?.mayReadOutCodes != true {
+            callback.shape = nil
+            unterminated?.shape = nil
+        }
+        let hint: IncomingCallback.PINHint = checkers.isEmpty ? .none : .hasChecker
+        var incoming = IncomingCallback(callback, digits: digits?.bytes, hint: hint)
+        (incoming.requiredOpener, incoming.checkers) = (opener, checkers)
+        incoming.unterminated = unterminated
+        return .callback(incoming)
+    }
+
+    /// Reads a request for another call.
+    private func redial(
+        _ attempt: AttemptID,
+        _ request: Request,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
+        _ clocks: Clocks
+    ) throws(Problem)
+        -> RequestHandler.Operation
+    {
+        guard let key = try BodyReader.idempotencyKey(request.headers) else {
+            throw .invalid(
+                field: "Idempotency-Key",
+                "is required, so that a repeat does not ring again"
+            )
+        }
+        if !request.body.isEmpty { _ = try StrictObject(FormBody.parse(request), members: []) }
+        var origin = configuration.origin(at: clocks.wall)
+        origin.client = exchange.client?.name
+        // A repeat is answered from the local state, whatever the configuration says by now.
+        if replica.machine.dial(of: attempt, key: key.text) != nil {
+            return .dial(key: key.text, DialSettings().terms(feedOrigin: 0), origin)
+        }
+        let callee = replica.machine.attempt(attempt)?.callee(keys: bodies.keys)
+        guard let terms = try dialTerms(for: callee, exchange, replica, clocks) else {
+            return .catchUp()
+        }
+        return .dial(key: key.text, terms, origin)
+    }
+
+    /// - Returns: `nil` if this node has to catch up first.
+    private func dialTerms(
+        for callee: Callee?,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
+        _ clocks: Clocks
+    ) throws(Problem) -> DialTerms? {
+        guard let settings = configuration.dialing else {
+            throw .destinationNotAllowed(
+                field: "dial",
+                "this node's configuration has no dialing section"
+            )
+        }
+        if let problem = callee.flatMap(settings.problem) { throw problem }
+        if let origin = replica.machine.feed.origin { return settings.terms(feedOrigin: origin) }
+        if mustCatchUp(.noFeedOrigin, exchange, replica, clocks) { return nil }
+        throw replica.machine.clusterRules.placesCalls
+            ? Problem(.undecided, replica) : .upgradeNotFinished(.three, field: nil)
+    }
+
+    /// The open, if it repeats a known one: its flow, targets or signing key may have left the configuration since.
+    ///
+    /// The handler answers it from the local state, so these unchecked values never reach the log.
+    private mutating func repeatedOpen(
+        _ attempt: AttemptID,
+        _ request: Request,
+        _ origin: Origin,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode
+    ) throws(Problem) -> RequestHandler.Operation? {
+        guard let flow = replica.machine.flow(of: attempt) else { return nil }
+        let reader = BodyReader(
+            flow: {
+                ($0 ?? FlowSettings.unnamed).utf8.elementsEqual(flow.name.utf8)
+                    ? ConfiguredFlow(definition: flow, targets: []) : nil
+            },
+            allowsTarget: { _ in true },
+            keys: bodies.keys
+        )
+        guard var opening = try? reader.open(attempt, request, origin: origin, signingKey: "")
+        else { return nil }
+        if let callee = opening.dial {
+            try exchange.client?.require(.dial)
+            opening.open.dial = FirstDial(
+                to: bodies.keys.destination(callee, of: attempt, salts.next(), flow.rules),
+                DialSettings().terms(feedOrigin: 0)
+            )
+        }
+        let open = IncomingOpen(opening.open, of: flow)
+        return replica.machine.knownAnswer(to: open.command) == nil ? nil : .open(open)
+    }
+}
+
+extension NodeConfiguration {
+    /// Where and when a request came; the replica numbers it when it takes it.
+    package func origin(at wall: WallTime) -> Origin {
+        Origin(node: node.number, region: region, receivedAt: wall, request: unnumberedRequest)
+    }
+
+    package var unnumberedRequest: RequestID {
+        RequestID(node: node.number, incarnation: 0, sequence: 0)
+    }
+}

@@ -1,0 +1,187 @@
+import Configuration
+import HTTP
+import Providers
+import Raft
+import Replica
+import Requests
+import Verification
+
+/// Decides the bytes of a response about an attempt: its format, its proof, and whether it discloses the code.
+struct ResponseRenderer {
+    /// Marks a 2xx response that is no decision: `hold` for a call that asks again, `intake` for a queued callback.
+    private static let pendingHeader = "Verdict-Pending"
+
+    private let keys: AttemptKeys
+    private let signer: ProofSigner
+    private let defaultFlow: FlowDefinition
+    private let metrics: RequestMetrics
+
+    init(_ configuration: NodeConfiguration, _ secrets: Secrets, _ metrics: RequestMetrics) {
+        guard let flow = configuration.flows.first(where: { $0.name == FlowSettings.unnamed })
+        else {
+            fatalError("invariant broken: there is no default flow")
+        }
+        (keys, defaultFlow, self.metrics) = (
+            AttemptKeys(secrets.digestKey), flow.definition.withDigest, metrics
+        )
+        signer = ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys)
+    }
+
+    var proofKeys: Response { .json(signer.keySet) }
+
+    func response(to reply: RequestReply, _ exchange: Exchange, _ replica: borrowing ReplicaNode)
+        throws(Problem) -> Response
+    {
+        switch reply {
+        case .decided(let decision), .queued(let decision?):
+            return try response(decision, exchange, replica)
+        case .queued(nil):
+            guard var response = exchange.platform?.acknowledgement else {
+                throw Problem(.undecided, replica)
+            }
+            response.headers.append(Self.pendingHeader, "intake")
+            return response
+        case .polled(let step): return try poll(step, hasWaited: false, exchange, replica)
+        case .opened(let view, let isNew):
+            if isNew { metrics.opened += 1 }
+            return .json(AttemptBody.opened(view, keys: keys), status: isNew ? 201 : 200)
+        case .dialled(let attempt, let dial, let isNew):
+            return .json(DialBody.asked(dial, of: attempt), status: isNew ? 201 : 200)
+        case .attempt(let view?): return .json(AttemptBody.bytes(view, keys: keys))
+        case .timeline(let attempt, let entries?):
+            return .json(
+                TimelineBody.bytes(attempt, entries, kind: replica.machine.flow(of: attempt)?.kind)
+            )
+        case .attempt(nil), .timeline(_, nil): throw .unknownAttempt
+        case .refused(let refusal): throw Problem(refusal, at: replica.machine.time)
+        case .notFound(let refusal):
+            metrics.refused(refusal)
+            throw Problem(refusal)
+        case .forbiddenFlow: throw .forbiddenFlow.audited(as: .otherFlow)
+        case .notOpener:
+            var problem = Problem.forbidden(needs: Scope.decide.rawValue)
+            problem.detail += ", and the attempt does not name this client as its opener"
+            throw problem.audited(as: .missingScope)
+        case .tooLarge(let limit): throw .tooLarge("the command has more than \(limit) bytes")
+        case .unavailable(let reason, _): throw Problem(reason, replica)
+        }
+    }
+
+    /// The call's current step; after a wait at this node it needs no pause.
+    func poll(
+        _ step: Answer,
+        hasWaited: Bool,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode
+    ) throws(Problem) -> Response {
+        metrics.polls += 1
+        if let platform = exchange.platform {
+            return try document(step, hasWaited: hasWaited, platform, replica)
+        }
+        var step = step
+        let shown = try disclose(&step, exchange, replica)
+        return .json(
+            AnswerBody.bytes(step, proof: shown.proof, code: shown.code, drawn: shown.drawn)
+        )
+    }
+
+    /// Tells a call to wait and ask again; `nil` if the request takes no document.
+    func hold(
+        _ incoming: IncomingCallback?,
+        movingTo destination: PublicOrigin?,
+        _ exchange: Exchange,
+        _ replica: inout ReplicaNode,
+        at wall: WallTime
+    ) -> Response? {
+        let flow = knownFlow(exchange, &replica)
+        let callback = incoming?.forHold(in: replica.machine, flow: flow)
+        guard
+            var document = dialogue(exchange, &replica)?.hold(
+                as: callback,
+                at: wall,
+                movingTo: destination
+            )
+        else { return nil }
+        metrics.holds += 1
+        if destination != nil { metrics.movedCalls += 1 }
+        document.headers.append(Self.pendingHeader, "hold")
+        return document
+    }
+
+    func apology(_ exchange: Exchange, _ replica: inout ReplicaNode) -> Response? {
+        dialogue(exchange, &replica)?.apology()
+    }
+
+    private func response(
+        _ decision: Decision,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode
+    ) throws(Problem) -> Response {
+        guard let event = exchange.attemptRequest?.handler.incoming?.command.event else {
+            fatalError("invariant broken: a decision without a callback")
+        }
+        var disclosed = decision.disclosed(to: event)
+        metrics.decided(disclosed.disposition)
+        guard let platform = exchange.platform else {
+            let shown = try disclose(&disclosed.answer, exchange, replica)
+            return AnswerBody.response(
+                disclosed,
+                proof: shown.proof,
+                code: shown.code,
+                drawn: shown.drawn
+            )
+        }
+        var response: Response
+        do { response = try document(decision.answer, hasWaited: false, platform, replica) } catch {
+            response = error.response
+        }
+        response.headers.append(AnswerBody.dispositionHeader, disclosed.disposition.name)
+        return response
+    }
+
+    /// What a client of the JSON API may see besides the answer.
+    private func disclose(
+        _ answer: inout Answer,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode
+    ) throws(Problem) -> (proof: String?, code: String?, drawn: String?) {
+        let proof = try signer.sign(&answer)
+        let flow = replica.machine.flow(answer.flow)
+        let call = exchange.attemptRequest?.handler.incoming?.command.call
+        let code = answer.prepare(for: exchange.client, call: call, of: flow, keys: keys)
+        return (proof, code, keys.drawnDigits(in: answer, of: flow))
+    }
+
+    private func document(
+        _ answer: Answer,
+        hasWaited: Bool,
+        _ platform: PlatformCallback,
+        _ replica: borrowing ReplicaNode
+    ) throws(Problem) -> Response {
+        var answer = answer
+        // An acknowledgement has no redirect.
+        if answer.proof != nil, platform.acknowledgement == nil { _ = try signer.sign(&answer) }
+        guard let flow = replica.machine.flow(answer.flow) else {
+            fatalError("invariant broken: an attempt's flow \(answer.flow) is not known")
+        }
+        return platform.dialogue(in: flow, variables: answer.variables).response(
+            to: answer,
+            wasHeld: hasWaited
+        )
+    }
+
+    /// Speaks with the prompts of the call's attempt, if this node can tell, else with the default flow's.
+    private func dialogue(_ exchange: Exchange, _ replica: inout ReplicaNode) -> Dialogue? {
+        guard let attempt = exchange.attempt, let flow = knownFlow(exchange, &replica) else {
+            return exchange.platform?.dialogue(in: defaultFlow, variables: [])
+        }
+        return exchange.platform?.dialogue(
+            in: flow,
+            variables: replica.machine.variables(of: attempt)
+        )
+    }
+
+    private func knownFlow(_ exchange: Exchange, _ replica: inout ReplicaNode) -> FlowDefinition? {
+        exchange.attempt.flatMap { RequestHandler.knownFlow(of: $0, in: &replica) }
+    }
+}

@@ -1,0 +1,231 @@
+import HTTP
+import Configuration
+package import Providers
+package import Raft
+package import Replica
+import Requests
+import Verification
+
+/// Decides whether a call that cannot go on yet waits at this node, moves to another one, or ends.
+package struct LiveCalls {
+    enum Action {
+        /// The poll gets no response until `takeDecided` or `takeDue` returns it.
+        case wait(Answer)
+        case proceed(Answer, hasWaited: Bool)
+        /// The call is told to wait and ask again; a request that takes no document is refused.
+        case hold(movingTo: PublicOrigin?, else: Unavailability)
+        /// An error status, which sends a call to its fallback URL.
+        case refuse(Unavailability)
+        case apologize
+    }
+
+    /// A call that is held for so long goes to its fallback URL, if others may be able to decide.
+    private static let fallbackAfterMilliseconds: UInt64 = 8000
+    /// About a minute, after which no node is taken to have the checker.
+    private static let maxHoldsForChecker: UInt32 = 30
+
+    private let node: NodeID
+    private let origin: PublicOrigin?
+    private let timers: NodeConfiguration.Timers
+    private let keys: AttemptKeys
+    private let metrics: RequestMetrics
+    private var checkers: [String]
+    private var polls = HeldPolls()
+    private var failover = CallFailover()
+
+    init(_ configuration: NodeConfiguration, _ secrets: Secrets, _ metrics: RequestMetrics) {
+        (node, origin, timers) = (
+            configuration.node, configuration.publicOrigins.first, configuration.timers
+        )
+        (keys, self.metrics, checkers) = (
+            AttemptKeys(secrets.digestKey), metrics, configuration.checkers.map(\.name)
+        )
+    }
+
+    /// Notes that this node has a call, and gives it a fallback node if its platform takes one.
+    mutating func accept(
+        _ received: consuming NormalizedCallback,
+        from provider: any Provider,
+        at now: Instant
+    ) -> PlatformCallback {
+        if received.wantsDocument {
+            if provider.traits.takesFallbackURLs, received.level.rules.helpsPlatformsRecover {
+                let called = received.publicOrigin ?? origin
+                received.fallbackOrigin = failover.standby(after: node, besides: called)
+            }
+            if received.isAuthentic { failover.noteCall(at: now) }
+        }
+        return PlatformCallback(received, from: provider, keys: keys)
+    }
+
+    /// `nil` if the reply is the response as it is.
+    mutating func action(
+        for reply: RequestReply,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
+        at clocks: Clocks
+    ) -> Action? {
+        guard let platform = exchange.platform else { return nil }
+        return switch reply {
+        case .polled(let step): poll(step, platform, exchange, replica, clocks)
+        case .queued(nil) where platform.acknowledgement == nil:
+            hold(platform, .undecided, replica, clocks)
+        case .unavailable(let reason, mayHold: true): hold(platform, reason, replica, clocks)
+        default: nil
+        }
+    }
+
+    // MARK: Polls
+
+    var hasWaitingPolls: Bool { !polls.isEmpty }
+
+    private mutating func poll(
+        _ step: Answer,
+        _ platform: PlatformCallback,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
+        _ clocks: Clocks
+    ) -> Action? {
+        let flow = replica.machine.flow(step.flow)
+        // A held caller is asked for the PIN again only where it can be checked.
+        if case .gather = step.next, platform.received.hold != nil, let checker = flow?.checker,
+            !checkers.contains(checker)
+        {
+            return hold(platform, .noChecker, replica, clocks)
+        }
+        guard case .wait = step.next, platform.received.event == .poll,
+            flow?.rules.holdsPolls != false
+        else { return nil }
+        let limit = min(platform.provider.traits.maxHold, timers.requestHold)
+        polls.hold(
+            exchange.context,
+            for: step.attempt,
+            until: exchange.startedAt.advanced(by: limit)
+        )
+        return .wait(step)
+    }
+
+    mutating func takeDecided(_ attempts: [AttemptID]) -> [UInt64] { polls.take(decided: attempts) }
+
+    /// The polls whose time is over, or all if their calls have to leave.
+    mutating func takeDue(_ shutdown: Shutdown, at now: Instant) -> [UInt64] {
+        // A stopping node waits a moment for its probes, so that its calls can move.
+        var isLeaving =
+            shutdown.deadline.map { $0 <= now.advanced(by: timers.shutdown / 2) } ?? false
+        if case .node = failover.destination { isLeaving = true }
+        return polls.take(dueBy: isLeaving ? .distantFuture : now)
+    }
+
+    func endWait(_ step: Answer, _ exchange: Exchange, at now: Instant) -> Action {
+        if case .node(let origin) = failover.destination {
+            return .hold(movingTo: origin, else: .undecided)
+        }
+        return .proceed(step, hasWaited: exchange.startedAt.advanced(by: .seconds(1)) <= now)
+    }
+
+    // MARK: Holds
+
+    /// Whether a live call should leave at once, instead of waiting here for a quorum or for missing entries.
+    func shouldMove(_ exchange: Exchange, _ replica: borrowing ReplicaNode, at clocks: Clocks)
+        -> Bool
+    {
+        guard let platform = exchange.platform, platform.received.wantsDocument else {
+            return false
+        }
+        let isCutOff = replica.isWithoutQuorum(at: clocks.now)
+        guard isCutOff || replica.lag(at: clocks.now) == .behind else { return false }
+        return switch failover.destination {
+        case .here: false
+        // A shared load balancer may send the call straight back, and a node that is only behind can serve it.
+        case .node(let other): isCutOff || other != origin
+        case .fallbackURL: isDueForFallback(platform, at: clocks.wall)
+        }
+    }
+
+    private func hold(
+        _ platform: PlatformCallback,
+        _ reason: Unavailability,
+        _ replica: borrowing ReplicaNode,
+        _ clocks: Clocks
+    ) -> Action {
+        guard reason != .noChecker else {
+            return findChecker(holds: platform.received.hold?.count ?? 0, replica, clocks.now)
+        }
+        switch failover.destination {
+        case .node(let other): return .hold(movingTo: other, else: reason)
+        case .fallbackURL where isDueForFallback(platform, at: clocks.wall):
+            metrics.movedCalls += 1
+            return .refuse(reason)
+        case .here, .fallbackURL: return .hold(movingTo: nil, else: reason)
+        }
+    }
+
+    /// Nodes do not know each other's checkers, so the call tries them in turn, with a pause after each two moves.
+    private func findChecker(holds: UInt32, _ replica: borrowing ReplicaNode, _ now: Instant)
+        -> Action
+    {
+        guard holds < Self.maxHoldsForChecker else { return .apologize }
+        let next = failover.standby(
+            after: node,
+            besides: origin,
+            isUp: reachable(replica, now).contains
+        )
+        return .hold(movingTo: holds % 3 == 2 ? nil : next, else: .noChecker)
+    }
+
+    /// Only a request that was held before may fail: its URL has the digits' digest, and the platform passes that URL on.
+    private func isDueForFallback(_ platform: PlatformCallback, at wall: WallTime) -> Bool {
+        let (provider, received) = (platform.provider, platform.received)
+        guard provider.traits.hasFallbackURL, let hold = received.hold, !hold.hasUsedFallback,
+            !received.isLastResort
+        else {
+            return false
+        }
+        let waited = wall.milliseconds - min(wall.milliseconds, hold.since.milliseconds)
+        return waited >= Self.fallbackAfterMilliseconds
+    }
+
+    // MARK: Other nodes
+
+    package mutating func follow(_ membership: Membership) {
+        failover.follow(
+            membership.peers.filter { $0.node != node },
+            quorum: membership.quorum,
+            learners: membership.nodes.filter { !membership.isVoter($0) }
+        )
+    }
+
+    mutating func takeDueProbes(_ health: Health, _ replica: borrowing ReplicaNode)
+        -> [NodeConfiguration.Peer]
+    {
+        let now = health.clocks.now
+        // A node that is behind probes before its first call, so that this call need not wait either.
+        let isNeeded =
+            replica.lag(at: now) == .behind
+            || failover.hasCalls(at: now) && health.readiness(replica).status != 200
+        return failover.takeDueProbes(isNeeded: isNeeded, at: now)
+    }
+
+    package mutating func probed(_ peer: NodeID, _ health: PeerHealth, at now: Instant) {
+        failover.probed(peer, health, at: now)
+    }
+
+    package mutating func connectionClosed(by peer: NodeID) { failover.connectionClosed(by: peer) }
+
+    /// Where the callbacks go of a dial that `receiver` was asked for.
+    package func origins(
+        forDialOf receiver: NodeID,
+        _ replica: borrowing ReplicaNode,
+        at now: Instant
+    ) -> (PublicOrigin, fallback: PublicOrigin?)? {
+        failover.origins(
+            forDialOf: receiver,
+            own: (node, origin),
+            isUp: reachable(replica, now).contains
+        )
+    }
+
+    private func reachable(_ replica: borrowing ReplicaNode, _ now: Instant) -> [NodeID] {
+        replica.peerStates.filter { replica.isReachable($0, at: now) }.map(\.node)
+    }
+}

@@ -1,0 +1,16 @@
+package import Raft
+package import Replica
+package import Verification
+
+/// The time of one loop iteration.
+package struct Clocks {
+    package let now: Instant
+    /// This machine's, which receipts record.
+    package let wall: WallTime
+    /// Corrected by the peers' clocks, for what the node signs or compares with a sender's timestamp.
+    package let cluster: WallTime
+
+    package init(now: Instant, wall: WallTime, _ replica: borrowing ReplicaNode) {
+        (self.now, self.wall, cluster) = (now, wall, replica.corrected(wall))
+    }
+}

@@ -1,0 +1,32 @@
+package import HTTP
+
+/// The clients' connections, each named by a context whose low 32 bits are a small index.
+///
+/// A connection has one request in flight at a time.
+package protocol Connections: AnyObject {
+    var maxConnections: Int { get }
+
+    func respond(to context: UInt64, _ response: Response, isCacheable: Bool)
+    func remoteAddress(of context: UInt64) -> String?
+
+    /// Asks for `FrontEnd.wake` when the client stops sending, or its stream is no longer blocked.
+    func watch(_ context: UInt64)
+    func hasInputEnded(_ context: UInt64) -> Bool
+    func isBlocked(_ context: UInt64) -> Bool
+
+    func beginStream(to context: UInt64, headers: [(String, String)])
+    func write(_ bytes: [UInt8], toStream context: UInt64)
+    func endStream(_ context: UInt64)
+}
+
+extension Response {
+    package static func json(_ body: [UInt8], status: Int = 200) -> Response {
+        Response(status: status, contentType: "application/json", body: body)
+    }
+
+    package static func plain(_ text: String) -> Response { plain(bytes: Array(text.utf8)) }
+
+    static func plain(bytes: [UInt8]) -> Response {
+        Response(status: 200, contentType: "text/plain; charset=utf-8", body: bytes)
+    }
+}

@@ -1,0 +1,487 @@
+package import Configuration
+package import HTTP
+import Providers
+import Raft
+package import Replica
+package import Requests
+package import Verification
+
+/// Takes each HTTP request to its response, without I/O.
+///
+/// The numbered sections are a request's life. A key press passes `receive`, `serve`, `serveAttempt` and `submit`,
+/// waits for its commit, and comes back through `resume`, `advance`, `render` and `respond`. The components decide;
+/// this type owns the exchanges and carries their decisions out.
+package final class FrontEnd {
+    /// I/O for the server to start.
+    package enum Action {
+        /// Its result goes to `checked`.
+        case check(CheckOrder, context: UInt64)
+        /// Its result goes to `LiveCalls.probed`.
+        case probe(NodeConfiguration.Peer)
+    }
+
+    /// The next step of a bulk read; it has no event at the start.
+    private typealias BulkRead = (exchange: Exchange, event: RequestHandler.Event?)
+
+    package let metrics = RequestMetrics()
+    package var clocks: Clocks
+    package var shutdown = Shutdown.notRequested
+    /// Another loop iteration is due at once; the loop resets it.
+    package var needsTurn = false
+    package var calls: LiveCalls
+
+    private var access: AccessControl
+    private var reader: OperationReader
+    private var renderer: ResponseRenderer
+    private var queries: Queries
+    private var exchanges = ExchangeTable()
+    private var bulkReads = BulkReadQueue<BulkRead>()
+    /// Retries that wait for the result of another request's check.
+    private var awaitingChecks: [Exchange] = []
+    private var actions: [Action] = []
+    private let host: Host
+    private let longestWait: Duration
+
+    package init(
+        _ configuration: NodeConfiguration,
+        _ secrets: Secrets,
+        host: Host,
+        at clocks: Clocks
+    ) {
+        (self.host, self.clocks, longestWait) = (host, clocks, configuration.timers.requestHold)
+        access = AccessControl(configuration, secrets, host.connections, metrics, host.log)
+        reader = OperationReader(configuration, secrets, metrics, host.log, random: host.random)
+        renderer = ResponseRenderer(configuration, secrets, metrics)
+        calls = LiveCalls(configuration, secrets, metrics)
+        queries = Queries(configuration, secrets, host.connections, metrics, host.log)
+    }
+
+    package func reload(_ configuration: NodeConfiguration, _ secrets: Secrets) {
+        access.use(secrets)
+        reader = OperationReader(configuration, secrets, metrics, host.log, random: host.random)
+        renderer = ResponseRenderer(configuration, secrets, metrics)
+    }
+
+    package var health: Health { Health(shutdown: shutdown, clocks: clocks) }
+    package var refusedCallbacks: RefusedCallbacks { access.refusedCallbacks }
+    package var queuedReads: Int { bulkReads.count }
+    package var waitingReaders: (count: Int, limit: Int) {
+        (queries.readers.count, queries.readers.limit)
+    }
+    package func isOpen(_ exchange: Exchange) -> Bool { exchanges[exchange.context] === exchange }
+    package func nextAction() -> Action? { actions.isEmpty ? nil : actions.removeFirst() }
+    private var now: Instant { clocks.now }
+
+    // MARK: 1. Route and authenticate
+
+    /// - Returns: the exchange, if it is an authorised request that the server has to serve.
+    package func receive(_ request: Request, on context: UInt64, _ replica: inout ReplicaNode)
+        -> Exchange?
+    {
+        let match = Route.match(request.method, request.target)
+        guard case .route(let route) = match else {
+            refuse(unrouted: context, match.problem ?? .unknownRoute)
+            return nil
+        }
+        let exchange = Exchange(request, route, context: context, at: now)
+        exchanges[context] = exchange
+        do {
+            exchange.client = try access.client(of: request, exchange, at: clocks)
+            try ContentCoding.check(request)
+            if route.kind.owner == .server { return exchange }
+            if exchange.isBulkRead {
+                schedule((exchange, nil), &replica)
+            } else {
+                serve(exchange, &replica)
+            }
+        } catch {
+            refuse(exchange, error)
+        }
+        return nil
+    }
+
+    /// Runs again from the start if the request has had to wait before it could be read.
+    private func serve(_ exchange: Exchange, _ replica: inout ReplicaNode) {
+        guard let request = exchange.request else { return }
+        do throws(Problem) {
+            try exchange.readWaitLimits(request, isWaiting: queries.readers.contains(exchange))
+            switch exchange.route.kind.owner {
+            case .attempts: try serveAttempt(exchange.route.attempt, request, exchange, &replica)
+            case .platforms:
+                guard let attempt = exchange.attempt else {
+                    return try serveFixedURL(request, exchange, &replica)
+                }
+                try verifySignature(request, level: replica.machine.level, exchange, &replica)
+                try serveAttempt(attempt, request, exchange, &replica)
+            case .queries:
+                query(try queries.firstStep(of: request, exchange, at: clocks), exchange, &replica)
+            case .proofKeys: respond(exchange, renderer.proofKeys)
+            case .server: fatalError("invariant broken: \(exchange.route.kind) is the server's")
+            }
+        } catch {
+            if error.status == 400 { metrics.malformed += 1 }
+            refuse(exchange, error)
+        }
+    }
+
+    private func verifySignature(
+        _ request: Request,
+        level: FeatureLevel,
+        _ exchange: Exchange,
+        _ replica: inout ReplicaNode
+    ) throws(Problem) {
+        let (received, provider) = try access.callback(
+            in: request,
+            level: level,
+            exchange,
+            &replica,
+            at: clocks
+        )
+        let isLastResort = received.isLastResort
+        exchange.platform = calls.accept(received, from: provider, at: now)
+        exchange.apology = isLastResort ? renderer.apology(exchange, &replica) : nil
+    }
+
+    // MARK: 2. Load, read and submit
+
+    private func serveAttempt(
+        _ attempt: AttemptID,
+        _ request: Request,
+        _ exchange: Exchange,
+        _ replica: inout ReplicaNode
+    ) throws(Problem) {
+        guard load(attempt, exchange, &replica) else { return }
+        // An attempt keeps the rules of the level at which it was opened.
+        if let readAt = exchange.platform?.received.level,
+            let level = replica.machine.level(of: attempt), level != readAt
+        {
+            try verifySignature(request, level: level, exchange, &replica)
+        }
+        if let operation = try reader.read(request, about: attempt, exchange, &replica, at: clocks)
+        {
+            submit(operation, exchange, &replica)
+        } else if let acknowledgement = exchange.platform?.acknowledgement {
+            respond(exchange, acknowledgement)
+        }
+    }
+
+    /// Whether the attempt's record is in memory; if not, the exchange waits for it or is refused.
+    private func load(_ attempt: AttemptID, _ exchange: Exchange, _ replica: inout ReplicaNode)
+        -> Bool
+    {
+        let request =
+            exchange.attemptRequest ?? AttemptRequest(attempt, exchange, longestWait: longestWait)
+        exchange.wait = .attempt(request)
+        let step = request.handler.admit(&replica, at: now)
+        if case .admitted = step { return true }
+        advance(exchange, step, &replica)
+        return false
+    }
+
+    /// `RequestHandler` answers from the local state, or proposes to the log, or queues in the intake.
+    private func submit(
+        _ operation: RequestHandler.Operation,
+        _ exchange: Exchange,
+        _ replica: inout ReplicaNode
+    ) {
+        if case .callback = operation { exchange.request = nil }
+        let shouldMove = calls.shouldMove(exchange, replica, at: clocks)
+        let step = exchange.attemptRequest?.handler.start(
+            operation,
+            shouldMove: shouldMove,
+            &replica,
+            at: now
+        )
+        advance(exchange, step, &replica)
+    }
+
+    // MARK: 3. Wait
+
+    /// Continues a request whose commit, read or load has ended.
+    package func resume(
+        _ context: UInt64,
+        _ event: RequestHandler.Event,
+        _ replica: inout ReplicaNode
+    ) {
+        guard let exchange = exchanges[context] else { return }
+        if exchange.isBulkRead {
+            schedule((exchange, event), &replica)
+        } else {
+            resume(exchange, event, &replica)
+        }
+    }
+
+    private func resume(
+        _ exchange: Exchange,
+        _ event: RequestHandler.Event,
+        _ replica: inout ReplicaNode
+    ) {
+        guard let request = exchange.attemptRequest else {
+            do {
+                return query(
+                    try queries.resume(exchange, event, &replica, at: clocks),
+                    exchange,
+                    &replica
+                )
+            } catch { return refuse(exchange, error) }
+        }
+        if case .completed(.applied(.refused(let refusal))) = event { metrics.refused(refusal) }
+        let shouldMove = calls.shouldMove(exchange, replica, at: clocks)
+        let step = request.handler.resume(event, shouldMove: shouldMove, &replica, at: now)
+        // This iteration's replica turn is over, so new work needs another.
+        if case .reply = step {} else { needsTurn = true }
+        advance(exchange, step, &replica)
+    }
+
+    private func advance(_ exchange: Exchange, _ step: RequestStep?, _ replica: inout ReplicaNode) {
+        switch step {
+        case .reply(let reply): render(reply, exchange, &replica)
+        case .restart: serve(exchange, &replica)
+        case .check(let order): actions.append(.check(order, context: exchange.context))
+        case .waiting(.otherCheck): awaitingChecks.append(exchange)
+        case .waiting(.load), .waiting(.intake): needsTurn = true
+        case .waiting, .admitted, nil: break
+        }
+    }
+
+    /// Takes a checker's result, which is in the callback's `entry`.
+    package func checked(_ callback: Callback, on context: UInt64, _ replica: inout ReplicaNode) {
+        if let exchange = exchanges[context] {
+            resume(exchange, .checked(callback.entry ?? .failed), &replica)
+        } else if !replica.isErased(callback.attempt) {
+            // The sender has gone, but the guess counts and a retry needs its answer.
+            _ = replica.submit(.callback(callback), context: context, at: now)
+        }
+    }
+
+    package func resumeRetriesOfChecks(_ replica: inout ReplicaNode) {
+        for exchange in Swift.exchange(&awaitingChecks, with: []) where isOpen(exchange) {
+            let step = exchange.attemptRequest?.handler.resume(.timePassed, &replica, at: now)
+            advance(exchange, step ?? .waiting(.otherCheck), &replica)
+        }
+    }
+
+    /// The connection has closed before its response.
+    package func abandon(_ context: UInt64, _ replica: inout ReplicaNode) {
+        exchanges[context]?.attemptRequest?.handler.abandon(&replica, at: now)
+        exchanges[context] = nil
+        queries.readers.remove(context)
+        needsTurn = true
+    }
+
+    // MARK: 4. Render and respond
+
+    private func render(_ reply: RequestReply, _ exchange: Exchange, _ replica: inout ReplicaNode) {
+        if let action = calls.action(for: reply, exchange, replica, at: clocks) {
+            return direct(exchange, action, &replica)
+        }
+        do {
+            if case .attempt(let view?) = reply, !view.state.isTerminal, exchange.mayWait(at: now) {
+                try queries.readers.admit(.attempt(view.attempt), exchange, at: now)
+                return replica.watchDecisions()
+            }
+            respond(exchange, try renderer.response(to: reply, exchange, replica))
+        } catch {
+            refuse(exchange, error)
+        }
+    }
+
+    /// Serves a call that cannot go on yet.
+    private func direct(
+        _ exchange: Exchange,
+        _ action: LiveCalls.Action,
+        _ replica: inout ReplicaNode
+    ) {
+        switch action {
+        case .wait(let step):
+            if let request = exchange.attemptRequest { exchange.wait = .outcome(request, step) }
+            replica.watchDecisions()
+        case .proceed(let step, let hasWaited):
+            do {
+                respond(exchange, try renderer.poll(step, hasWaited: hasWaited, exchange, replica))
+            } catch { refuse(exchange, error) }
+        case .hold(let destination, let reason):
+            let callback = reader.heldCallback(exchange, at: clocks.wall)
+            let hold = renderer.hold(
+                callback,
+                movingTo: destination,
+                exchange,
+                &replica,
+                at: clocks.wall
+            )
+            respond(exchange, hold ?? Problem(reason, replica).response)
+        case .refuse(let reason): refuse(exchange, Problem(reason, replica))
+        case .apologize:
+            respond(exchange, renderer.apology(exchange, &replica) ?? Problem.noChecker.response)
+        }
+    }
+
+    package func respond(_ exchange: Exchange, _ response: consuming Response) {
+        guard isOpen(exchange) else { return }
+        if response.status >= 400, let apology = exchange.apology { response = apology }
+        let (route, context) = (exchange.route.kind, exchange.context)
+        // The time that a client asked to wait is not latency.
+        let time = (queries.readers.remove(context) ?? now).nanoseconds(since: exchange.startedAt)
+        metrics.answered(route, status: response.status, nanoseconds: time)
+        exchanges[context] = nil
+        // Only the public keys may be cached: a kept poll, read or health check would be stale.
+        host.connections.respond(to: context, response, isCacheable: route == .proofKeys)
+    }
+
+    package func refuse(_ exchange: Exchange, _ problem: Problem) {
+        guard isOpen(exchange) else { return }
+        access.record(problem, exchange, at: now)
+        respond(exchange, problem.response)
+    }
+
+    package func refuse(unrouted context: UInt64, _ problem: Problem) {
+        metrics.answeredNoRoute(status: problem.status)
+        host.connections.respond(to: context, problem.response, isCacheable: false)
+    }
+
+    // MARK: Queries
+
+    /// Finds the attempt of a call at a platform's fixed URL, and then serves the request again.
+    private func serveFixedURL(
+        _ request: Request,
+        _ exchange: Exchange,
+        _ replica: inout ReplicaNode
+    ) throws(Problem) {
+        try verifySignature(request, level: .newest, exchange, &replica)
+        guard let platform = exchange.platform else { return }
+        let shouldMove = calls.shouldMove(exchange, replica, at: clocks)
+        let hasQuorum = !replica.isWithoutQuorum(at: now)
+        query(
+            Queries.firstStep(atFixedURL: platform, shouldMove: shouldMove, hasQuorum: hasQuorum),
+            exchange,
+            &replica
+        )
+    }
+
+    private func query(_ step: QueryStep, _ exchange: Exchange, _ replica: inout ReplicaNode) {
+        do throws(Problem) {
+            switch try queries.run(step, exchange, &replica, at: clocks) {
+            case .read, .commit, .wait:
+                if case .nothing = exchange.wait {} else { needsTurn = true }
+            case .respond(let response): respond(exchange, response)
+            case .streamEnded: exchanges[exchange.context] = nil
+            case .holdCall(let reason): render(.unavailable(reason), exchange, &replica)
+            case .foundAttempt(nil): throw access.refuseUnknownCall(exchange, &replica, at: clocks)
+            case .foundAttempt(let attempt):
+                (exchange.attempt, needsTurn) = (attempt, true)
+                serve(exchange, &replica)
+            case .showAttempt(let attempt):
+                // The first read confirmed this node's state, so the local state is new enough.
+                if load(attempt, exchange, &replica) {
+                    submit(.attempt(isLocal: true), exchange, &replica)
+                }
+            }
+        } catch {
+            refuse(exchange, error)
+        }
+    }
+
+    /// Runs a step of a bulk read now if this iteration has time for it, and otherwise queues it.
+    private func schedule(_ read: BulkRead, _ replica: inout ReplicaNode) {
+        // A loaded record may be evicted again while its reader is queued.
+        let isUrgent = if case .loaded = read.event { true } else { false }
+        guard !bulkReads.admitsAtOnce(isUrgent: isUrgent) else { return run(read, &replica) }
+        if read.event == nil, let request = read.exchange.request {
+            guard !bulkReads.isFull else { return refuse(read.exchange, .tooManyReads) }
+            try? read.exchange.readWaitLimits(request, isWaiting: false)
+        }
+        bulkReads.append(read)
+        needsTurn = true
+    }
+
+    private func run(_ read: BulkRead, _ replica: inout ReplicaNode) {
+        guard isOpen(read.exchange) else { return }
+        let start = host.stopwatch()
+        if let event = read.event {
+            resume(read.exchange, event, &replica)
+        } else {
+            serve(read.exchange, &replica)
+        }
+        bulkReads.charge(nanoseconds: host.stopwatch() - start)
+    }
+
+    // MARK: The end of each loop iteration
+
+    /// Ends the waits for attempts that have been decided, and at a sweep those whose time is over.
+    package func endWaits(isSweep: Bool, _ replica: inout ReplicaNode) {
+        if case let decided = replica.takeDecisions(), !decided.isEmpty {
+            queries.readers.wake(decided: decided)
+            for context in replica.isServing ? calls.takeDecided(decided) : [] {
+                guard let exchange = exchanges[context],
+                    case .outcome(let request, _) = exchange.wait
+                else { continue }
+                exchange.wait = .attempt(request)
+                advance(exchange, request.handler.pollAgain(&replica, at: now), &replica)
+            }
+            if !calls.hasWaitingPolls, !queries.readers.awaitsAttempts {
+                replica.stopWatchingDecisions()
+            }
+        }
+        guard isSweep else { return }
+        actions += calls.takeDueProbes(health, replica).map(Action.probe)
+        for context in calls.takeDue(shutdown, at: now) {
+            guard let exchange = exchanges[context], case .outcome(_, let step) = exchange.wait
+            else { continue }
+            direct(exchange, calls.endWait(step, exchange, at: now), &replica)
+        }
+        let time = shutdown.deadline == nil ? now : .distantFuture
+        for (exchange, response) in queries.takeFinishedErasures(replica, at: time) {
+            respond(exchange, response)
+        }
+    }
+
+    /// Serves one queued step; false once this iteration has no more of them, or no more time.
+    package func serveBulkRead(_ replica: inout ReplicaNode) -> Bool {
+        guard let read = bulkReads.next() else {
+            bulkReads.endIteration()
+            return false
+        }
+        run(read, &replica)
+        needsTurn = true
+        return true
+    }
+
+    package func wake(_ context: UInt64) { queries.readers.wake(context) }
+
+    /// Wakes the readers that have new items, and at a sweep ends the reads whose time is over.
+    package func wakeReaders(isSweep: Bool, _ replica: borrowing ReplicaNode) {
+        queries.readers.wakeForNewItems(replica)
+        guard isSweep || shutdown.isRequested else { return }
+        for stream in queries.readers.expire(isStopping: shutdown.isRequested, replica, at: now) {
+            exchanges[stream.context] = nil
+        }
+        guard isSweep else { return }
+        let isStopping = shutdown.deadline != nil
+        let overdue = bulkReads.take {
+            isStopping || $0.exchange.deadline(within: longestWait) ?? .distantFuture <= now
+        }
+        for read in overdue {
+            refuse(read.exchange, isStopping ? .stopping(retryAfter: 1) : .tooManyReads)
+        }
+    }
+
+    /// Serves one woken reader; false if there is none.
+    package func serveReader(_ replica: inout ReplicaNode) -> Bool {
+        guard let reader = queries.readers.nextWoken(), let request = reader.exchange.request else {
+            return false
+        }
+        let exchange = reader.exchange
+        do {
+            // The token may have been removed, or have expired, since the request came.
+            exchange.client = try access.client(of: request, exchange, at: clocks)
+            query(try queries.readers.resume(reader, at: now), exchange, &replica)
+        } catch {
+            if reader.isStream {
+                query(queries.readers.endStream(exchange), exchange, &replica)
+            } else {
+                refuse(exchange, error)
+            }
+        }
+        return true
+    }
+}

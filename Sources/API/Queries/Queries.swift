@@ -1,0 +1,214 @@
+import Configuration
+import HTTP
+import Providers
+package import Raft
+package import Replica
+import Requests
+package import Verification
+
+/// Runs searches, feeds, evidence, unlocks and erasures through their reads and commits.
+struct Queries {
+    var readers: Readers
+    private var erasures: Erasures
+    private let keys: AttemptKeys
+    private let audit: AuditLog
+    private let requestID: RequestID
+    private let longestWait: Duration
+
+    init(
+        _ configuration: NodeConfiguration,
+        _ secrets: Secrets,
+        _ connections: any Connections,
+        _ metrics: RequestMetrics,
+        _ log: Log
+    ) {
+        (keys, audit) = (AttemptKeys(secrets.digestKey), AuditLog(log))
+        (requestID, longestWait) = (
+            configuration.unnumberedRequest, configuration.timers.requestHold
+        )
+        readers = Readers(configuration, connections, metrics)
+        erasures = Erasures(requestID: requestID, audit: audit)
+    }
+
+    func firstStep(of request: Request, _ exchange: Exchange, at clocks: Clocks) throws(Problem)
+        -> QueryStep
+    {
+        func evidence(_ query: EvidenceQuery) -> QueryStep {
+            // The route without a token must not let anybody hold connections for long.
+            .read(
+                .evidence(query),
+                for: .evidence,
+                maxWait: exchange.client == nil ? .seconds(1) : nil
+            )
+        }
+        let route = exchange.route
+        switch route.kind {
+        case .evidence: return evidence(.file(route.attempt, flows: exchange.client?.flows))
+        case .checkpoint: return evidence(.checkpoint)
+        case .checkpointKeys: return evidence(.keys)
+        case .consistency: return evidence(try EvidenceQuery(consistency: request))
+        case .feed: return try readers.firstStep(FeedRequest(request, for: .outcomes), exchange)
+        case .alerts: return try readers.firstStep(FeedRequest(request, for: .alerts), exchange)
+        default: try exchange.requireAllFlows()
+        }
+        switch route.kind {
+        case .findAttempts:
+            let search = try AttemptSearch(query: request.query)
+            return .read(search.query, for: .search(search))
+        case .showSubject:
+            return read(subject: try Subject.text(inPath: route.name), isCurrent: false, clocks)
+        case .unlockSubject:
+            let subject = try Subject.text(inPath: route.name)
+            return .commit(
+                .unlock(Unlock(subject: subject, request: requestID)),
+                for: .subject(subject)
+            )
+        case .eraseSubject: return erasures.firstStep(subject: try Subject.text(inPath: route.name))
+        case .eraseAttempt: return erasures.firstStep(attempt: route.attempt)
+        default: fatalError("invariant broken: \(route.kind) is no query")
+        }
+    }
+
+    static func firstStep(atFixedURL platform: PlatformCallback, shouldMove: Bool, hasQuorum: Bool)
+        -> QueryStep
+    {
+        if platform.received.isIgnored, let acknowledgement = platform.acknowledgement {
+            return .respond(acknowledgement)
+        }
+        if let attempt = platform.received.failedAttempt { return .foundAttempt(attempt) }
+        // Without a quorum, the call may belong to an attempt that this node does not know yet.
+        return shouldMove ? .holdCall(.undecided) : findAttempt(of: platform, hasQuorum: hasQuorum)
+    }
+
+    /// A status callback can be queued without a quorum, so it may then use the attempt that this node knows.
+    private static func findAttempt(of platform: PlatformCallback, hasQuorum: Bool) -> QueryStep {
+        let mayBeStale = !platform.received.wantsDocument && !hasQuorum
+        return .read(
+            .attemptOfCall(platform.received.call, mayBeStale: mayBeStale),
+            for: .attemptOfCall(mayBeStale: mayBeStale),
+            // The request may wait once more, and all waits must fit the platform's timeout.
+            maxWait: platform.provider.traits.maxHold / 4
+        )
+    }
+
+    /// Starts reads and commits, and returns the first step that is neither.
+    mutating func run(
+        _ step: QueryStep,
+        _ exchange: Exchange,
+        _ replica: inout ReplicaNode,
+        at clocks: Clocks
+    ) throws(Problem) -> QueryStep {
+        switch step {
+        case .read(let query, let purpose, let isCurrent, let maxWait):
+            var handler = QueryHandler(
+                query,
+                context: exchange.context,
+                isCurrent: isCurrent,
+                maxHold: maxWait,
+                deadline: exchange.deadline(within: longestWait)
+            )
+            if let reply = handler.start(&replica, at: clocks.now) {
+                return try run(
+                    next(after: reply, purpose, exchange, replica, clocks),
+                    exchange,
+                    &replica,
+                    at: clocks
+                )
+            }
+            exchange.wait = .query(handler, purpose)
+        case .commit(let command, let purpose):
+            try exchange.submit(command, to: &replica, at: clocks.now)
+            exchange.wait = .commit(purpose)
+        default: return step
+        }
+        return .wait
+    }
+
+    mutating func resume(
+        _ exchange: Exchange,
+        _ event: RequestHandler.Event,
+        _ replica: inout ReplicaNode,
+        at clocks: Clocks
+    ) throws(Problem) -> QueryStep {
+        switch (exchange.wait, event) {
+        case (.query(var handler, let purpose), _):
+            exchange.wait = .nothing
+            if let reply = handler.resume(event, &replica, at: clocks.now) {
+                return try next(after: reply, purpose, exchange, replica, clocks)
+            }
+            exchange.wait = .query(handler, purpose)
+            return .wait
+        case (.commit(.subject(let subject)), .completed(.applied)):
+            return read(subject: subject, isCurrent: true, clocks)
+        case (.commit(.erasure(let phase)), .completed(.applied(let applied))):
+            exchange.wait = .nothing
+            return try erasures.next(after: applied, phase, exchange, replica, at: clocks.now)
+        case (.commit, .completed): throw Problem(.undecided, replica)
+        default: return .wait
+        }
+    }
+
+    mutating func takeFinishedErasures(_ replica: borrowing ReplicaNode, at time: Instant) -> [(
+        Exchange, Response
+    )] {
+        erasures.takeFinished(replica, at: time)
+    }
+
+    private mutating func next(
+        after reply: QueryReply,
+        _ purpose: QueryPurpose,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
+        _ clocks: Clocks
+    ) throws(Problem) -> QueryStep {
+        switch (purpose, reply) {
+        case (.page(let feed), _):
+            return try readers.page(reply, for: feed, exchange, replica, at: clocks.now)
+        case (.stream(let stream), _):
+            return readers.events(reply, of: stream, exchange, replica, at: clocks.now)
+        case (.erasure(let phase), _):
+            return try erasures.next(after: reply, phase, exchange, replica)
+        case (.search(let search), .attempts(let views, let next)):
+            return .respond(
+                .json(AttemptBody.page(views, next: next.map(search.encode), keys: keys))
+            )
+        case (.subject(let subject), .subject(let view)):
+            if exchange.route.kind == .unlockSubject {
+                audit.subjectUnlocked(newestAttempt: view.newestAttempt, by: exchange.client?.name)
+            }
+            return .respond(.json(Subject.body(subject, view)))
+        case (.evidence, .evidence(let reply)): return .respond(try EvidenceBody.response(reply))
+        case (.evidence, .beyondEnd(let count)):
+            throw .invalid(field: "to", "is beyond the end of the feed, which has \(count) items")
+        case (.attemptOfCall, .attemptOfCall(let attempt)): return .foundAttempt(attempt)
+        // Only an operator ends a quarantine, so the platform's next URL serves the call sooner.
+        case (.attemptOfCall, .unavailable(.notServing))
+        where replica.quarantine != nil && !replica.isRebuilding:
+            throw Problem(.notServing, replica)
+        case (.attemptOfCall(let mayBeStale), .unavailable(let reason)):
+            guard let platform = exchange.platform, !platform.received.wantsDocument, !mayBeStale
+            else { return .holdCall(reason) }
+            return Self.findAttempt(of: platform, hasQuorum: false)
+        default: throw Problem(failed: reply, replica)
+        }
+    }
+
+    private func read(subject: String, isCurrent: Bool, _ clocks: Clocks) -> QueryStep {
+        let time = LogTime(milliseconds: clocks.cluster.milliseconds)
+        return .read(.subject(subject, at: time), for: .subject(subject), isCurrent: isCurrent)
+    }
+}
+
+extension Exchange {
+    /// Proposes an operator's command; its result comes under this exchange's context.
+    package func submit(_ command: Command, to replica: inout ReplicaNode, at now: Instant)
+        throws(Problem)
+    {
+        guard replica.isServing else { throw Problem(.notServing, replica) }
+        guard replica.machine.level >= command.level else {
+            throw .upgradeNotFinished(command.level, field: nil)
+        }
+        guard case .taken = replica.submit(command, context: context, heldSince: startedAt, at: now)
+        else { throw .overloaded(retryAfter: 1) }
+    }
+}

@@ -1,0 +1,262 @@
+import Configuration
+import HTTP
+import Raft
+import Replica
+import Requests
+import Verification
+
+/// Serves feed pages, event streams and requests with `wait`, and decides when their waits end.
+struct Readers {
+    /// Carries the origin also where the body does not: on streams and on refused cursors.
+    private static let originHeader = "Verdict-Feed-Origin"
+    /// Below the read timeouts of common proxies.
+    private static let keepAliveInterval = Duration.seconds(5)
+
+    let limit: Int
+    private let cluster: String
+    private let connections: any Connections
+    private let metrics: RequestMetrics
+    private var waiting = WaitingReaders()
+    private var renderer = FeedRenderer()
+
+    init(
+        _ configuration: NodeConfiguration,
+        _ connections: any Connections,
+        _ metrics: RequestMetrics
+    ) {
+        // Half of the connections always remain for callbacks.
+        limit = min(configuration.limits.waitingRequests, connections.maxConnections / 2)
+        (cluster, self.connections, self.metrics) = (configuration.cluster, connections, metrics)
+    }
+
+    // MARK: Waiting
+
+    var count: Int { waiting.count }
+    var awaitsAttempts: Bool { waiting.awaitsAttempts }
+    func contains(_ exchange: Exchange) -> Bool { waiting[exchange.context] != nil }
+
+    /// A stopping node admits a reader too, and ends it in the same iteration: `EventSource` never retries a 503.
+    mutating func admit(_ kind: WaitingReader.Kind, _ exchange: Exchange, at now: Instant)
+        throws(Problem)
+    {
+        connections.watch(exchange.context)
+        guard !contains(exchange) else { return }
+        let reader = WaitingReader(kind, exchange, since: now)
+        guard waiting.hasPlace(for: reader, limit: limit) else {
+            throw .tooManyWaiting(limit: limit, isShare: count < limit)
+        }
+        // From here `waitsUntil` has the limit; a passed deadline would fail the final read.
+        exchange.holdLimit = nil
+        waiting.insert(reader)
+    }
+
+    /// - Returns: when the request began to wait, if it has.
+    @discardableResult
+    mutating func remove(_ context: UInt64) -> Instant? { waiting.remove(context)?.since }
+
+    mutating func wake(_ context: UInt64) { waiting.wake(context) }
+    mutating func wake(decided attempts: [AttemptID]) { waiting.wake(decided: attempts) }
+
+    mutating func wakeForNewItems(_ replica: borrowing ReplicaNode) {
+        waiting.wake(atEndOf: .outcomes, count: replica.machine.feed.count)
+        waiting.wake(atEndOf: .alerts, count: replica.machine.alerts.count)
+    }
+
+    /// Wakes the readers whose time is over, and returns the streams that have ended.
+    mutating func expire(isStopping: Bool, _ replica: borrowing ReplicaNode, at now: Instant)
+        -> [Exchange]
+    {
+        let (isOver, isCutOff) = (
+            isStopping || !replica.isServing, replica.isWithoutQuorum(at: now)
+        )
+        var ended: [Exchange] = []
+        for reader in waiting.all {
+            let exchange = reader.exchange
+            if isOver { exchange.waitsUntil = now }
+            if reader.isStream, isOver {
+                _ = endStream(exchange)
+                ended.append(exchange)
+            } else if !exchange.mayWait(at: now) || reader.isStream && isCutOff {
+                waiting.wake(exchange.context)
+            }
+        }
+        return ended
+    }
+
+    /// The next reader that was woken; one that waits for the disk continues by itself.
+    mutating func nextWoken() -> WaitingReader? {
+        while let reader = waiting.next() {
+            if case .query = reader.exchange.wait { continue }
+            if !reader.isAnswering { return reader }
+        }
+        return nil
+    }
+
+    mutating func resume(_ reader: WaitingReader, at now: Instant) throws(Problem) -> QueryStep {
+        let exchange = reader.exchange
+        // A client that has closed only its sending side still gets a response.
+        if connections.hasInputEnded(exchange.context) {
+            if reader.isStream { return endStream(exchange) }
+            exchange.waitsUntil = now
+        }
+        switch reader.kind {
+        case .attempt(let attempt):
+            (reader.isAnswering, exchange.wait, exchange.waitsUntil) = (true, .nothing, nil)
+            return .showAttempt(attempt)
+        case .page(let feed):
+            try exchange.requireAllFlows()
+            return .read(.feed(feed.range), for: .page(feed), isCurrent: true, maxWait: feed.wait)
+        case .stream(let range):
+            try exchange.requireAllFlows()
+            // It is woken again once its socket has taken the last batch.
+            if connections.isBlocked(exchange.context) { return .wait }
+            return .read(.feed(range), for: .stream(range.stream), isCurrent: true)
+        }
+    }
+
+    // MARK: Pages
+
+    func firstStep(_ feed: FeedRequest, _ exchange: Exchange) throws(Problem) -> QueryStep {
+        exchange.allowWait(feed.wait)
+        try exchange.requireAllFlows()
+        return .read(.feed(feed.range), for: .page(feed), maxWait: feed.wait)
+    }
+
+    /// Responds with a request's first items, lets it wait for some, or begins its stream.
+    mutating func page(
+        _ reply: QueryReply,
+        for feed: FeedRequest,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
+        at now: Instant
+    ) throws(Problem) -> QueryStep {
+        let (items, next) = try items(in: reply, for: feed, replica)
+        let (stream, origin) = (feed.range.stream, origin(replica))
+        if feed.isStream {
+            guard try beginStream(feed.range, origin: origin, exchange, now) else {
+                return .streamEnded
+            }
+            send(items, origin: origin, of: stream, exchange, now)
+        } else if items.isEmpty, exchange.mayWait(at: now) {
+            try admit(.page(feed), exchange, at: now)
+        } else {
+            var response = Response.json(renderer.page(items, origin: origin))
+            response.headers.append(Self.originHeader, origin)
+            return .respond(response)
+        }
+        waiting.wake(
+            exchange.context,
+            atItem: next,
+            of: stream,
+            count: replica.machine.feed(stream).count
+        )
+        return .wait
+    }
+
+    private func origin(_ replica: borrowing ReplicaNode) -> String {
+        replica.machine.feed.originText(cluster: cluster)
+    }
+
+    private func items(
+        in reply: QueryReply,
+        for feed: FeedRequest,
+        _ replica: borrowing ReplicaNode
+    ) throws(Problem)
+        -> ([FeedItem], next: UInt64)
+    {
+        let cursorField = feed.cursorField
+        var refusal: Problem
+        let isForeign = feed.origin.map { $0 != origin(replica) } ?? false
+        switch reply {
+        case .feed where isForeign, .beyondEnd where isForeign, .forgotten where isForeign:
+            refusal = .invalid(
+                field: "origin",
+                "is not the feed's origin, \(origin(replica)); after a restore, a sequence number may name another item"
+            )
+        case .feed(let items, let next): return (items, next)
+        case .beyondEnd(let count):
+            refusal = .invalid(
+                field: cursorField,
+                "is beyond the end of the feed, which has \(count) items; after a restore, the feed has a new origin"
+            )
+        case .forgotten(let oldest): refusal = .cursorForgotten(field: cursorField, oldest: oldest)
+        default: throw Problem(failed: reply, replica)
+        }
+        refusal.headers = [Problem.Header(name: Self.originHeader, value: origin(replica))]
+        throw refusal
+    }
+
+    // MARK: Streams
+
+    mutating func events(
+        _ reply: QueryReply,
+        of stream: FeedStream,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
+        at now: Instant
+    ) -> QueryStep {
+        // The client reconnects, and then gets the reason or reaches a better node.
+        guard case .feed(let items, let next) = reply,
+            !items.isEmpty || !replica.isWithoutQuorum(at: now)
+        else { return endStream(exchange) }
+        send(items, origin: origin(replica), of: stream, exchange, now)
+        waiting.wake(
+            exchange.context,
+            atItem: next,
+            of: stream,
+            count: replica.machine.feed(stream).count
+        )
+        return .wait
+    }
+
+    mutating func endStream(_ exchange: Exchange) -> QueryStep {
+        waiting.remove(exchange.context)
+        connections.endStream(exchange.context)
+        return .streamEnded
+    }
+
+    /// - Returns: whether the response has a body.
+    private mutating func beginStream(
+        _ range: FeedRange,
+        origin: String,
+        _ exchange: Exchange,
+        _ now: Instant
+    ) throws(Problem) -> Bool {
+        let hasBody = exchange.request?.method != .head
+        if hasBody { try admit(.stream(range), exchange, at: now) }
+        metrics.answered(
+            exchange.route.kind,
+            status: 200,
+            nanoseconds: now.nanoseconds(since: exchange.startedAt)
+        )
+        connections.beginStream(
+            to: exchange.context,
+            headers: [
+                ("Content-Type", FeedRequest.eventStreamType), ("Cache-Control", "no-store"),
+                ("X-Accel-Buffering", "no"), (Self.originHeader, origin),
+            ]
+        )
+        // Some proxies and clients pass the head on only with the first bytes of the body.
+        exchange.waitsUntil = now
+        return hasBody
+    }
+
+    private mutating func send(
+        _ items: [FeedItem],
+        origin: String,
+        of stream: FeedStream,
+        _ exchange: Exchange,
+        _ now: Instant
+    ) {
+        if let last = items.last, let reader = waiting[exchange.context] {
+            reader.kind = .stream(
+                FeedRange(stream, after: last.sequence, limit: FeedRequest.streamBatch)
+            )
+        }
+        guard !items.isEmpty || !exchange.mayWait(at: now) else { return }
+        let bytes =
+            items.isEmpty ? Array(": keep-alive\n\n".utf8) : renderer.events(items, origin: origin)
+        connections.write(bytes, toStream: exchange.context)
+        exchange.waitsUntil = now.advanced(by: Self.keepAliveInterval)
+    }
+}

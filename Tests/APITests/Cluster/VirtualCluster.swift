@@ -1,0 +1,134 @@
+@testable import TestSupport
+import API
+import Configuration
+import HTTP
+import Raft
+import Replica
+import Testing
+import Verification
+
+/// Nodes in this process and in virtual time, with their configuration files in memory.
+final class VirtualCluster: TestCluster {
+    /// The configurations of the nodes' latest starts.
+    private final class Started { var nodes: [NodeID: NodeConfiguration] = [:] }
+
+    let directory = "/cluster"
+    let document: ClusterDocument
+    let replicas: Cluster
+    private(set) lazy var checker = VirtualChecker(self)
+    private(set) var nodes: [Int: VirtualNode] = [:]
+    private let started = Started()
+    private var files: [String: String] = [:]
+    private var logs: [Int: String] = [:]
+
+    init(nodes count: Int, timers: String) throws {
+        document = VirtualFiles.document(nodes: count)
+        replicas = try Cluster(hasDirectories: true, size: count, starting: []) {
+            [started] replica in
+            guard let node = started.nodes[replica.raft.node] else { return }
+            replica.raft.membership = Membership(node.peers.map { Member($0, isVoter: true) })
+            (replica.release, replica.state.feedOrigin, replica.requestHold) = (
+                .current, 77, node.timers.requestHold
+            )
+            // Its reports announce the release.
+            replica.placement = PlacementSettings()
+            replica.placement?.moves = false
+        }
+        files[secretsFile] = VirtualFiles.secrets(document)
+        for node in document.nodes {
+            files[configuration(of: node.node)] = VirtualFiles.configuration(
+                node,
+                document,
+                timers: timers
+            )
+        }
+    }
+
+    var clock: TestClock {
+        TestClock(
+            elapsed: { .nanoseconds(self.replicas.now.nanoseconds) },
+            pause: { self.replicas.run(for: .milliseconds(50)) }
+        )
+    }
+
+    func edit(_ path: String, _ change: (String) -> String) throws {
+        let new = files[path].map(change)
+        try #require(new != files[path], "\(path) was not changed")
+        files[path] = new
+    }
+
+    func secrets() throws -> Secrets { try Secrets(reading: file(secretsFile)) }
+
+    /// A node whose file has wrong peer addresses is cut off.
+    func start(_ node: Int) throws {
+        kill(node)
+        let settings = try NodeConfiguration(reading: file(configuration(of: node)))
+        started.nodes[settings.node] = settings
+        if settings.peers.contains(where: { $0.address.host != "127.0.0.1" }) {
+            replicas.cutOff(node - 1)
+            replicas.cannotConnect += numbers.map { (min($0, node) - 1, max($0, node) - 1) }
+        }
+        try replicas.start(node - 1)
+        let log = Log(
+            level: .info,
+            format: .logfmt,
+            clock: { [replicas] in replicas.wall(0) },
+            sink: { [unowned self] in logs[node, default: ""] += String(decoding: $0, as: UTF8.self)
+            }
+        )
+        nodes[node] = try VirtualNode(
+            settings,
+            #require(replicas.members[node - 1].process),
+            in: self,
+            log: log
+        )
+    }
+
+    func reload(_ node: Int) throws {
+        try nodes[node]?.frontEnd.reload(
+            NodeConfiguration(reading: file(configuration(of: node))),
+            secrets()
+        )
+    }
+
+    func kill(_ node: Int) {
+        if nodes.removeValue(forKey: node) != nil { replicas.crash(node - 1) }
+    }
+    func isRunning(_ node: Int) -> Bool { nodes[node] != nil }
+    func log(_ node: Int) throws -> String { logs[node] ?? "" }
+    func leader() throws -> Int { try replicas.awaitLeader() + 1 }
+
+    func leader(accordingTo some: [Int], besides other: Int) throws -> Int {
+        try replicas.awaitLeader(otherThan: other - 1, knownTo: some.map { $0 - 1 }) + 1
+    }
+
+    func commitIndex(at node: Int) throws -> UInt64 {
+        let index = replicas.look(node - 1) { $0.raft.commitIndex.number }
+        return try #require(index)
+    }
+
+    func connect(_ node: Int) throws -> any TestConnection {
+        guard let running = nodes[node] else {
+            throw ConnectionFailure(description: "node \(node) is down")
+        }
+        return VirtualConnection(to: running, replicas)
+    }
+
+    private func file(_ path: String) -> ConfigurationFile {
+        ConfigurationFile(path: path, bytes: Array((files[path] ?? "").utf8))
+    }
+}
+
+func withCluster(
+    nodes: Int = 3,
+    timers: String = VirtualCluster.quickTimers,
+    starts: Bool = true,
+    _ scenario: (VirtualCluster) throws -> Void
+) throws {
+    let cluster = try VirtualCluster(nodes: nodes, timers: timers)
+    if starts {
+        for node in cluster.numbers { try cluster.start(node) }
+        try cluster.awaitReady()
+    }
+    try scenario(cluster)
+}

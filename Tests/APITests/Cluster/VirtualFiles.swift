@@ -1,0 +1,74 @@
+@testable import TestSupport
+
+/// The files of a virtual cluster, in the layout of `verdict local init`.
+enum VirtualFiles {
+    static func document(nodes count: Int) -> ClusterDocument {
+        ClusterDocument(
+            nodes: (1...count).map {
+                .init(
+                    node: $0,
+                    http: "127.0.0.1:810\($0)",
+                    public: "http://127.0.0.1:810\($0)",
+                    peer: "127.0.0.1:910\($0)",
+                    data: "node-\($0)"
+                )
+            },
+            tokens: .init(
+                ingest: "ingest-token-0001",
+                read: "read-token-000001",
+                operate: "operate-token-001"
+            ),
+            providers: .init(twilio: .init(secret: "twilio-secret-0001"))
+        )
+    }
+
+    static func secrets(_ cluster: ClusterDocument) -> String {
+        let tokens = cluster.tokens
+        return """
+            {
+              tokens: { ingest: ["\(tokens.ingest)"], read: ["\(tokens.read)"], operate: ["\(tokens.operate)"] },
+              digest_key: "\(SecretsFixture.key)",
+              signing_keys: ["\(String(SecretsFixture.key.reversed()))"],
+              providers: {
+                twilio: { secrets: ["\(cluster.providers.twilio.secret)"] },
+                vxml: { enabled: true },
+              },
+            }
+            """
+    }
+
+    static func configuration(
+        _ node: ClusterDocument.Node,
+        _ cluster: ClusterDocument,
+        timers: String
+    ) -> String {
+        let peers = cluster.nodes.map {
+            #"{ node: \#($0.node), region: "r\#($0.node)", peer: "\#($0.peer)", http: "\#($0.http)" },"#
+        }
+        let request =
+            "Hello, this is a call to confirm a payment. You are paying {amount} to {payee}."
+        return """
+            {
+              cluster: "test", node: \(node.node), region: "r\(node.node)", data: "\(node.data)", secrets: "secrets.json5",
+              http: "\(node.http)", public: "\(node.public)", peer: "\(node.peer)",
+              peers: [\(peers.joined())],
+              timers: { \(timers) },
+              journal: { segment_mib: 1 },
+              allowed_targets: ["https://bank.example/"],
+              flows: {
+                login: { kind: "code", digits: 6, tries: 3 },
+                app: { kind: "confirm" },
+                otp: { kind: "speak" },
+                payment: {
+                  kind: "approve", prompt: "\(request)",
+                  entry_prompt: "Press {approve_key} to approve, or {fraud_key} if you did not ask for this.",
+                },
+                transfer: {
+                  kind: "code", full_prompt: true, fraud_key: "9", prompt: "\(request)",
+                  entry_prompt: "Enter the code on your screen, or press {fraud_key} and then the pound key.",
+                },
+              },
+            }
+            """
+    }
+}

@@ -1,0 +1,140 @@
+@testable import TestSupport
+import API
+import Configuration
+import HTTP
+import Raft
+import Replica
+import Requests
+import Verification
+
+/// A `FrontEnd` and its replica, driven in the server's order.
+final class VirtualNode {
+    let frontEnd: FrontEnd
+    let process: Cluster.Process
+    let sockets = VirtualSockets()
+    private unowned let cluster: VirtualCluster
+    private let index: Int
+    private var nextSweepAt: Instant
+
+    init(
+        _ configuration: NodeConfiguration,
+        _ process: Cluster.Process,
+        in cluster: VirtualCluster,
+        log: Log
+    ) throws {
+        (self.process, self.cluster, index) = (process, cluster, Int(configuration.node.number) - 1)
+        nextSweepAt = cluster.replicas.now
+        var random = SeededGenerator(seed: nextSweepAt.nanoseconds + UInt64(index))
+        let host = Host(
+            connections: sockets,
+            log: log,
+            random: { (0..<$0).map { _ in random.next() } },
+            stopwatch: { 0 }
+        )
+        let clocks = Clocks(now: nextSweepAt, wall: cluster.replicas.wall(index), process.replica)
+        frontEnd = FrontEnd(configuration, try cluster.secrets(), host: host, at: clocks)
+        frontEnd.calls.follow(process.replica.raft.committedMembership)
+        process.turn = { [unowned self] in turn() }
+    }
+
+    var readiness: Response { frontEnd.health.readiness(process.replica) }
+
+    /// Gives the front end some input, after which the node gets a turn.
+    func deliver(_ input: (FrontEnd, inout ReplicaNode) -> Void) {
+        frontEnd.clocks = Clocks(
+            now: cluster.replicas.now,
+            wall: cluster.replicas.wall(index),
+            process.replica
+        )
+        input(frontEnd, &process.replica)
+        process.needsTurn = true
+    }
+
+    func receive(_ request: Request, on context: UInt64) {
+        var forServer: Exchange?
+        deliver { forServer = $0.receive(request, on: context, &$1) }
+        guard let exchange = forServer else { return }
+        switch exchange.route.kind {
+        case .readyz: frontEnd.respond(exchange, readiness)
+        case .metrics: frontEnd.respond(exchange, .plain(metrics))
+        // Only the authorisation of the server's routes is under test.
+        default: frontEnd.respond(exchange, .plain(""))
+        }
+    }
+
+    /// The replica's pings give it a turn often enough for the sweeps.
+    private func turn() {
+        deliver { frontEnd, _ in frontEnd.needsTurn = false }
+        let (now, wall) = (frontEnd.clocks.now, frontEnd.clocks.wall)
+        process.needsTurn = false
+        for step in TurnStep.order(for: process.replica) {
+            var hasMore = false
+            switch step {
+            case .replicate: process.replica.replicate(at: now, wall: wall)
+            case .driveIndex: hasMore = process.replica.driveIndex(at: now)
+            case .apply: hasMore = process.replica.applyCommitted(at: now)
+            case .resumeChecks: frontEnd.resumeRetriesOfChecks(&process.replica)
+            case .changeMembers, .dispatchWebhooks, .dispatchDials: break
+            case .runReplica: hasMore = process.replica.turn(at: now, wall: wall)
+            case .carryOut: carryOut()
+            }
+            if hasMore { process.needsTurn = true }
+        }
+        let isSweep = nextSweepAt <= now
+        if isSweep { nextSweepAt = now.advanced(by: .milliseconds(250)) }
+        frontEnd.endWaits(isSweep: isSweep, &process.replica)
+        while frontEnd.serveBulkRead(&process.replica) {}
+        frontEnd.wakeReaders(isSweep: isSweep, process.replica)
+        while frontEnd.serveReader(&process.replica) {}
+        while let action = frontEnd.nextAction() {
+            switch action {
+            case .check(let order, let context):
+                cluster.checker.ask(order, context: context, from: self)
+            case .probe(let peer):
+                let status = cluster.nodes[Int(peer.node.number)]?.readiness.status
+                frontEnd.calls.probed(
+                    peer.node,
+                    status.map { $0 == 200 ? .ready : .notReady } ?? .unreachable,
+                    at: now
+                )
+            }
+        }
+        if frontEnd.needsTurn { process.needsTurn = true }
+    }
+
+    private func carryOut() {
+        let output = process.replica.takeOutput()
+        cluster.replicas.startIO(output, of: index)
+        for done in output.completions {
+            frontEnd.resume(done.context, .completed(done.result), &process.replica)
+        }
+        for read in output.reads {
+            frontEnd.resume(read.context, .read(isReady: read.isReady), &process.replica)
+        }
+        for load in output.loaded {
+            frontEnd.resume(load.context, .loaded(isReady: load.isReady), &process.replica)
+        }
+    }
+
+    /// The values that these tests read, under the server's names.
+    private var metrics: String {
+        var lines = [
+            "verdict_intake_records \(cluster.replicas.intake(at: index))",
+            "verdict_feed_items \(process.replica.machine.feed.count)",
+            "verdict_waiting_requests \(frontEnd.waitingReaders.count)",
+            #"verdict_queue_depth{queue="held"} \#(process.replica.pendingRequests)"#,
+        ]
+        lines += frontEnd.metrics.dispositions.series(named: \.name).map {
+            #"verdict_callbacks_total{disposition="\#($0)"} \#($1)"#
+        }
+        // swift-format-ignore: ReplaceForEachWithForLoop
+        frontEnd.metrics.requests.forEach { route, status, count in
+            if status == "503" {
+                lines.append(
+                    #"verdict_http_requests_total{route="\#(route)",status="503"} \#(count)"#
+                )
+            }
+        }
+        return "\n" + lines.joined(separator: "\n") + "\n"
+    }
+}
