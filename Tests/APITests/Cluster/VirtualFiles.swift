@@ -49,7 +49,7 @@ enum VirtualFiles {
             "Hello, this is a call to confirm a payment. You are paying {amount} to {payee}."
         return """
             {
-              cluster: "test", node: \(node.node), region: "r\(node.node)", data: "\(node.data)", secrets: "secrets.json5",
+              cluster: "local-test", node: \(node.node), region: "r\(node.node)", data: "\(node.data)", secrets: "secrets.json5",
               http: "\(node.http)", public: "\(node.public)", peer: "\(node.peer)",
               peers: [\(peers.joined())],
               timers: { \(timers) },

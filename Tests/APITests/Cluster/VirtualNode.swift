@@ -94,7 +94,7 @@ final class VirtualNode {
                 let status = cluster.nodes[Int(peer.node.number)]?.readiness.status
                 frontEnd.calls.probed(
                     peer.node,
-                    status.map { $0 == 200 ? .ready : .notReady } ?? .unreachable,
+                    status == 200 ? .ready : .notReady,
                     at: now
                 )
             }
