@@ -229,7 +229,7 @@ package final class FrontEnd {
         let shouldMove = calls.shouldMove(exchange, replica, at: clocks)
         let step = request.handler.resume(event, shouldMove: shouldMove, &replica, at: now)
         // This iteration's replica turn is over, so new work needs another.
-        if case .reply = step {} else { needsTurn = true }
+        if case .reply = step, !replica.hasQueuedRequests {} else { needsTurn = true }
         advance(exchange, step, &replica)
     }
 
@@ -247,7 +247,11 @@ package final class FrontEnd {
     /// Takes a checker's result, which is in the callback's `entry`.
     package func checked(_ callback: Callback, on context: UInt64, _ replica: inout ReplicaNode) {
         if let exchange = exchanges[context] {
-            resume(exchange, .checked(callback.entry ?? .failed), &replica)
+            resume(
+                exchange,
+                .checked(callback.entry ?? .failed, error: callback.checkError),
+                &replica
+            )
         } else if !replica.isErased(callback.attempt) {
             // The sender has gone, but the guess counts and a retry needs its answer.
             _ = replica.submit(.callback(callback), context: context, at: now)

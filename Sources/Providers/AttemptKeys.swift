@@ -98,7 +98,9 @@ package struct AttemptKeys: Sendable {
             sealed: AESGCM.seal(
                 Array(callee.text.utf8),
                 oneTimeKey: oneTimeKey(for: "number", of: attempt, salt)
-            )
+            ),
+            callingCode: rules.explainsOutcomes
+                ? UInt16(clamping: E164.split(callee.number).code) : 0
         )
     }
 

@@ -90,7 +90,7 @@ package enum E164 {
         "+" + String(repeating: "*", count: max(0, number.count - 5)) + number.suffix(4)
     }
 
-    private static func split(_ text: String) -> (code: Int, national: Substring) {
+    static func split(_ text: String) -> (code: Int, national: Substring) {
         let digits = text.dropFirst()
         let two = Int(digits.prefix(2)) ?? 0
         let length =

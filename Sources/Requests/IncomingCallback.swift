@@ -31,6 +31,8 @@ package struct IncomingCallback {
     package var checkers: [String]?
     /// The same callback without the final `#` of its digits; only the attempt tells which one is meant.
     package var unterminated: Callback?
+    /// It is a poll that follows a gather without keys.
+    var followsSilence = false
     let sender: Sender
     let maxHold: Duration?
     /// The digits in clear, in case a checker has to judge them.
@@ -121,6 +123,14 @@ package struct IncomingCallback {
     private func mayBePIN(in machine: borrowing StateMachine, flow: FlowDefinition?) -> Bool {
         if let flow { return flow.checker != nil }
         return hint == .marked || hasSeveralKeys && (hint == .hasChecker || machine.hasCheckers)
+    }
+
+    /// The command that records a poll's silence, which tells lost keys from a hang-up; `nil` if there is no need.
+    func silence(in machine: borrowing StateMachine) -> Command? {
+        guard followsSilence, machine.lineBeforeNewSilence(command) != nil else { return nil }
+        var poll = command
+        poll.level = machine.level
+        return .callback(poll)
     }
 
     /// The call's current step; `nil` if the attempt is unknown.

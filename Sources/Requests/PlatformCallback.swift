@@ -30,13 +30,15 @@ package final class PlatformCallback {
             origin: origin
         )
         keys.compareWithDraw(&callback)
-        return IncomingCallback(
+        var incoming = IncomingCallback(
             callback,
             from: received.wantsDocument ? .liveCall : .notification,
             maxHold: provider.traits.maxHold,
             digits: digits,
             hint: received.isPIN ? .marked : hasChecker ? .hasChecker : .none
         )
+        incoming.followsSilence = received.event == .poll && received.pollNumber > 0
+        return incoming
     }
 
     package func dialogue(in flow: FlowDefinition, variables: [Variable]) -> Dialogue {

@@ -10,6 +10,8 @@ package enum Query: Sendable {
     /// The attempt that the fixed URL serves; a newer open can take the call over, so a local hit may be stale.
     case attemptOfCall(String, mayBeStale: Bool = false)
     case evidence(EvidenceQuery)
+    /// Fills an empty summary.
+    case summary(Summary)
 
     /// The lowest level that can answer it.
     var level: FeatureLevel {
@@ -69,6 +71,7 @@ package enum QueryReply: Sendable {
     case subject(SubjectView)
     case attemptOfCall(AttemptID?)
     case evidence(EvidenceReply)
+    case summary(Summary)
     /// The cluster has not activated this level.
     case needsUpgrade(FeatureLevel)
     case unavailable(Unavailability)
@@ -78,6 +81,8 @@ package enum QueryReply: Sendable {
 enum Scan {
     case done(QueryReply)
     case needs(RecordKey)
+    /// It has done its share of this loop iteration.
+    case needsTurn
     /// It waits for a signed checkpoint of at least this many outcomes.
     case needsCheckpoint(UInt64)
 }

@@ -11,6 +11,7 @@ package struct QueryHandler {
         case feed(FeedScan)
         case attempts(AttemptScan)
         case evidence(EvidenceScan)
+        case summary(SummaryScan)
         case single
     }
 
@@ -50,7 +51,10 @@ package struct QueryHandler {
                 : isCurrent ? .needsUpgrade(query.level) : .unavailable(.undecided)
         }
         switch query {
-        case .attempts, .subject:
+        // Log time never goes back, so a period that has ended needs no quorum.
+        case .summary(let summary)
+        where summary.period.upperBound <= replica.machine.time.milliseconds: break
+        case .attempts, .subject, .summary:
             guard isCurrent else { return mayRead ? read(&replica, now) : .unavailable(.undecided) }
         case .evidence(.checkpoint) where mayRead && !replica.isWithoutQuorum(at: now):
             return read(&replica, now)
@@ -72,6 +76,9 @@ package struct QueryHandler {
                 at: now
             )
                 ? nil : .unavailable(.overloaded)
+        case .needsTurn:
+            replica.resumeInNextTurn(context)
+            return nil
         case .needs(let key):
             return replica.makeAvailable(
                 key,
@@ -117,6 +124,7 @@ package struct QueryHandler {
         case .attempts(let filter, let cursor, let limit):
             work = .attempts(AttemptScan(filter, cursor: cursor, limit: limit))
         case .evidence(let query): work = .evidence(EvidenceScan(query))
+        case .summary(let summary): work = .summary(SummaryScan(summary))
         case .subject, .attemptOfCall: break
         }
     }
@@ -145,13 +153,14 @@ package struct QueryHandler {
         case (.attempts(var scan), _):
             defer { work = .attempts(scan) }
             return scan.run(machine)
+        case (.summary(let scan), _): return scan.run(machine)
         case (_, .subject(let subject, let time)):
             if machine.isUnloaded(.subject(subject)) { return .needs(.subject(subject)) }
             return .done(.subject(machine.subject(subject, at: time)))
         case (_, .attemptOfCall(let call, _)):
             if machine.isUnloaded(.call(call)) { return .needs(.call(call)) }
             return .done(.attemptOfCall(machine.attemptIDs(ofCall: call).first))
-        case (_, .feed), (_, .attempts), (_, .evidence):
+        case (_, .feed), (_, .attempts), (_, .evidence), (_, .summary):
             fatalError("invariant broken: a query without its scan")
         }
     }
@@ -165,7 +174,7 @@ package struct QueryHandler {
             (.evidence(.obstacle(.noOwnKeys)), _):
             true
         case (.attemptOfCall(.some), .attemptOfCall(_, let mayBeStale)): mayBeStale
-        case (.forgotten, _), (.unavailable, _): true
+        case (.forgotten, _), (.unavailable, _), (.summary, _): true
         default: false
         }
     }

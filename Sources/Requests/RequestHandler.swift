@@ -35,7 +35,7 @@ package struct RequestHandler {
         case read(isReady: Bool)
         case completed(Completion.Result)
         /// These two come from the caller; a result is `right`, `wrong`, `failed` or `notSent`.
-        case checked(DigitsEntry)
+        case checked(DigitsEntry, error: String = "")
         case timePassed
     }
 
@@ -208,7 +208,8 @@ package struct RequestHandler {
         case (.completed(let result), .committing): committed(result, &replica, now)
         case (.completed(let result), .queueing(let decision, let id, let maySubmit)):
             queued(result, decision, as: id, maySubmit: maySubmit, &replica, now)
-        case (.checked(let result), .checking): submit(entry: result, &replica, now)
+        case (.checked(let result, let error), .checking):
+            submit(entry: result, error: error, &replica, now)
         case (.timePassed, .awaitingOtherCheck(let end)): awaitOtherCheck(until: end, &replica, now)
         default: nil
         }
@@ -326,6 +327,12 @@ package struct RequestHandler {
             }
             return take(shouldMove, &replica, now)
         case .poll:
+            if let silence = incoming?.silence(in: replica.machine),
+                replica.clusterRoom(at: now) == .enough
+            {
+                // The caller does not wait for it; if it is lost, the next silence sends it again.
+                _ = replica.submit(silence, context: .max, at: now)
+            }
             let answer = incoming?.pollAnswer(in: replica.machine)
             return .reply(answer.map { .polled($0) } ?? .notFound(.unknownAttempt))
         }
@@ -467,10 +474,16 @@ package struct RequestHandler {
         )
     }
 
-    private mutating func submit(entry: DigitsEntry, _ replica: inout ReplicaNode, _ now: Instant)
+    private mutating func submit(
+        entry: DigitsEntry,
+        error: String = "",
+        _ replica: inout ReplicaNode,
+        _ now: Instant
+    )
         -> RequestStep
     {
         incoming?.command.entry = entry
+        incoming?.command.checkError = error
         guard let callback else { return .reply(.unavailable(.undecided)) }
         if replica.isErased(attempt), let decision = replica.answerLocally(callback) {
             return .reply(.decided(decision))

@@ -22,7 +22,8 @@ package enum Commands {
             InitCommand.command, AGICommand.command, CarrierTestCommand.command,
         ]
         + CertificateCommands.all + WebhookCommands.all
-        + AttemptCommands.all + SearchCommands.all + EraseCommands.all + NodeCommands.all
+        + AttemptCommands.all + SearchCommands.all + [SummaryCommand.command] + EraseCommands.all
+        + NodeCommands.all
         + UpgradeCommands.all
         + MembershipCommands.all + EvidenceCommands.all + LocalCommands.all
 

@@ -8,8 +8,10 @@ extension ClusterTests {
     struct Demo {
         private static let outcomes = [
             "an ordinary call": "verified", "a wrong code first": "verified",
-            "three wrong codes": "rejected",
-            "hangs up": "abandoned", "busy line": "unreachable",
+            "three wrong codes": "rejected (wrong_code)",
+            "hangs up": "abandoned (hung_up)", "busy line": "unreachable (busy)",
+            "keys never arrive": "abandoned (no_input)",
+            "nobody answers": "unreachable (no_answer)",
             "busy line, then redialled": "verified", "reports fraud": "rejected (fraud)",
             "retries at other nodes": "verified", "reordered callbacks": "verified",
             "late callbacks": "verified", "second caller turned away": "verified",
@@ -78,6 +80,25 @@ extension ClusterTests {
                 }
                 #expect(demo.output.contains("\(cluster.document.nodes[0].http)/console/"))
                 #expect(!demo.output.contains(cluster.document.tokens.read))
+                let summary = ["summary", "--cluster", cluster.clusterFile]
+                for since in ["1h", "2020-01-31", "2020-01-31T08:00:00+01:00"] {
+                    let table = try cluster.command(summary + ["--by", "cause", "--since", since])
+                        .output
+                    #expect(
+                        table.contains(/no_input +\d+ +0 +0.0%/) && table.contains("total"),
+                        "\(table)"
+                    )
+                }
+                for words in [["--since", "2020-02-31"], ["--until", "1y"], ["--by", "subject"]] {
+                    let run = try cluster.command(summary + words)
+                    #expect(run.status == 2 && run.errors.contains(words[0]), "\(run)")
+                }
+                let counted = try cluster.numbers.map { try cluster.get("/metrics", at: $0).text }
+                    .joined()
+                #expect(
+                    counted.contains(#"cause="busy"} 0"#)
+                        && counted.contains(/cause="busy"\} [1-9]/)
+                )
 
                 cluster.kill(1)
                 cluster.kill(2)

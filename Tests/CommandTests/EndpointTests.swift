@@ -35,6 +35,7 @@ struct EndpointTests {
         expect(.timeline("va_1"), .timeline)
         expect(.search(subject: "a/b", call: nil, limit: 1, cursor: "c"), .findAttempts)
         expect(.subject("a/b?"), .showSubject)
+        expect(.summary(since: nil, until: nil, by: "flow"), .summary)
         expect(.unlock(".."), .unlockSubject)
         expect(.feed(limit: 1, after: 0), .feed)
         expect(.feed("alerts", limit: 1), .alerts)

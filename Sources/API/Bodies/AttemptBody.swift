@@ -88,6 +88,7 @@ package enum AttemptBody {
         json.member("decided_at", milliseconds: outcome.decidedAt.milliseconds)
         if outcome.isFraud { json.member("reason", DigitsCheck.fraud.name) }
         if let failure = outcome.dialFailure { json.member("reason", failure.name) }
+        if let cause = outcome.cause { json.member("cause", cause.name) }
         if let channel = outcome.channel { json.member("channel", channel) }
         if let call = outcome.call { json.member("call", call) }
         if let region = outcome.region { json.member("region", region) }

@@ -13,6 +13,7 @@ extension FeedItem {
         if alert == nil { json.member("state", state.name) }
         if isFraud { json.member("reason", DigitsCheck.fraud.name) }
         if let dialFailure { json.member("reason", dialFailure.name) }
+        if let cause { json.member("cause", cause.name) }
         if alert == nil {
             json.member("index", index.number)
             json.member("decided_at", milliseconds: decidedAt.milliseconds)

@@ -49,6 +49,9 @@ package enum TimelineBody {
         if let claimed = entry.claimed { json.member("outcome", claimed.name) }
         if let check = entry.check { json.member("code", check.name) }
         if let checker = entry.checker { json.member("checker", checker) }
+        if let error = entry.checkError { json.member("detail", error) }
+        if let prompt = entry.prompt { json.member("prompt", prompt) }
+        if entry.isFollowedBySilence { json.member("silence", true) }
         if entry.check == .fraud { json.member("reason", DigitsCheck.fraud.name) }
         if let answeredBy = entry.answeredBy { json.member("answered_by", answeredBy.name) }
         if entry.isTurnedAway { json.member("turned_away", true) }

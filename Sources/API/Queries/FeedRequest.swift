@@ -20,7 +20,7 @@ struct FeedRequest {
     private(set) var cursorField: String
 
     init(_ request: Request, for stream: FeedStream) throws(Problem) {
-        let query = try FeedRequest.parameters(of: request)
+        let query = try QueryParameters(request, of: "the feed", names: Self.names)
         func number(_ name: String, _ range: ClosedRange<UInt64> = 0...UInt64.max)
             throws(Problem) -> UInt64?
         {
@@ -33,12 +33,7 @@ struct FeedRequest {
             limit: Int(try number("limit", 1...1000) ?? 100)
         )
         range.before = try number("before")
-        if let text = query["since"] {
-            guard let time = RFC3339.parse(text) else {
-                throw .invalid(field: "since", "must be an RFC 3339 time, with + written as %2B")
-            }
-            range.since = LogTime(milliseconds: time)
-        }
+        range.since = try query.time("since").map(LogTime.init(milliseconds:))
         switch query["order"] ?? "asc" {
         case "asc": break
         case "desc": range.isDescending = true
@@ -72,28 +67,6 @@ struct FeedRequest {
         } else if range.after != nil, range.since != nil {
             throw .invalid(field: "since", "cannot be combined with after")
         }
-    }
-
-    private static func parameters(of request: Request) throws(Problem) -> [String: String] {
-        let form: Form
-        do {
-            form = try Form(query: request.query)
-        } catch {
-            throw .invalid(field: "query", "has \(error)")
-        }
-        var parameters: [String: String] = [:]
-        for (name, value) in form.pairs {
-            guard names.contains(name) else {
-                throw .invalid(
-                    field: Token.isValid(name.utf8) ? name : "query",
-                    "unknown parameter; the feed takes \(names.joined(separator: ", "))"
-                )
-            }
-            guard parameters.updateValue(value, forKey: name) == nil else {
-                throw .invalid(field: name, "must appear only once")
-            }
-        }
-        return parameters
     }
 
     static func acceptsEvents(_ headers: Headers) -> Bool {

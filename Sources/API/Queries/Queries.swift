@@ -6,7 +6,7 @@ package import Replica
 import Requests
 package import Verification
 
-/// Runs searches, feeds, evidence, unlocks and erasures through their reads and commits.
+/// Runs searches, feeds, summaries, evidence, unlocks and erasures through their reads and commits.
 struct Queries {
     var readers: Readers
     private var erasures: Erasures
@@ -52,6 +52,8 @@ struct Queries {
         default: try exchange.requireAllFlows()
         }
         switch route.kind {
+        case .summary:
+            return .read(.summary(try SummaryBody.read(request, at: clocks.cluster)), for: .summary)
         case .findAttempts:
             let search = try AttemptSearch(query: request.query)
             return .read(search.query, for: .search(search))
@@ -177,6 +179,8 @@ struct Queries {
                 audit.subjectUnlocked(newestAttempt: view.newestAttempt, by: exchange.client?.name)
             }
             return .respond(.json(Subject.body(subject, view)))
+        case (.summary, .summary(let summary)):
+            return .respond(.json(try SummaryBody.bytes(summary)))
         case (.evidence, .evidence(let reply)): return .respond(try EvidenceBody.response(reply))
         case (.evidence, .beyondEnd(let count)):
             throw .invalid(field: "to", "is beyond the end of the feed, which has \(count) items")

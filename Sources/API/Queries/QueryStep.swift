@@ -24,6 +24,7 @@ enum QueryPurpose {
     case search(AttemptSearch)
     case subject(String)
     case evidence
+    case summary
     case page(FeedRequest)
     case stream(FeedStream)
     case erasure(Erasures.Phase)

@@ -14,7 +14,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case beginBackup, showBackup, endBackup, backupFile, backupLog
     case livez, readyz, routez, metrics
     case console, consoleFile
-    case dial, carriers, eraseSubject, eraseAttempt
+    case dial, carriers, eraseSubject, eraseAttempt, summary
 
     private var declaration: Row {
         switch self {
@@ -40,6 +40,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .inboundCallback:
             Row("inbound_callback", [.get, .post], "/v1/callbacks/{provider}", [])
         case .feed: Row("feed", [.get], "/v1/feed", [.read], holdLimit: true)
+        case .summary: Row("summary", [.get], "/v1/summary", [.read], holdLimit: true)
         case .alerts: Row("alerts", [.get], "/v1/alerts", [.read], holdLimit: true)
         case .findAttempts: Row("find_attempts", [.get], "/v1/attempts", [.read], holdLimit: true)
         case .showSubject:
@@ -114,7 +115,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .openAttempt, .showAttempt, .callback, .timeline, .dial: .attempts
         case .platformCallback, .inboundCallback: .platforms
         case .feed, .alerts, .findAttempts, .showSubject, .unlockSubject, .eraseSubject,
-            .eraseAttempt, .evidence, .checkpoint, .checkpointKeys, .consistency:
+            .eraseAttempt, .evidence, .checkpoint, .checkpointKeys, .consistency, .summary:
             .queries
         case .proofKeys: .proofKeys
         default: .server
@@ -123,7 +124,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     /// Whether its work grows with the size of its response, so that live calls go first.
     var isBulkRead: Bool {
         switch self {
-        case .findAttempts, .feed, .alerts, .timeline, .evidence, .consistency: true
+        case .findAttempts, .feed, .alerts, .timeline, .evidence, .consistency, .summary: true
         default: false
         }
     }

@@ -20,6 +20,7 @@ extension Attempt {
             rows.append(
                 ("reason", outcome.reason.map { $0 == "no_callback" ? "\($0): \(noCallback)" : $0 })
             )
+            rows.append(("cause", outcome.cause))
             if !origin.isEmpty { rows.append(("from", origin.joined(separator: ", "))) }
             rows.append(("received in", outcome.region))
             rows.append(("verified call", outcome.verified_call))
@@ -113,6 +114,8 @@ extension Timeline.Entry {
             reason == "no_callback" ? noCallback : nil,
             code.map { wording[$0] ?? Self.entries[$0] ?? "\($0) code" },
             checker.map { event == "check" ? "asked checker \($0)" : "checker \($0)" },
+            checker == nil ? nil : detail,
+            silence == true ? "then no key arrived" : nil,
             transferred == true ? "transferred to an agent" : nil,
             answered_by.map { "answered by \($0)" },
             turned_away == true ? "turned away" : nil,

@@ -9,7 +9,7 @@ package struct FeedCommand {
             "feed",
             of: "outcome",
             summary: "print outcomes in the order in which they were decided",
-            columns: "state, flow, attempt and any reason"
+            columns: "state, flow, attempt, and any reason or cause"
         ),
         command(
             "alerts",
@@ -144,7 +144,10 @@ package struct FeedCommand {
 extension FeedPage.Item {
     fileprivate var line: String {
         let what = state?.padded(to: 9) ?? type
-        return ["\(sequence)", decided_at ?? at, what, flow, attempt, reason].compactMap(\.self)
+        return [
+            "\(sequence)", decided_at ?? at, what, flow, attempt, reason,
+            cause == reason ? nil : cause,
+        ].compactMap(\.self)
             .joined(separator: "  ")
     }
 
@@ -155,7 +158,10 @@ extension FeedPage.Item {
         }
         json.beginObject()
         json.member("sequence", sequence)
-        add(["type": type, "attempt": attempt, "flow": flow, "state": state, "reason": reason])
+        add([
+            "type": type, "attempt": attempt, "flow": flow, "state": state, "reason": reason,
+            "cause": cause,
+        ])
         if let index { json.member("index", index) }
         add(["decided_at": decided_at, "leaf": leaf, "at": at])
         json.endObject()

@@ -131,6 +131,7 @@ package enum CallCommand {
             call: call,
             state: after.state,
             reason: after.outcome?.reason,
+            cause: after.outcome?.cause,
             passed: after.state == AttemptState.verified.name && isOwn
         )
         try transcript.finish(summary)

@@ -12,6 +12,7 @@ final class CallTranscript {
         var call: String?
         var state: String
         var reason: String?
+        var cause: String?
         /// The attempt is verified, and not for another call.
         var passed: Bool
         var transcript: [CallNote] = []
@@ -35,7 +36,7 @@ final class CallTranscript {
             return Terminal.print(try JSON.text(summary))
         }
         var text = summary.state
-        if let reason = summary.reason { text += " (\(reason))" }
+        if let reason = summary.reason ?? summary.cause { text += " (\(reason))" }
         if summary.state == "verified", !summary.passed { text += ", but not for this call" }
         print("outcome", "\(text); \(details(summary.attempt))")
     }

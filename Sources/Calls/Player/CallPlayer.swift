@@ -93,11 +93,11 @@ package struct CallPlayer {
         self.backend = backend
     }
 
-    /// Plays a call to a busy line.
-    package func playBusy() throws(CommandFailure) {
+    /// Plays a call that nobody picks up.
+    package func playUnanswered(_ end: EndStatus) throws(CommandFailure) {
         _ = try send(event(.status(.initiated)), to: nil)
         delay(.ringing)
-        try report(.busy)
+        try report(end)
     }
 
     /// Sends the call's last status callback.

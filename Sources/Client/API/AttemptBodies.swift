@@ -60,6 +60,7 @@ package struct Attempt: Decodable, Sendable {
         package var region: String?
         package var verified_call: String?
         package var reason: String?
+        package var cause: String?
     }
     package struct Counts: Decodable, Sendable {
         package var callbacks: UInt64
@@ -134,6 +135,7 @@ package struct Timeline: Decodable, Sendable {
         package var turned_away: Bool?
         package var received_in_time: Bool?
         package var transferred: Bool?
+        package var silence: Bool?
         package var dial: Int?
         package var carrier: String?
         package var status: String?

@@ -71,6 +71,18 @@ extension Endpoint {
         return Self(.get, "/v1/attempts" + query, as: .read)
     }
 
+    package static func summary(since: String?, until: String?, by: String) -> Self
+    where Body == SummaryPage {
+        var endpoint = Self(
+            .get,
+            "/v1/summary" + APIPath.query(["since": since, "until": until, "by": by]),
+            as: .read
+        )
+        // A year of outcomes takes a while.
+        endpoint.waitSeconds = 120
+        return endpoint
+    }
+
     package static func subject(_ name: String) -> Self where Body == SubjectState {
         Self(.get, "/v1/subjects/\(APIPath.escaped(name))", as: .read)
     }

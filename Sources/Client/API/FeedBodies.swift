@@ -4,7 +4,7 @@ package struct FeedPage: Decodable {
     package struct Item: Decodable {
         package var sequence: UInt64
         package var attempt, flow: String
-        package var type, state, reason, decided_at, leaf, at: String?
+        package var type, state, reason, cause, decided_at, leaf, at: String?
         package var index: UInt64?
     }
     package var origin: String
@@ -33,4 +33,13 @@ package struct WebhookList: Decodable {
         package var last_error_at: String?
     }
     package var webhooks: [Webhook]
+}
+
+package struct SummaryPage: Decodable {
+    package struct Group: Decodable {
+        package var flow, state, cause, carrier, country, hour, day: String?
+        package var count, verified: Int
+    }
+
+    package var groups: [Group]
 }

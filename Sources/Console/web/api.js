@@ -17,7 +17,7 @@
  * @property {string} [dial_to] the masked number, if Verdict places the calls
  * @property {string} [dial_extension] masked
  * @property {string} [fraud_reported_at] also after a report that came too late to decide it
- * @property {{decided_at: string, index: number, reason?: string, verified_call?: string}} [outcome]
+ * @property {{decided_at: string, index: number, reason?: string, cause?: string, verified_call?: string}} [outcome]
  */
 
 /**
@@ -45,7 +45,9 @@
  * @property {string} [reason]
  * @property {number} [dial]
  * @property {string} [carrier]
- * @property {string} [detail] why a dial was refused or is unknown
+ * @property {string} [detail] why a dial was refused or is unknown, or why a check failed
+ * @property {string} [prompt] the words of the request
+ * @property {boolean} [silence] the call was asked for keys, and none arrived
  * @property {string} [code]
  * @property {string} [checker] the service that was asked about the digits
  * @property {string} [answered_by]
@@ -59,7 +61,7 @@
  */
 
 /** @typedef {{sequence: number, attempt: string, flow: string, reason?: string}} FeedItem */
-/** @typedef {FeedItem & {state: string, decided_at: string}} Outcome */
+/** @typedef {FeedItem & {state: string, decided_at: string, cause?: string}} Outcome */
 /** @typedef {FeedItem & {type: string, at: string}} Alert */
 /** @typedef {{reason: "fraud" | "failures", flow?: string, until?: string}} Lock */
 

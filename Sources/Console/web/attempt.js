@@ -98,6 +98,7 @@ export function showAttempt(view, signal, id) {
   /** @param {HTMLElement} content */
   function draw(content) {
     const { attempt, kind, entries, isLocal } = loaded;
+    const { prompt } = entries[0];
     /** @param {string} key */
     function toggle(key) {
       if (!selected.delete(key)) selected.add(key);
@@ -118,6 +119,7 @@ export function showAttempt(view, signal, id) {
       ),
       html("p", { class: "sentence", role: "status" }, sentence(attempt, entries)),
       about(attempt, kind),
+      html("p", { class: "request" }, prompt && [html("span", { class: "muted" }, "Request "), html("q", {}, prompt)]),
       html(
         "div",
         { class: "evidence" },

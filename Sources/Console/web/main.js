@@ -6,6 +6,7 @@ import { html, show } from "./dom.js";
 import { showFeed } from "./feed.js";
 import { showSearch, showSubject } from "./search.js";
 import { alerts, outcomes } from "./streams.js";
+import { showSummary } from "./summary.js";
 import { showWebhooks } from "./webhooks.js";
 import { empty, failure, notice } from "./widgets.js";
 
@@ -14,6 +15,7 @@ import { empty, failure, notice } from "./widgets.js";
 /** @type {Map<string, View>} */
 const views = new Map([
   ["", showCluster],
+  ["summary", showSummary],
   ["outcomes", (view, signal) => showFeed(view, signal, outcomes)],
   ["alerts", (view, signal) => showFeed(view, signal, alerts)],
   ["webhooks", showWebhooks],
@@ -32,6 +34,7 @@ const query = html("input", {
 });
 const tabs = [
   ["#/", "Cluster"],
+  ["#/summary", "Summary"],
   ["#/outcomes", "Outcomes"],
   ["#/alerts", "Alerts"],
   ["#/webhooks", "Webhooks"],

@@ -1,4 +1,5 @@
 // Says in plain words what a timeline's entries mean.
+import { causeInWords } from "./causes.js";
 import { capitalized, clock, count, duration, shortened } from "./format.js";
 
 /** @typedef {import("./api.js").Attempt} Attempt */
@@ -105,8 +106,8 @@ function wording({ kind = "", takesOneKey, code, call, channel }) {
  * @param {Entry} entry
  * @returns {string}
  */
-function whyUnchecked({ checker, state_before: before }) {
-  if (checker) return `Checker ${checker} gave no verdict, so no try was used.`;
+function whyUnchecked({ checker, detail, state_before: before }) {
+  if (checker) return `Checker ${checker} gave no verdict${detail ? ` (${detail})` : ""}, so no try was used.`;
   if (before !== "open") return "It arrived after the decision, so the checker was not asked.";
   return "The checker was not asked, as the attempt or its subject had no check to spare. No try was used.";
 }
@@ -169,6 +170,7 @@ export function remarks(entry, earlier) {
     entry.carrier && `through ${entry.carrier}`,
     entry.detail,
     entry.checker && `${["right", "wrong"].includes(entry.code || "") ? "judged by" : "checker"} ${entry.checker}`,
+    entry.silence && "then no key arrived",
     transit >= 3000 && `arrived after ${duration(transit)}`,
     wait >= 2000 && `waited ${duration(wait)} to commit`,
     isOvertaken && "out of order",
@@ -311,6 +313,7 @@ function cause({ state, outcome, erased }, entries) {
   }
   if (deciding.code === "fraud") return `: ${sender(deciding)} reported fraud`;
   if (deciding.code === "locked") return ": the subject was locked";
+  if (outcome && outcome.cause === "locked") return `: ${sender(deciding)} used the subject's last guess`;
   if (deciding.code === "wrong") return `: ${sender(deciding)} used the last try on ${input(deciding).wrong}`;
   return ` by ${sender(deciding)}`;
 }
@@ -339,8 +342,10 @@ export function sentence(attempt, entries) {
   const right = attempt.state !== "verified" && late.find((entry) => entry.code === "right");
   const judged = entries.find((entry) => decides(entry) && entry.checker && entry.code !== "locked");
   const result = attempt.outcome.reason === "fraud" ? "Rejected as fraud" : capitalized(attempt.state);
+  const { cause: name } = attempt.outcome;
+  const named = name && name !== "fraud" && name !== attempt.state ? ` (${causeInWords(name)})` : "";
   const clauses = [
-    `${result} at ${clock(attempt.outcome.decided_at)}${cause(attempt, entries)}`,
+    `${result}${named} at ${clock(attempt.outcome.decided_at)}${cause(attempt, entries)}`,
     judged && `checker ${judged.checker} judged the digits`,
     transferred,
     turnedAway && `${turnedAway > 1 ? `${turnedAway} calls were` : `${other} was`} turned away`,

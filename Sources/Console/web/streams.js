@@ -34,7 +34,7 @@ export const outcomes = {
   kinds: [...outcomeSigns.keys()],
   kind: outcomeName,
   time: (item) => item.decided_at,
-  badges: (item) => stateBadges(item.state, item.reason),
+  badges: (item) => stateBadges(item.state, item.reason, item.cause),
   overview: shares,
   summary: chart,
 };

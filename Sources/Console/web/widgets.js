@@ -1,5 +1,6 @@
 // The parts that several views share.
 import { request, statusOf } from "./api.js";
+import { causeInWords } from "./causes.js";
 import { html, show } from "./dom.js";
 
 /** @typedef {import("./dom.js").Child} Child */
@@ -36,16 +37,16 @@ export function badge(state) {
 /**
  * @param {string} state
  * @param {string} [reason]
+ * @param {string} [cause] older outcomes have only a reason
  * @returns {HTMLElement}
  */
-export function stateBadges(state, reason) {
+export function stateBadges(state, reason, cause = reason) {
   return html(
     "span",
     { class: "badges" },
     badge(state),
     reason === "fraud" && html("span", { class: "badge fraud" }, "fraud"),
-    reason === "not_placed" && html("small", {}, "call not placed"),
-    reason === "no_callback" && html("small", {}, "call never reported"),
+    cause && cause !== "fraud" && cause !== state && html("small", {}, causeInWords(cause)),
   );
 }
 
@@ -54,7 +55,7 @@ export function stateBadges(state, reason) {
  * @returns {HTMLElement}
  */
 export function attemptBadges({ state, outcome, fraud_reported_at: reported }) {
-  return stateBadges(state, reported ? "fraud" : outcome && outcome.reason);
+  return stateBadges(state, reported ? "fraud" : outcome && outcome.reason, outcome && outcome.cause);
 }
 
 /**

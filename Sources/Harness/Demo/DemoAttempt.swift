@@ -64,10 +64,12 @@ struct DemoAttempt {
         case .wrongCodeFirst: try call(wrongCodes(1))
         case .threeWrongCodes: try call(wrongCodes(3))
         case .hangUp: try call([.hangUp])
+        case .silent: try call([.press(""), .press(""), .hangUp])
+        case .noAnswer: try player(opened).playUnanswered(.noAnswer)
         case .fraud: try call([.press(plan.flow.fraudKey)])
-        case .busy: try player(opened).playBusy()
+        case .busy: try player(opened).playUnanswered(.busy)
         case .redial:
-            try player(opened).playBusy()
+            try player(opened).playUnanswered(.busy)
             think()
             try call()
         case .secondCaller:
@@ -109,7 +111,8 @@ struct DemoAttempt {
         while true {
             let state = try backend.state(of: attempt)
             if state.terminal == true {
-                return state.state + (state.outcome?.reason.map { " (\($0))" } ?? "")
+                return state.state
+                    + ((state.outcome?.cause ?? state.outcome?.reason).map { " (\($0))" } ?? "")
             }
             guard !calls.isStopping, .now < deadline else { return "still open" }
             calls.pause(milliseconds: 2000)

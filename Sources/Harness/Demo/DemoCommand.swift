@@ -10,8 +10,10 @@ package enum DemoCommand {
         summary: "play a steady mix of calls against a local cluster",
         details: """
             Plays overlapping calls on all platforms, flows and regions until Ctrl-C: passes, wrong codes,
-            hang-ups, busy lines, fraud reports, retries, late and reordered callbacks, second callers and
-            contradicting reports. Prints one line per attempt, and keeps going while nodes are down.
+            hang-ups, lost keys, busy and unanswered lines, fraud reports, retries, late and reordered
+            callbacks, second callers and contradicting reports.
+
+            Prints one line per attempt, and keeps going while nodes are down.
             """,
         options: [
             .init(name: "--dir", value: "DIR", help: "the cluster's directory (default .verdict)"),

@@ -11,6 +11,8 @@ enum DemoScenario: String, CaseIterable, Sendable {
     case wrongCodeFirst = "a wrong code first"
     case threeWrongCodes = "three wrong codes"
     case hangUp = "hangs up"
+    case silent = "keys never arrive"
+    case noAnswer = "nobody answers"
     case busy = "busy line"
     case redial = "busy line, then redialled"
     case fraud = "reports fraud"
@@ -23,8 +25,8 @@ enum DemoScenario: String, CaseIterable, Sendable {
     /// How often it occurs in each round.
     var weight: Int {
         switch self {
-        case .pass: 7
-        case .wrongCodeFirst, .retries: 2
+        case .pass: 15
+        case .wrongCodeFirst, .retries, .noAnswer, .hangUp: 2
         default: 1
         }
     }
@@ -33,14 +35,14 @@ enum DemoScenario: String, CaseIterable, Sendable {
         switch self {
         case .wrongCodeFirst, .threeWrongCodes, .secondCaller: kind == .code
         case .fraud: kind == .approve
-        case .hangUp: kind != .confirm
+        case .hangUp, .silent: kind != .confirm
         default: true
         }
     }
 
     func suits(provider: String) -> Bool {
         switch self {
-        case .busy, .redial: provider != VoiceXMLProvider.name
+        case .busy, .redial, .noAnswer: provider != VoiceXMLProvider.name
         // These report each status with the time of its event.
         case .late, .reordered:
             [

@@ -44,6 +44,11 @@ extension ReplicaNode {
         return .loading
     }
 
+    /// Lets a long read give way to other work; it continues as after a load.
+    package mutating func resumeInNextTurn(_ context: UInt64) {
+        output.loaded.append(LoadCompletion(context: context, isReady: true))
+    }
+
     /// Reads a record that no client waits for; it stays in memory for the next iteration.
     mutating func prefetch(_ key: RecordKey) {
         placesToLoad.removeAll(keepingCapacity: true)

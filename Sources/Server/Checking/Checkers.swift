@@ -179,6 +179,7 @@ final class Checkers {
     ) {
         var callback = callback
         callback.entry = result.0
+        callback.checkError = String(result.reason.prefix(200))
         finished.append(Finished(context: context, callback: callback))
         guard result.0 == .failed || result.0 == .notSent, failureLines.allows(at: now) else {
             return

@@ -15,9 +15,10 @@ struct OutcomeMetrics {
         /// By state.
         var durations = states.map { _ in CallHistogram() }
         var fraudReports: UInt64 = 0
+        var causes: [OutcomeCause: UInt64] = [:]
     }
 
-    /// Each flow adds about 160 series.
+    /// Each flow adds about 180 series.
     private static let maxFlows = 32
     private static let other = "other"
     private static let states = AttemptState.allCases.filter(\.isTerminal)
@@ -54,6 +55,7 @@ struct OutcomeMetrics {
             let name = provider == Callback.ownProvider ? "json" : provider ?? "none"
             let platform = Self.platforms.firstIndex(of: name) ?? Self.platforms.count - 1
             flows[flow].outcomes[state][platform] += 1
+            if let cause = observation.cause { flows[flow].causes[cause, default: 0] += 1 }
             flows[flow].durations[state].observe(milliseconds: milliseconds)
         }
     }
@@ -68,6 +70,16 @@ struct OutcomeMetrics {
         forEachState { labels, flow, state in
             for (platform, count) in zip(Self.platforms, flow.outcomes[state]) {
                 text.sample(labels + [("platform", platform)], count)
+            }
+        }
+        text.begin(
+            "verdict_outcome_causes_total",
+            .counter,
+            help: "Attempts that ended unverified under this node's leadership; sum over the nodes."
+        )
+        for flow in flows {
+            for cause in OutcomeCause.allCases {
+                text.sample([("flow", flow.name), ("cause", cause.name)], flow.causes[cause] ?? 0)
             }
         }
         text.begin(

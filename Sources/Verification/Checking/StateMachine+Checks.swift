@@ -31,6 +31,9 @@ extension StateMachine {
             callback.entry = .failed
         }
         guard let open else { return nil }
+        if attempts[position].attemptRules.explainsOutcomes {
+            attempts[position].checks.record(error: callback.checkError, of: callback.key)
+        }
         updateChecks(
             of: position,
             ending: open.endsAt,

@@ -55,6 +55,9 @@ struct Dialing: Sendable {
         }
     }
 
+    /// That of the served call, or else the last one that was asked.
+    var carrier: String? { (current?.claim ?? dials.last { $0.claim != nil }?.claim)?.carrier }
+
     /// Call it after the dial at `place` has changed, while the attempt is open.
     mutating func chooseServedCall(after place: Int, _ rules: Rules) {
         if rules.ringsWithoutHarm {

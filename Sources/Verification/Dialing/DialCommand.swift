@@ -4,8 +4,12 @@ package struct Destination: Hashable, Sendable {
     package let digest: [UInt8]
     /// Encrypted under a key that is derived from the attempt and its salt.
     package let sealed: [UInt8]
+    /// The country's, for summaries; 0 below level 5.
+    package let callingCode: UInt16
 
-    package init(digest: [UInt8], sealed: [UInt8]) { (self.digest, self.sealed) = (digest, sealed) }
+    package init(digest: [UInt8], sealed: [UInt8], callingCode: UInt16 = 0) {
+        (self.digest, self.sealed, self.callingCode) = (digest, sealed, callingCode)
+    }
 }
 
 /// What the receiving node adds to a request for a call, so that all replicas apply the same limits.

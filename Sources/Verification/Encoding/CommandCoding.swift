@@ -35,7 +35,7 @@ extension Command {
         case .open(let open):
             bytes.append((open.dial == nil ? Kind.open : .openAndDial).rawValue)
             open.encode(into: &bytes)
-            open.dial?.destination.encode(into: &bytes)
+            open.dial?.destination.encode(into: &bytes, at: open.level)
             open.dial?.terms.encode(into: &bytes)
         case .dial(let command):
             bytes.append(Kind.dial.rawValue)
@@ -112,7 +112,10 @@ extension Command {
         case .openAndDial:
             guard version >= .three else { throw .unknownCommand(kind) }
             var open = try OpenAttempt(level: version, from: &reader)
-            open.dial = FirstDial(to: try Destination(from: &reader), try DialTerms(from: &reader))
+            open.dial = FirstDial(
+                to: try Destination(from: &reader, at: version),
+                try DialTerms(from: &reader)
+            )
             self = .open(open)
         case .dial: self = .dial(try DialCommand(from: &reader))
         case .erase: self = .erase(try Erasure(from: &reader, liftsProtections: version >= .four))
@@ -377,6 +380,7 @@ extension Callback {
         if level >= .three { bytes += [isNotification ? 1 : 0, dial ?? 0, entry?.rawValue ?? 0] }
         if level >= .four { bytes.append(drawnLength) }
         if level >= .five { bytes += [redrawnKey, lacksTerminator ? 1 : 0] }
+        if level >= .five, entry != nil { bytes.append(text: checkError) }
     }
 
     /// Skips through `encode`'s fields.
@@ -440,6 +444,7 @@ extension Callback {
         if level >= .four { drawnLength = try reader.byte() }
         if level >= .five {
             (redrawnKey, lacksTerminator) = try (reader.byte(), reader.flag("terminator"))
+            if entry != nil { checkError = try reader.text("check error") }
         }
     }
 }

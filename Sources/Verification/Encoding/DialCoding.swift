@@ -1,13 +1,18 @@
 // The binary forms of dials, in commands and in attempts' records.
 
 extension Destination {
-    func encode(into bytes: inout [UInt8]) {
+    func encode(into bytes: inout [UInt8], at level: FeatureLevel) {
         bytes.append(counted: digest)
         bytes.append(counted: sealed)
+        if level >= .five { bytes.append(varint: UInt64(callingCode)) }
     }
 
-    init(from reader: inout ByteReader) throws(CommandDecodeError) {
-        self.init(digest: Array(try reader.counted()), sealed: Array(try reader.counted()))
+    init(from reader: inout ByteReader, at level: FeatureLevel) throws(CommandDecodeError) {
+        self.init(
+            digest: Array(try reader.counted()),
+            sealed: Array(try reader.counted()),
+            callingCode: level >= .five ? try reader.number("calling code") : 0
+        )
     }
 }
 
@@ -90,8 +95,8 @@ extension DialCommand {
 }
 
 extension Dialing {
-    func encode(into bytes: inout [UInt8]) {
-        destination.encode(into: &bytes)
+    func encode(into bytes: inout [UInt8], at level: FeatureLevel) {
+        destination.encode(into: &bytes, at: level)
         bytes.append(optionalText: servedCall)
         bytes.append(varint: UInt64(dials.count))
         for dial in dials {
@@ -112,9 +117,9 @@ extension Dialing {
         }
     }
 
-    init(from reader: inout ByteReader) throws(CommandDecodeError) {
+    init(from reader: inout ByteReader, at level: FeatureLevel) throws(CommandDecodeError) {
         self.init(
-            destination: try Destination(from: &reader),
+            destination: try Destination(from: &reader, at: level),
             dials: [],
             servedCall: try reader.optionalText("call")
         )

@@ -60,11 +60,20 @@ extension AttemptRecord {
         bytes.append(counted: keys.agentKey ?? [])
         bytes.append(counted: sealedCode ?? [])
         bytes.append(orZero: dialFailure)
-        bytes.append(optional: dialing) { $1.encode(into: &$0) }
+        bytes.append(optional: dialing) { $1.encode(into: &$0, at: level) }
         for at in callbacks.indices { bytes.append(callbacks[at].gavePrompt ? 1 : 0) }
+        if level >= .five {
+            bytes.append(orZero: verdict?.cause)
+            bytes.append(
+                varint: UInt64(callbacks.indices.count { callbacks[$0].isFollowedBySilence })
+            )
+            for at in callbacks.indices where callbacks[at].isFollowedBySilence {
+                bytes.append(varint: UInt64(at))
+            }
+        }
         guard flow.definition.checker != nil else { return }
         bytes.append(varint: UInt64(checks.requests.count))
-        for check in checks.requests { check.encode(into: &bytes) }
+        for check in checks.requests { check.encode(into: &bytes, at: level) }
     }
 
     private func encodeDetails(into bytes: inout [UInt8], _ coder: inout RecordCoder) {
@@ -187,11 +196,20 @@ extension AttemptRecord {
             sealedCode = try reader.bytesOrEmpty()
             let failure: DialFailure? = try reader.rawOrZero("dial failure")
             verdict?.dialFailure = failure
-            if try reader.flag("dials") { dialing = try Dialing(from: &reader) }
+            if try reader.flag("dials") { dialing = try Dialing(from: &reader, at: level) }
             for at in callbacks.indices { callbacks[at].gavePrompt = try reader.flag("prompt") }
+            if level >= .five {
+                let cause: OutcomeCause? = try reader.rawOrZero("cause")
+                verdict?.cause = cause
+                for _ in 0..<(try reader.count(ofAtLeast: 1)) {
+                    let at: Int = try reader.number("silence")
+                    guard at < callbacks.count else { throw .invalid(field: "silence") }
+                    callbacks[at].isFollowedBySilence = true
+                }
+            }
             if self.flow.definition.checker != nil {
                 for _ in 0..<(try reader.count(ofAtLeast: 20)) {
-                    checks.add(try CheckRequest(from: &reader))
+                    checks.add(try CheckRequest(from: &reader, at: level))
                 }
             }
         }

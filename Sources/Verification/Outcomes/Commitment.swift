@@ -56,7 +56,7 @@ extension AttemptRecord {
         return bytes
     }
 
-    private func wording(lines: Int) -> ProvedWording {
+    func wording(lines: Int) -> ProvedWording {
         var flow: FlowDefinition { self.flow.definition }
         var calls: [String] = []
         let all = callbacks.span

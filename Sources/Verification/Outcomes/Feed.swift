@@ -12,8 +12,9 @@ package struct FeedItem: Hashable, Sendable {
     package var decidedAt: LogTime
     /// A fraud report caused the outcome or the lock; no part of the leaf.
     package var isFraud = false
-    /// No part of the leaf either.
+    /// These two are no part of the leaf either.
     package var dialFailure: DialFailure?
+    package var cause: OutcomeCause?
     /// `nil` for an outcome.
     package var alert: AlertType?
     /// The item as a Merkle leaf; docs/internals/formats.md has its bytes.
@@ -132,6 +133,13 @@ struct FeedEntry {
     let isFraud: Bool
     let dialFailure: DialFailure?
     let alert: AlertType?
+    private(set) var cause: OutcomeCause?
+    /// Empty and 0 unless Verdict has placed the call.
+    private(set) var carrier: ArraySlice<UInt8> = []
+    private(set) var callingCode: UInt16 = 0
+
+    /// In the place of an alert's type: the cause, the carrier and the calling code follow the commitment.
+    private static let explained: UInt8 = 7
 
     /// From level 3 on, the state's byte also has a dial failure in bit 3, the alert's type in bits 4 to 6, and fraud in bit 7.
     ///
@@ -148,10 +156,18 @@ struct FeedEntry {
         let failure = alert == nil ? record.dialFailure : nil
         let reason: UInt8 =
             isFraud ? 0x80 : failure == .notPlaced ? 0x08 : failure == .noCallback ? 0x88 : 0
-        bytes.append(record.state.rawValue | (alert?.rawValue ?? 0) << 4 | reason)
+        let isExplained =
+            alert == nil && record.attemptRules.explainsOutcomes
+            && (record.state != .verified || record.dialing != nil)
+        let type = isExplained ? explained : alert?.rawValue ?? 0
+        bytes.append(record.state.rawValue | type << 4 | reason)
         bytes.append(varint: UInt64(record.flow.number))
         bytes.append(text: record.id.text)
         bytes.append(counted: alert == nil ? record.commitment : [])
+        guard isExplained else { return }
+        bytes.append(orZero: record.verdict?.cause)
+        bytes.append(text: record.dialing?.carrier ?? "")
+        bytes.append(varint: UInt64(record.dialing?.destination.callingCode ?? 0))
     }
 
     init(from reader: inout ByteReader) throws(CommandDecodeError) {
@@ -162,13 +178,19 @@ struct FeedEntry {
         let byte = try reader.byte()
         (isFraud, alert) = (byte & 0x88 == 0x80, AlertType(rawValue: byte >> 4 & 7))
         dialFailure = byte & 0x08 == 0 ? nil : byte & 0x80 == 0 ? .notPlaced : .noCallback
-        guard let state = AttemptState(rawValue: byte & 0x07), alert != nil || byte & 0x70 == 0
+        let isExplained = byte >> 4 & 7 == Self.explained
+        guard let state = AttemptState(rawValue: byte & 0x07),
+            alert != nil || isExplained || byte & 0x70 == 0
         else { throw .invalid(field: "state") }
         self.state = state
         flow = try reader.number("flow")
         attempt = try reader.counted()
         commitment = try reader.counted()
         guard Token.isValid(attempt) else { throw .invalid(field: "attempt") }
+        guard isExplained else { return }
+        cause = try reader.rawOrZero("cause")
+        carrier = try reader.counted()
+        callingCode = try reader.number("calling code")
     }
 
     static let leafVersion: UInt8 = 1
@@ -314,6 +336,7 @@ extension FeedItem {
             decidedAt: entry.moment.time,
             isFraud: entry.isFraud,
             dialFailure: entry.dialFailure,
+            cause: entry.cause,
             alert: entry.alert,
             leaf: leaf
         )

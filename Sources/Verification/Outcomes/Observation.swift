@@ -9,6 +9,7 @@ package struct Observation: Hashable, Sendable {
     package let index: EntryIndex
     package let flow: String
     package let event: Event
+    package let cause: OutcomeCause?
 }
 
 extension StateMachine {
@@ -18,7 +19,8 @@ extension StateMachine {
         let observation = Observation(
             index: deadlinesPassedFor ?? appliedIndex,
             flow: attempts[position].flow.definition.name,
-            event: attempts.read(position, event)
+            event: attempts.read(position, event),
+            cause: attempts[position].verdict?.cause
         )
         observations?.append(observation)
     }

@@ -134,6 +134,7 @@ extension AttemptRecord {
             triesUsed += 1
             if triesUsed >= maxTries || kind.isLastGuess {
                 decide(.rejected, at: moment, by: callbacks.count)
+                verdict?.locksSubject = kind.isLastGuess
             }
         }
     }

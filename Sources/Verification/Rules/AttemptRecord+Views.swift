@@ -250,6 +250,7 @@ extension AttemptRecord {
         outcome.verifiedCall = verifiedCall
         outcome.isFraud = isFraud
         outcome.dialFailure = dialFailure
+        outcome.cause = verdict.cause
         return outcome
     }
 
@@ -286,6 +287,7 @@ extension AttemptRecord {
         line.region = origin.region
         line.node = origin.node
         line.client = origin.client
+        if attemptRules.explainsOutcomes { line.prompt = wording(lines: 0).prompt }
         line.repeats = openRepeats.count
         line.lastRepeatAt = openRepeats.lastAt
         return line
@@ -336,8 +338,10 @@ extension AttemptRecord {
         line.status = record.status
         line.claimed = record.outcome
         line.check = record.check
-        if checks.newest(of: record.key) != nil {
+        line.isFollowedBySilence = record.isFollowedBySilence
+        if let check = checks.newest(of: record.key) {
             line.checker = flow.definition.checker
+            if !check.error.isEmpty { line.checkError = check.error }
         }
         line.answeredBy = record.answeredBy
         line.isTurnedAway = record.reply == .turnedAway && record.disposition != .mismatched

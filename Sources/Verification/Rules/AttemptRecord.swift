@@ -30,6 +30,9 @@ struct Verdict: Hashable, Sendable {
     /// The key that reports fraud has rejected it.
     var isFraud = false
     var dialFailure: DialFailure?
+    /// The deciding guess has locked the subject; it is stored only through `cause`.
+    var locksSubject = false
+    var cause: OutcomeCause?
 }
 
 /// An attempt in memory.

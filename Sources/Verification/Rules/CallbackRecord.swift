@@ -118,6 +118,8 @@ struct CallbackRecord: Sendable {
     var publicOrigin: String?
     /// The response had the flow's first prompt; only in attempts of level 3.
     var gavePrompt = false
+    /// The call was asked for keys, and none arrived in time; only in attempts of level 5.
+    var isFollowedBySilence = false
 
     init(
         _ callback: Callback,

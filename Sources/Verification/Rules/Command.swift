@@ -472,6 +472,8 @@ package struct Callback: Hashable, Sendable {
     package var redrawnKey: UInt8 = 0
     /// The platform says that no `#` ended the entry; it needs level 5.
     package var lacksTerminator = false
+    /// Why the check of `entry` has failed; it quotes nothing of the response, and needs level 5.
+    package var checkError = ""
 
     /// The provider of callbacks in Verdict's own form.
     package static let ownProvider = "verdict"

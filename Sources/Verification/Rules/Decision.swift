@@ -174,6 +174,7 @@ package struct Outcome: Hashable, Sendable {
     /// The caller reported fraud.
     package var isFraud = false
     package var dialFailure: DialFailure?
+    package var cause: OutcomeCause?
     package init(
         state: AttemptState,
         index: EntryIndex,
@@ -284,6 +285,10 @@ package struct TimelineEntry: Hashable, Sendable {
     package var checker: String?
     package var answeredBy: AnsweredBy?
     package var dialFailure: DialFailure?
+    /// For `opened`, the words of the request.
+    package var prompt: String?
+    package var checkError: String?
+    package var isFollowedBySilence = false
     /// The attempt is meant or verified for another call.
     package var isTurnedAway = false
     /// The call was sent to the agent.

@@ -123,6 +123,8 @@ package struct Rules: Sendable {
     package var dropsTerminators: Bool { level >= .five }
     /// Texts are split to a platform's limit, and lose the characters that it would take for markup.
     package var fitsSpeechToPlatforms: Bool { level >= .five }
+    /// Outcomes have a cause, a carrier and a country; silences and the errors of checks are recorded.
+    package var explainsOutcomes: Bool { level >= .five }
     /// Seconds for a dial's request, the carrier's setup and the callback; Bandwidth's setup can take 30.
     package var dialMarginSeconds: UInt32 { level >= .five ? 35 : 20 }
 }

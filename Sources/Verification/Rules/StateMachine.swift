@@ -276,6 +276,12 @@ package struct StateMachine: ~Copyable {
     }
 
     mutating func noteDecision(of position: Int) {
+        if let cause = attempts.read(position, OutcomeCause.of),
+            var verdict = attempts[position].verdict
+        {
+            verdict.cause = cause
+            attempts[position].verdict = verdict
+        }
         trackDial(of: position)
         counters.decide(attempts[position].state)
         newlyDecided?.append(attempts[position].id)
@@ -343,6 +349,13 @@ package struct StateMachine: ~Copyable {
     private mutating func apply(_ callback: Callback, at moment: Moment) -> Applied {
         guard callback.event != .poll else {
             counters.loggedPolls += 1
+            // From level 5 on, a poll in the log reports a silence.
+            if callback.rules.explainsOutcomes, let line = lineBeforeNewSilence(callback),
+                let position = find(callback.attempt)
+            {
+                willChange(position)
+                attempts[position].callbacks[line].isFollowedBySilence = true
+            }
             return .noted
         }
         guard !retention.outlives(callback) else { return .refused(.tooOld) }
@@ -489,6 +502,19 @@ package struct StateMachine: ~Copyable {
         look(attempt) {
             $0.currentAnswer(to: call, isFallback: isFallback, isFull: $0.isFull(limits), at: level)
         }
+    }
+
+    /// The callback that has last asked a poll's call for keys; `nil` if there is no silence to record after it.
+    package func lineBeforeNewSilence(_ poll: Callback) -> Int? {
+        look(poll.attempt) { record -> Int? in
+            guard record.state == .open, record.attemptRules.explainsOutcomes,
+                let line = record.callbacks.lastIndex(where: {
+                    $0.call == poll.call && [.gather, .speak].contains($0.reply)
+                })
+            else { return nil }
+            return record.callbacks[line].isFollowedBySilence
+                || record.callbacks[line].reply == .speak ? nil : line
+        } ?? nil
     }
 
     /// Whether a poll may be answered from this state, however far it is behind.

@@ -13,6 +13,7 @@ final class VirtualChecker {
         fileprivate let finish: (DigitsEntry) -> Void
 
         func answer(right: Bool) { finish(right ? .right : .wrong) }
+        func fail() { finish(.failed) }
     }
 
     private unowned let cluster: VirtualCluster
@@ -37,6 +38,7 @@ final class VirtualChecker {
             result in
             var callback = order.callback
             callback.entry = result
+            if result == .failed { callback.checkError = "status 500" }
             node.deliver { $0.checked(callback, on: context, &$1) }
         }
     }

@@ -30,6 +30,7 @@ final class VirtualCluster: TestCluster {
             (replica.release, replica.state.feedOrigin, replica.requestHold) = (
                 .current, 77, node.timers.requestHold
             )
+            replica.limits.feedPage = 4
             // Its reports announce the release.
             replica.placement = PlacementSettings()
             replica.placement?.moves = false

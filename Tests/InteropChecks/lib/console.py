@@ -367,8 +367,27 @@ class Check:
         page.press("Check started")
         page.sees("A try was reserved", "Checker\nbank", within=".details")
         page.press("Digits not checked")
-        page.sees("Checker bank gave no verdict", "3 tries left", within=".details")
+        page.sees("Checker bank gave no verdict (status 5", "3 tries left", within=".details")
+        page.sees("Please enter your code", within=".request")
         page.look("attempt-checked")
+
+    def summary(self) -> None:
+        page = self.page
+        page.press("Outcomes")
+        page.sees("wrong code", "call not placed", within="tbody")
+        page.press("Summary")
+        page.sees("outcomes verified", "per hour", within=".chart")
+        page.sees("login", "wrong code", "payment", "fraud", within=".splits")
+        page.look("summary")
+        for split, name in (("carrier", "trial"), ("country", "+1")):
+            self.go("outcomes")
+            page.press("Summary")
+            page.type("//label[contains(., 'Causes by')]/select", split)
+            page.sees(name, f"No {split} recorded", "call not placed", within=".splits")
+        page.type("//label[contains(., 'Period')]/select", "other")
+        page.type("//label[contains(., 'First day')]/input", "01012020")
+        page.sees("per day", "2020-01-01", within=".chart")
+        page.look("summary-days")
 
     def long_timeline(self):
         self.open("va_long")
@@ -449,7 +468,7 @@ def main():
             )
             steps = ("sign_in", "timeline", "evidence", "hostile_subject", "outcomes", "late_fraud", "late_digits")
             steps += ("alerts", "webhooks", "other_kinds", "agent", "dials", "checks", "drawn_digits")
-            steps += ("long_timeline", "paging", "erasure", "failures")
+            steps += ("summary", "long_timeline", "paging", "erasure", "failures")
             for step in steps:
                 getattr(check, step)()
                 assert not (errors := browser.errors()), errors

@@ -20,12 +20,12 @@ from cluster import Cluster, wait_until
 CODE, TARGET = "004213", "https://bank.example/ok"
 
 
-def generate(directory: Path) -> None:
+def generate(directory: Path, description: Path = FILE, name: str = "verdict_client") -> None:
     # The generator runs ruff, which also finds generated code that does not parse.
     tools = Path(openapi_python_client.__file__).parents[1] / "bin"
     environment = os.environ | {"PATH": f"{tools}:{os.environ['PATH']}"}
     command = [sys.executable, "-S", "-m", "openapi_python_client", "generate", "--fail-on-warning", "--meta", "none"]
-    command += ["--path", str(FILE), "--output-path", "verdict_client"]
+    command += ["--path", str(description), "--output-path", name]
     subprocess.run(command, check=True, cwd=directory, env=environment)
     sys.path.append(str(directory))
 
@@ -160,12 +160,28 @@ def read_streams(api: Api) -> None:
     assert (items[0].attempt, items[0].state) == ("code", m.State.VERIFIED)
     assert api.call("feed", "FeedPage", since=items[0].decided_at, limit=1).items == items[:1]
     assert api.call("feed", "FeedPage", order=m.FeedOrder.DESC).items[-1] == items[0]
+    groups = api.call("summary", "Summary", by="flow,state,cause,carrier,country,hour,day").groups
+    assert sum(group.count for group in groups) == len(items)
+    assert [group.country for group in groups if group.cause == "not_placed"] == ["+1"]
     alerts = api.call("alerts", "AlertPage").items
     assert [alert.type_ for alert in alerts] == [m.AlertType.FRAUD_REPORTED, m.AlertType.SUBJECT_LOCKED]
 
     for name, sent in (("outcome", items), ("alert", alerts)):
         wait_until(f"each {name} has arrived", lambda n=name, s=sent: all(arrived(n, item) for item in s))
     assert RECEIVED["check"]
+
+
+def read_as_the_last_release(api: Api, directory: Path) -> None:
+    """A client that was generated before the newest members still reads the whole feed."""
+    commit = Path("Tests/releases.txt").read_text().split()[-1]
+    shown = subprocess.run(["git", "show", f"{commit}:docs/openapi.yaml"], capture_output=True, check=False)
+    if shown.returncode:
+        print("Skipped: the last release's client needs the git history.")
+        return
+    (directory / "released.yaml").write_bytes(shown.stdout)
+    generate(directory, directory / "released.yaml", "released_client")
+    page = importlib.import_module("released_client.api.default.feed").sync(client=api.client)
+    assert {"fraud", "not_placed", "cancelled"} <= {item.to_dict().get("cause") for item in page.items}
 
 
 def arrived(name: str, item: Any) -> bool:
@@ -205,6 +221,7 @@ def main() -> None:
             end_in_other_ways(api)
             send_what_an_ivr_sends(api)
             read_streams(api)
+            read_as_the_last_release(api, Path(directory))
             check_requests_to_services(api)
             read_the_cluster(api)
     print("The generated client has passed.")

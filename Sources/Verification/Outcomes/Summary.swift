@@ -1,0 +1,91 @@
+/// Counts of the outcomes of a period, taken from the feed's pages.
+package struct Summary: Sendable {
+    package enum Dimension: String, Sendable, CaseIterable {
+        case flow, state, cause, carrier, country, hour, day
+    }
+
+    /// A value is absent if it is not known, or was not asked for.
+    package struct Group: Sendable {
+        package let flow: String?
+        package let state: AttemptState?
+        package let cause: OutcomeCause?
+        package let carrier: String?
+        package let callingCode: UInt16?
+        /// The start of its hour, or else of its day, in milliseconds since the Unix epoch.
+        package let start: UInt64
+        package fileprivate(set) var count: UInt64 = 0
+        package fileprivate(set) var verified: UInt64 = 0
+    }
+
+    private struct Key: Hashable {
+        var flow: String?, state: AttemptState?, cause: OutcomeCause?, carrier: String?
+        var callingCode: UInt16?, start: UInt64 = 0
+    }
+
+    package static let maxGroups = 10_000
+
+    package let dimensions: [Dimension]
+    /// The times of the decisions, in milliseconds since the Unix epoch.
+    package let period: Range<UInt64>
+    /// In the order of their first outcomes.
+    package private(set) var groups: [Group] = []
+    private var positions: [Key: Int] = [:]
+
+    package init(by dimensions: [Dimension], period: Range<UInt64>) {
+        (self.dimensions, self.period) = (dimensions, period)
+    }
+
+    package var isTooLarge: Bool { groups.count > Self.maxGroups }
+
+    /// Counts the outcomes of a loaded page.
+    ///
+    /// - Returns: whether later pages may have more.
+    package mutating func count(page: UInt64, of machine: borrowing StateMachine) -> Bool {
+        let first = max(period.lowerBound, machine.retention.forgetMark.milliseconds)
+        let flows = machine.flowList
+        return machine.readFeedPage(page) { _, reader throws(CommandDecodeError) in
+            while reader.remaining > 0 {
+                let entry = try FeedEntry(from: &reader)
+                guard entry.flow < flows.count else { throw .invalid(field: "feed") }
+                guard entry.moment.time.milliseconds < period.upperBound else { return false }
+                if entry.moment.time.milliseconds >= first { count(entry, flow: flows[entry.flow]) }
+            }
+            return true
+        } ?? true
+    }
+
+    private mutating func count(_ entry: FeedEntry, flow: FlowReference) {
+        var key = Key()
+        let time = entry.moment.time.milliseconds
+        for dimension in dimensions {
+            switch dimension {
+            case .flow: key.flow = flow.definition.name
+            case .state: key.state = entry.state
+            case .cause: key.cause = entry.cause
+            case .carrier:
+                if !entry.carrier.isEmpty {
+                    key.carrier = String(decoding: entry.carrier, as: UTF8.self)
+                }
+            case .country: if entry.callingCode > 0 { key.callingCode = entry.callingCode }
+            case .hour: key.start = time - time % 3_600_000
+            case .day: key.start = max(key.start, time - time % 86_400_000)
+            }
+        }
+        let position = positions[key] ?? groups.count
+        if position == groups.count {
+            positions[key] = position
+            groups.append(
+                Group(
+                    flow: key.flow,
+                    state: key.state,
+                    cause: key.cause,
+                    carrier: key.carrier,
+                    callingCode: key.callingCode,
+                    start: key.start
+                )
+            )
+        }
+        groups[position].count += 1
+        if entry.state == .verified { groups[position].verified += 1 }
+    }
+}

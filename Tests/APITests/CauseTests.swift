@@ -1,0 +1,203 @@
+import HTTP
+import Replica
+import Testing
+import Verification
+@testable import TestSupport
+
+private struct Groups: Decodable {
+    struct Group: Decodable { var cause, carrier, country: String?, count, verified: Int }
+    var groups: [Group]
+}
+
+private struct Items: Decodable {
+    struct Item: Decodable { var attempt, decided_at: String, cause: String? }
+    var items: [Item]
+}
+
+extension Phone {
+    fileprivate func end(_ status: String) throws {
+        try post(
+            "",
+            ["CallStatus": status, "CallbackSource": "call-progress-events", "SequenceNumber": "3"]
+        )
+    }
+}
+
+@Suite("causes and the summary")
+struct CauseTests {
+    private func start(_ cluster: VirtualCluster) throws {
+        try cluster.configureChecker()
+        let carrier =
+            "{ name: 'main', provider: 'twilio', from: '+12025550100', api: 'http://127.0.0.1:1' }"
+        for node in cluster.numbers {
+            try cluster.edit(cluster.configuration(of: node)) {
+                $0.replacingFirst(
+                    "flows: {",
+                    with: "dialing: { allowed_prefixes: ['+49'], carriers: [\(carrier)] }, flows: {"
+                )
+            }
+        }
+        try cluster.start(
+            flows: """
+                pin: { kind: 'code', checker: 'bank' }, strict: { kind: 'code', max_failures: 1, tries: 1 },
+                help: { kind: 'code', agent_key: '0', agent_url: 'https://bank.example/agent' }
+                """
+        )
+    }
+
+    /// Each attempt's ID begins with the cause that it must get.
+    private func play(_ cluster: VirtualCluster) throws {
+        let expiry = #""expires_in":40,"#
+        @discardableResult
+        func open(_ attempt: String, _ flow: String = "login", _ members: String = "") throws
+            -> Phone
+        {
+            if ["pin", "app", "payment"].contains(flow) {
+                try cluster.ask(attempt, flow: flow, expiry + members)
+            } else {
+                try cluster.begin(attempt, flow: flow, expiry + members)
+            }
+            return Phone(cluster, attempt, at: 2)
+        }
+        /// An empty entry is a silence.
+        func call(_ phone: Phone, _ entries: String...) throws {
+            try phone.post()
+            for entry in entries { _ = try entry.isEmpty ? phone.follow() : phone.press(entry) }
+            try phone.hangUp()
+        }
+        try call(open("verified"), "", VirtualCluster.digits)
+        try call(open("wrong_code"), "111111", "222222", "333333")
+        try call(open("wrong_code.then-gone"), "111111", "")
+        let later = try open("locked.before", "strict", #""subject":"bob","#)
+        try call(open("locked", "strict", #""subject":"bob","#), "111111")
+        try call(later, VirtualCluster.digits)
+        try call(open("fraud", "payment", #""variables":{"amount":"5 EUR","payee":"Shop"},"#), "9")
+        try call(open("hung_up"))
+        try call(open("no_input"), "", "")
+        try call(open("no_input.then-busy"), "")
+        try Phone(cluster, "no_input.then-busy", call: "CA2").end("busy")
+        try call(open("agent", "help"), "0")
+        try call(open("code_not_entered", "otp"), "1", "")
+        try open("not_confirmed", "app").post()
+        try open("machine").post("", ["AnsweredBy": "machine_start"])
+        for (cause, status) in [
+            ("busy", "busy"), ("no_answer", "no-answer"), ("call_failed", "failed"),
+        ] { try open(cause).end(status) }
+        for cause in ["no_call", "reported", "cancelled"] { try open(cause) }
+        try call(open("no_call.but-a-stranger", "otp", #""call":"CA9","#))
+        try cluster.report("reported", #"{"event":"outcome","outcome":"rejected"}"#)
+        try cluster.report("cancelled", #"{"event":"cancel"}"#)
+
+        let payer = try open("check_failed", "pin")
+        try payer.post()
+        try payer.press("482913") { try cluster.checker.next().fail() }
+        try payer.hangUp()
+
+        for cause in ["not_placed", "no_callback"] {
+            try open(cause, "login", #""dial":{"to":"+493023125000"},"#)
+        }
+        let origin = Origin(
+            node: 1,
+            region: "r1",
+            receivedAt: cluster.replicas.wall(0),
+            request: RequestID(node: 1, incarnation: 0, sequence: 0)
+        )
+        let claim = DialCommand(
+            .claim(dial: 1, carrier: "main"),
+            of: Example.id("no_callback"),
+            origin: origin
+        )
+        cluster.replicas.with(0) {
+            _ = $0.submit(.dial(claim), context: .max, at: cluster.replicas.now)
+        }
+        cluster.replicas.run(for: .seconds(41))
+    }
+
+    @Test("every cause is played, and all nodes count it, also after an erasure and a restart")
+    func everyCause() throws {
+        try withCluster(starts: false) { cluster in
+            try start(cluster)
+            try play(cluster)
+            let items = (try cluster.decode(cluster.get("/v1/feed", at: 1)) as Items).items
+            for item in items {
+                #expect(item.cause ?? "verified" == item.attempt.prefix { $0 != "." }, "\(item)")
+            }
+            #expect(Set(items.compactMap(\.cause)) == Set(OutcomeCause.allCases.map(\.name)))
+            for (attempt, member) in [
+                ("check_failed", #""detail":"status 500""#), ("no_input", #""silence":true"#),
+                ("fraud", "paying 5 euros to Shop"),
+            ] {
+                #expect(try cluster.timelineResponse(attempt, at: 3).text.contains(member))
+            }
+            #expect(
+                try !cluster.timelineResponse("code_not_entered", at: 3).text.contains(
+                    /4\W*8\W*2\W*9\W*1\W*3/
+                )
+            )
+
+            let target = "/v1/summary?by=cause,carrier,country,hour,day"
+            let before = try cluster.get(target, at: 1)
+            let groups = (try cluster.decode(before) as Groups).groups
+            for group in groups { #expect(group.count == items.count { $0.cause == group.cause }) }
+            #expect(
+                groups.count == OutcomeCause.allCases.count + 1
+                    && groups.map(\.verified).reduce(0, +) == 1
+            )
+            #expect(
+                groups.compactMap(\.carrier) == ["main"]
+                    && groups.compactMap(\.country) == ["+49", "+49"]
+            )
+            #expect(before.text.contains(#""hour":"2023-11-14T22:00:00.000Z","day":"2023-11-14""#))
+
+            #expect(try cluster.erase("attempts/no_callback").status == 200)
+            try cluster.start(3)
+            try cluster.awaitReady()
+            for node in cluster.numbers {
+                #expect(try cluster.get(target, at: node).body == before.body)
+            }
+            for item in items {
+                let shown = try cluster.get("/v1/attempts/\(item.attempt)", at: 3).text
+                #expect(shown.firstMatch(of: /"cause":"(\w+)"/).map { String($0.1) } == item.cause)
+            }
+            cluster.replicas.expectEqualStates()
+        }
+    }
+
+    @Test("a period includes its start but not its end, and needs no majority once it is over")
+    func periods() throws {
+        try withCluster(timers: "request_hold_ms: 600") { cluster in
+            try cluster.addOutcomes(0..<13)
+            let times = try cluster.feedPage().items.map(\.decided_at)
+            for node in [2, 3] { cluster.kill(node) }
+            for (since, until) in [(0, 12), (3, 4), (4, 8), (5, 5), (7, 11)] {
+                let summary: Groups = try cluster.decode(
+                    cluster.get("/v1/summary?since=\(times[since])&until=\(times[until])", at: 1)
+                )
+                #expect(summary.groups.map(\.verified) == (since < until ? [until - since] : []))
+            }
+            #expect(try cluster.get("/v1/summary", at: 1).status == 503)
+        }
+    }
+
+    @Test("a bad query names its parameter, and access is as for the feed")
+    func refusals() throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            try cluster.add(clients: [
+                "desk": "scopes: ['read'], flows: ['login']", "ivr": "scopes: ['report']",
+            ])
+            try cluster.start(1)
+            for query in [
+                "since=24h", "until=", "by=flow,subject", "by=flow&by=day", "limit=1",
+                "since=2024-01-02T00:00:00Z&until=2024-01-01T00:00:00Z",
+            ] {
+                let problem = try cluster.get("/v1/summary?\(query)", at: 1).problem
+                #expect(
+                    problem?.status == 400 && problem?.field == String(query.prefix { $0 != "=" })
+                )
+            }
+            for client in ["desk", "ivr"] {
+                #expect(try cluster.send(as: client, "GET", "/v1/summary").status == 403)
+            }
+        }
+    }
+}
