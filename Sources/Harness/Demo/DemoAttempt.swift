@@ -33,6 +33,8 @@ struct DemoAttempt {
         var stage = "not opened"
         do throws(CommandFailure) {
             var open = plan.open
+            // A new person each time: fraud reports and limits would soon lock a few regulars.
+            open.subject = "user-\(attempt.suffix(8))"
             let opened = try backend.open(attempt, &open)
             stage = "cut off"
             try playCalls(opened)

@@ -111,7 +111,6 @@ struct DemoMix {
         let flow = random.pick(flows.filter { scenario.suits($0.kind) })
         var open = CallBackend.Plan(flow: flow.name)
         open.generatesCode = flow.kind == .code || flow.kind == .speak
-        open.subject = "user-\(random.between(1001, 1012))"
         open.targets = [
             "verified": "https://bank.example/ivr/ok", "rejected": "https://bank.example/ivr/no",
         ]
