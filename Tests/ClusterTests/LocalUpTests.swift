@@ -31,6 +31,25 @@ extension ClusterTests {
             return up
         }
 
+        @Test("local wait waits for a cluster whose files do not exist yet")
+        func earlyWait() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let path = cluster.directory + "/new"
+                let wait = try Child(
+                    ["local", "wait", "--dir", path],
+                    output: path + ".out",
+                    errors: path + ".err"
+                )
+                let up = try launch(
+                    cluster,
+                    ["--dir", path, "--nodes", "1", "--base-port", "\(cluster.basePort)"]
+                )
+                #expect(try wait.exitStatus(within: .seconds(60)) == 0, "\(wait.errors)")
+                up.send(SIGTERM)
+                #expect(try up.exitStatus() == 0)
+            }
+        }
+
         /// The running nodes' processes, by node number.
         private func pids(_ cluster: LocalCluster, in directory: String? = nil) throws -> [Int:
             Int32]

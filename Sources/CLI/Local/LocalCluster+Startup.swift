@@ -83,6 +83,21 @@ extension LocalCluster {
         }
     }
 
+    /// Gives a `verdict local up` in the background time to write the files and start one node, or all.
+    func awaitLaunch(of number: Int?, until deadline: ContinuousClock.Instant) {
+        // A recorded process that is gone has either just failed, or was killed in an earlier run.
+        let end = ContinuousClock.now + .seconds(3)
+        while .now < deadline {
+            if ClusterFile.access(clusterFile) {
+                guard let file = try? load() else { return }
+                let nodes = number == nil ? file.nodes : file.allNodes.filter { $0.node == number }
+                let missing = nodes.filter { process(of: $0) == nil }
+                if missing.isEmpty || end < .now && missing.allSatisfy({ $0.pid != nil }) { return }
+            }
+            usleep(50_000)
+        }
+    }
+
     /// Polls `probe` on each of `members` until all have responded with 200 or the wait is cancelled.
     func wait(
         for members: [ClusterFile.Node],

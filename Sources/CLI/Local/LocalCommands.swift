@@ -114,28 +114,28 @@ package enum LocalCommands {
         name: "local wait",
         summary: "wait until the nodes of a cluster on this machine can commit",
         details: """
-            Polls each node until it responds with 200. Exits 1 on timeout, or as soon as a node's process
-            exits or the cluster excludes a node.
+            Waits for the nodes to be started, and polls each until it responds with 200. Exits 1 on timeout,
+            or once a node's process has exited or the cluster excludes a node.
             """,
         options: [
             directory,
             .init(name: "--node", value: "N", help: "only this node"),
             .init(name: "--alive", help: "wait for /livez instead of /readyz"),
             .init(name: "--timeout", value: "SECONDS", help: "timeout (default 30)"),
-        ],
-        isForScripts: true
+        ]
     ) { arguments throws(CommandFailure) in
         let cluster = try LocalCluster(arguments)
+        let number = try arguments.integer("--node", 1...65_535)
+        let seconds = try arguments.integer("--timeout", 1...3600) ?? 30
+        let start = ContinuousClock.now
+        cluster.awaitLaunch(of: number, until: start + .seconds(seconds))
         let file = try cluster.load()
-        var members = file.nodes
-        if let number = try arguments.integer("--node", 1...65_535) {
-            members = [try file.node(number)]
-        }
         try cluster.wait(
-            for: members,
+            for: number.map { number throws(CommandFailure) in [try file.node(number)] }
+                ?? file.nodes,
             of: file,
             probe: arguments.has("--alive") ? .liveness() : .readiness(),
-            seconds: try arguments.integer("--timeout", 1...3600) ?? 30
+            seconds: seconds - Int(start.duration(to: .now).components.seconds)
         )
         return .done
     }
