@@ -200,7 +200,7 @@ let package = Package(
             name: "verdict",
             dependencies: [
                 "Server", "CLI", "Harness", "SimulatorCommands", "Client", "Configuration",
-                "BuildInfo",
+                "BuildInfo", "API",
             ],
             swiftSettings: strict + unoptimized
         ),

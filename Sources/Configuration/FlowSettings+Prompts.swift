@@ -1,6 +1,6 @@
 import HTTP
 import Providers
-import Verification
+package import Verification
 
 extension FlowSettings {
     /// Reads the voice and the prompts for `language` from a flow, or from an entry of its `languages`.
@@ -247,5 +247,17 @@ extension Prompt {
         case .handled: flow.kind != .speak
         case .entry: flow.hasEntryPrompt
         }
+    }
+}
+
+extension FlowDefinition {
+    /// The prompts that its calls can hear, with the names of their settings; the request comes first.
+    package var audiblePrompts: [(prompt: Prompt, setting: String)] {
+        let first: [Prompt] = [.first, .entry, .code]
+        return (first + Prompt.allCases.filter { !first.contains($0) })
+            .filter {
+                ($0.isHeard(in: self) || $0 == .retry && drawnDigits != nil)
+                    && !speech($0).text.isEmpty
+            }.map { ($0, $0.setting) }
     }
 }

@@ -11,7 +11,7 @@ package enum Commands {
     package static let all: [Command] =
         [
             ServeCommand.command, CheckConfigCommand.command, ReloadCommand.command,
-            StatusCommand.command,
+            FlowPreviewCommand.command, StatusCommand.command,
             BenchCommand.command, SimulateCommand.command, ExploreCommand.command,
             ChaosCommand.command,
             RegionCommand.command, InspectCommand.command, BackupCommand.command,

@@ -1,5 +1,5 @@
 import Calls
-import Client
+package import Client
 import Configuration
 import Providers
 import Verification
@@ -221,18 +221,7 @@ private struct CallArguments {
         )
         plan.subject = arguments.value("--subject")
         if arguments.has("--dial") { plan.dial = TrialCarrier.handset }
-        for text in arguments.all("--variable") {
-            // By bytes, since a combining mark would join the `=`.
-            let bytes = text.utf8.prefix { $0 != UInt8(ascii: "=") }
-            guard !bytes.isEmpty, bytes.count < text.utf8.count else {
-                throw arguments.failure("--variable must be NAME=VALUE")
-            }
-            let name = String(decoding: bytes, as: UTF8.self)
-            let value = String(decoding: text.utf8.dropFirst(bytes.count + 1), as: UTF8.self)
-            guard plan.variables.updateValue(value, forKey: name) == nil else {
-                throw arguments.failure("--variable \(name) is given twice")
-            }
-        }
+        plan.variables = try arguments.variables()
         return plan
     }
 }
@@ -245,6 +234,24 @@ extension CallPlayer.Options {
 }
 
 extension Arguments {
+    /// The values of `--variable`, by name.
+    package func variables() throws(CommandFailure) -> [String: String] {
+        var variables: [String: String] = [:]
+        for text in all("--variable") {
+            // By bytes, since a combining mark would join the `=`.
+            let bytes = text.utf8.prefix { $0 != UInt8(ascii: "=") }
+            guard !bytes.isEmpty, bytes.count < text.utf8.count else {
+                throw failure("--variable must be NAME=VALUE")
+            }
+            let name = String(decoding: bytes, as: UTF8.self)
+            let value = String(decoding: text.utf8.dropFirst(bytes.count + 1), as: UTF8.self)
+            guard variables.updateValue(value, forKey: name) == nil else {
+                throw failure("--variable \(name) is given twice")
+            }
+        }
+        return variables
+    }
+
     /// A new caller who enters `--keys`; `nil` without that option.
     func caller() throws(CommandFailure) -> (any Caller)? {
         guard let keys = value("--keys") else { return nil }
