@@ -103,7 +103,7 @@ package struct CallBackend {
         return state
     }
 
-    private func report(_ text: String, _ event: [String: String], to attempt: String, key: String)
+    func report(_ text: String, _ event: [String: String], to attempt: String, key: String)
         throws(CommandFailure)
     {
         let reply = try send(text, .report(event, to: attempt, key: key))

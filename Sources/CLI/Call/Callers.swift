@@ -87,12 +87,12 @@ package final class PassingCaller: Caller {
 
 extension CallDocument.Gather {
     /// The entry that the prompts spell out, if they do; a single digit could be the fraud key.
-    fileprivate var drawnDigits: String? {
+    var drawnDigits: String? {
         maxDigits > 1 ? spelledNumbers.last { $0.count == maxDigits } : nil
     }
 
     /// The numbers that the prompts read out digit by digit, as in `4, 8, 2`.
-    fileprivate var spelledNumbers: [String] {
+    var spelledNumbers: [String] {
         prompts.flatMap { $0.text.matches(of: /[0-9]+(?:, [0-9]+)*/) }.flatMap { match in
             match.output.split(separator: ", ").split { $0.count > 1 }.map { $0.joined() }
         }

@@ -15,6 +15,9 @@ package enum PhoneCommand {
             Calls ring one after another; further requests are accepted meanwhile. The numbers +15005550001
             to +15005550004 are refused as invalid, unreachable, not permitted and blocked.
 
+            Test numbers act by themselves, and at the same time: +15005550200 passes, …201 is busy, …202 does
+            not answer, …203 is voicemail, …204 hangs up, …205 enters wrong digits, and …206 reports fraud.
+
             The phone sends requests only to the nodes of the cluster file, and to allowed targets at
             http://127.0.0.1, such as that of cluster/up --backend. It signs them as Twilio does, always uses
             POST, and runs the verbs Say, Play, Pause, Gather, Redirect and Hangup.
@@ -48,7 +51,8 @@ package enum PhoneCommand {
                 .play(arguments, options: options)
             return .done
         }
-        guard let line = try PhoneLine(file, at: arguments.clusterPath) else {
+        let testCalls = TestCalls(local, options: options)
+        guard let line = try PhoneLine(file, at: arguments.clusterPath, testCalls: testCalls) else {
             let isPhone = try PhoneLine.occupant(for: file) != .unknown
             throw CommandFailure(
                 .no,
@@ -60,7 +64,7 @@ package enum PhoneCommand {
         )
         let transcript = CallTranscript(arguments)
         var status = ExitStatus.done
-        while callsLeft > 0 {
+        while callsLeft > testCalls.ended {
             guard let call = line.nextCall() else { continue }
             callsLeft -= 1
             do throws(CommandFailure) {
@@ -76,6 +80,6 @@ package enum PhoneCommand {
             }
             transcript.add(CallNote(kind: .ended, who: CallNote.phone, text: call.attempt))
         }
-        return status
+        return testCalls.hasFailed ? .no : status
     }
 }

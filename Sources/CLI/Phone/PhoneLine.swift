@@ -16,13 +16,21 @@ final class PhoneLine: Sendable {
     private let path: String
     private let file: ClusterFile
     private let onlyAttempt: String?
+    private let testCalls: TestCalls?
     private let queue = Mutex<[PlacedCall]>([])
 
     /// Listens at the carrier's address; `nil` if that is in use.
     ///
     /// With `onlyAttempt` it refuses other attempts' calls, which nobody would play.
-    init?(_ file: ClusterFile, at path: String, onlyAttempt: String? = nil) throws(CommandFailure) {
-        (self.file, self.path, self.onlyAttempt) = (file, path, onlyAttempt)
+    init?(
+        _ file: ClusterFile,
+        at path: String,
+        onlyAttempt: String? = nil,
+        testCalls: TestCalls? = nil
+    ) throws(CommandFailure) {
+        (self.file, self.path, self.onlyAttempt, self.testCalls) = (
+            file, path, onlyAttempt, testCalls
+        )
         let port = Int(try file.trialCarrier().origin.address.port)
         do {
             try LoopbackServer.start(port: port) { self.respond(to: $0) }
@@ -82,10 +90,15 @@ final class PhoneLine: Sendable {
             throw .init(404, 20404, "calls are created with POST \(carrier.path)/Calls.json")
         }
         let call = try PlacedCall(request, for: file)
+        let noRoom = PlacedCall.Refusal(429, 20429, "the phone has no room for another call")
+        if let testCalls, let number = TestNumber(rawValue: call.to) {
+            guard testCalls.start(call, at: number) else { throw noRoom }
+            return call.response
+        }
         // Only this thread adds calls.
         guard onlyAttempt ?? call.attempt == call.attempt,
             queue.withLock({ $0.count }) < Self.maxQueued
-        else { throw .init(429, 20429, "the phone has no room for another call") }
+        else { throw noRoom }
         queue.withLock { $0.append(call) }
         return call.response
     }

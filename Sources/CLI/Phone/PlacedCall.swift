@@ -124,7 +124,13 @@ struct PlacedCall: Sendable {
     {
         let callee = to + (self.extension.map { ", extension \($0)" } ?? "")
         transport.note(CallNote(kind: .rings, who: CallNote.phone, text: "\(from) calls \(callee)"))
-        try CallPlayer(
+        try player(over: transport, options: options, backend: backend).play(caller)
+    }
+
+    func player(over transport: CallTransport, options: CallPlayer.Options, backend: LocalBackend?)
+        throws(CommandFailure) -> CallPlayer
+    {
+        CallPlayer(
             platform: TwiMLClient(twilio: try file.twilioSecret(), from: from, to: to),
             attempt: attempt,
             urlToken: "",
@@ -133,7 +139,7 @@ struct PlacedCall: Sendable {
             options: options,
             urls: urls,
             backend: backend
-        ).play(caller)
+        )
     }
 }
 

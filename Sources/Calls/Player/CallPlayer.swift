@@ -145,6 +145,7 @@ package struct CallPlayer {
         var waitsSince = ContinuousClock.now
         for _ in 0..<Self.maxDocuments {
             var request = event(kind)
+            if case .first = kind { request.isAnsweredByMachine = caller.isMachine }
             if case .gathered = kind { request.hasTimedOut = caller.hasTimedOut }
             guard let page = try fetch(request, from: link) else { return nil }
             let document: CallDocument

@@ -8,6 +8,8 @@ package protocol Caller: AnyObject {
     /// Otherwise words that only pauses divide, such as a spoken code, come as one prompt.
     var hearsPauses: Bool { get }
     var hasHungUp: Bool { get }
+    /// The platform detects a mailbox.
+    var isMachine: Bool { get }
     /// The last entry has ended because no further key came.
     var hasTimedOut: Bool { get }
 
@@ -25,6 +27,7 @@ package protocol Caller: AnyObject {
 extension Caller {
     package var hearsPauses: Bool { false }
     package var hasHungUp: Bool { false }
+    package var isMachine: Bool { false }
     package var hasTimedOut: Bool { false }
 
     package func hear(_ speech: CallDocument.Speech) throws(CommandFailure) {}

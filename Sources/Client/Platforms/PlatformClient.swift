@@ -83,6 +83,7 @@ package struct CallEvent: Sendable {
     package var failedURL: CallURL?
     /// The gather has ended because no further key came.
     package var hasTimedOut = false
+    package var isAnsweredByMachine = false
 
     package init(kind: Kind, call: String, time: UInt64, failedURL: CallURL? = nil) {
         (self.kind, self.call, self.time, self.failedURL) = (kind, call, time, failedURL)

@@ -73,6 +73,7 @@ package struct TwiMLClient: PlatformClient {
         // The others only make a simulated call look real.
         if name == AsteriskProvider.name { form.removeAll { !$0.0.hasPrefix("Call") } }
         if let digits = event.digits { form.append(("Digits", digits)) }
+        if event.isAnsweredByMachine { form.append(("AnsweredBy", "machine_start")) }
         if event.hasTimedOut { form.append(("FinishedOnKey", "")) }
         if let failed = event.failedURL {
             form += [("ErrorCode", "11200"), ("ErrorUrl", failed.text)]
