@@ -58,12 +58,14 @@ package final class FrontEnd {
 
     package func reload(_ configuration: NodeConfiguration, _ secrets: Secrets) {
         access.use(secrets)
+        calls.use(configuration)
         reader = OperationReader(configuration, secrets, metrics, host.log, random: host.random)
         renderer = ResponseRenderer(configuration, secrets, metrics)
     }
 
     package var health: Health { Health(shutdown: shutdown, clocks: clocks) }
     package var refusedCallbacks: RefusedCallbacks { access.refusedCallbacks }
+    package var tokenUses: [Authorizer.TokenUse] { access.authorizer.uses }
     package var queuedReads: Int { bulkReads.count }
     package var waitingReaders: (count: Int, limit: Int) {
         (queries.readers.count, queries.readers.limit)

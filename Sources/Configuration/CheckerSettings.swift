@@ -2,7 +2,7 @@ import HTTP
 internal import Verification
 
 /// One entry of `checkers`, a service that judges digits; its secrets are in the secrets file.
-package struct CheckerSettings: Sendable {
+package struct CheckerSettings: Equatable, Sendable {
     package let name: String
     /// The only part of the URL that may be shown.
     package let origin: WebOrigin

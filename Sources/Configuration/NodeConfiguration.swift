@@ -161,9 +161,20 @@ package struct NodeConfiguration: Sendable {
     /// The scheme of the nodes' `http` addresses.
     package var scheme: String { tls.http == nil ? "http" : "https" }
 
+    private static let callSections = ["flows", "allowed_targets", "dialing", "checkers"]
+
+    /// This configuration with those settings about calls that a reload takes from a newer version of the file.
+    package func applying(_ newer: NodeConfiguration) -> NodeConfiguration {
+        var applied = self
+        (applied.flows, applied.allowedTargets) = (newer.flows, newer.allowedTargets)
+        (applied.dialing, applied.checkers) = (newer.dialing, newer.checkers)
+        return applied
+    }
+
     /// The top-level settings that differ in a newer version of the file and take effect only at a restart.
     package func settingsNeedingRestart(in newer: NodeConfiguration) -> [String] {
-        let reloadable = ["peer_tls", "secrets"] + (scheme == newer.scheme ? ["tls"] : [])
+        let reloadable =
+            Self.callSections + ["peer_tls", "secrets"] + (scheme == newer.scheme ? ["tls"] : [])
         return Set(settings.keys).union(newer.settings.keys).subtracting(reloadable)
             .filter { settings[$0] != newer.settings[$0] }.sorted()
     }

@@ -2,7 +2,7 @@ import HTTP
 import Providers
 
 extension Secrets {
-    /// Reads the secrets that replace these in a node that still runs with an older configuration.
+    /// Reads the secrets that replace these in a node that still runs with its older webhooks.
     package func reloaded(for newer: NodeConfiguration, running: NodeConfiguration)
         throws(ConfigurationError) -> Secrets
     {
@@ -13,30 +13,13 @@ extension Secrets {
                 "digest_key differs, so no open attempt's code would match; restore the old key"
             throw ConfigurationError([.init(file: newer.secretsFile, problem: problem)])
         }
-        // A removed or moved endpoint runs until the restart, and its old address must not get the new one's credentials.
+        // A removed or moved webhook runs until the restart, and its old address must not get the new one's credentials.
         for old in running.webhooks
         where !newer.webhooks.contains(where: {
             ($0.name, $0.origin, $0.target) == (old.name, old.origin, old.target)
         }) {
             fresh.webhooks[old.name] = webhooks[old.name]
         }
-        for old in running.checkers
-        where !newer.checkers.contains(where: {
-            ($0.name, $0.origin, $0.target) == (old.name, old.origin, old.target)
-        }) {
-            fresh.checkers[old.name] = checkers[old.name]
-        }
-        let old = (running.dialing?.carriers ?? []).filter { old in
-            newer.dialing?.carriers.contains {
-                ($0.name, $0.provider, $0.origin, $0.tokenURL) == (
-                    old.name, old.provider, old.origin, old.tokenURL
-                )
-            } != true
-        }
-        var current = running
-        current.dialing?.carriers.removeAll(where: old.contains)
-        fresh = try fresh.matched(with: current)
-        for carrier in old { fresh.carriers[carrier.name] = carriers[carrier.name] }
-        return fresh
+        return try fresh.matched(with: running.applying(newer))
     }
 }

@@ -64,7 +64,7 @@ package struct DialDispatcher {
         var nextSendAt = Instant(nanoseconds: 0)
     }
 
-    private let carriers: [Carrier]
+    private var carriers: [Carrier]
     private let context: UInt64
     private var paces: [Pace]
     /// By carrier.
@@ -75,6 +75,7 @@ package struct DialDispatcher {
     private var progress: [Key: Progress] = [:]
     private var inFlight: [UInt64: (order: Order, hasNext: Bool)] = [:]
     private var results: [(Key, DialCommand.Action)] = []
+    private var needsRouting = false
     private var lastID: UInt64 = 0
     private var seenChanges: UInt64?
     /// A turn is due then.
@@ -85,6 +86,14 @@ package struct DialDispatcher {
         (self.carriers, self.context) = (carriers, context)
         paces = carriers.map { _ in Pace() }
         health = carriers.map { _ in CarrierHealth() }
+    }
+
+    /// Call it when `route` has changed; earlier carriers keep their indexes, and finish the dials that they have.
+    package mutating func reconfigure(adding more: [Carrier]) {
+        carriers += more
+        paces += more.map { _ in Pace() }
+        health += more.map { _ in CarrierHealth() }
+        (needsRouting, seenChanges) = (true, nil)
     }
 
     /// Whether a claim is still to be used, or a result to come or to be committed.
@@ -123,6 +132,7 @@ package struct DialDispatcher {
         deadline =
             replica.machine.hasPendingDials ? now.advanced(by: Self.scanInterval) : .distantFuture
         updateHealth(in: replica.machine, at: now)
+        if needsRouting { forgetRoutes(in: replica.machine) }
         let pending = current(
             in: replica.machine,
             isLeader: replica.isCurrentLeader,
@@ -166,13 +176,16 @@ package struct DialDispatcher {
         for carrier in carriers.indices {
             let before = health[carrier].status
             health[carrier].update(at: now) { machine.progress(ofDial: $0.dial, of: $0.attempt) }
-            guard health[carrier].status != before else { continue }
-            // Dials that still wait for a claim are routed again.
-            backlog = nil
-            for (key, own) in progress
-            where own.claims.isEmpty && machine.pendingDial(of: key.attempt)?.dial.claim == nil {
-                progress[key] = nil
-            }
+            if health[carrier].status != before { needsRouting = true }
+        }
+    }
+
+    /// Routes the dials again that still wait for a claim.
+    private mutating func forgetRoutes(in machine: borrowing StateMachine) {
+        (backlog, needsRouting) = (nil, false)
+        for (key, own) in progress
+        where own.claims.isEmpty && machine.pendingDial(of: key.attempt)?.dial.claim == nil {
+            progress[key] = nil
         }
     }
 

@@ -27,7 +27,7 @@ package func serve(configurationAt path: String, joins: Bool = false) -> Int32 {
         writeToStandardError("OpenSSL has no random numbers; allow the system call getrandom\n")
         return 1
     }
-    let configuration: NodeConfiguration
+    var configuration: NodeConfiguration
     var secrets: Secrets
     let tls: NodeTLS
     do throws(ConfigurationError) {
@@ -66,7 +66,7 @@ package func serve(configurationAt path: String, joins: Bool = false) -> Int32 {
     var history = MetricsHistory()
     do {
         while true {
-            let ending = try run(configuration, joins: joins, &secrets, tls, &history, log)
+            let ending = try run(&configuration, joins: joins, &secrets, tls, &history, log)
             if let status = ending.exitStatus { return status }
         }
     } catch {
@@ -94,7 +94,7 @@ private func advice(on error: any Error, _ configuration: NodeConfiguration) -> 
 }
 
 private func run(
-    _ configuration: NodeConfiguration,
+    _ configuration: inout NodeConfiguration,
     joins: Bool,
     _ secrets: inout Secrets,
     _ tls: NodeTLS,
@@ -174,7 +174,7 @@ private func run(
     var ending = try loop.run()
     if ending == .startsAnew { history = loop.finalMetricsHistory() }
     // A signal may have changed them since the process began.
-    secrets = loop.secrets
+    (configuration, secrets) = (loop.configuration, loop.secrets)
     // Whatever the disk has is good for a start: a process that ends need not wait for the rest.
     if threads.stop(within: ending == .startsAnew ? .seconds(10) : .seconds(1)) {
         directory.hasWriters = false

@@ -62,7 +62,10 @@ extension ClusterTests {
                 for _ in 1...2 {
                     let result = try reload(cluster)
                     #expect(result.status == 0, "\(result.errors)")
-                    #expect(result.errors.contains("need a restart: \(section)"))
+                    #expect(
+                        result.errors.contains("need a restart: \(section)")
+                            == (section == "webhooks")
+                    )
                 }
                 #expect(try statusOfRevoked(cluster) == 401)
             }
@@ -88,15 +91,20 @@ extension ClusterTests {
                             with: "headers: { Gate: 'old-key' }, secrets: ['whsec_"
                         )
                 }
+                /// The checker moves at the reload, and the webhook at the restart.
                 func expectKey(_ key: String, at service: FakeChecker) throws {
                     try cluster.ask(key, flow: "pin")
                     let sent = try Phone(cluster, key).send(
                         "?step=1",
                         ["Digits": LocalCluster.digits]
                     )
-                    // Until it has had a check and a webhook, which may come twice.
-                    while Set(service.questions.map { $0.body == nil }).count < 2 {
-                        try service.next().answer(right: true)
+                    // A webhook may come twice.
+                    for (receiver, isCheck) in [(new, true), (service, false)] {
+                        while !receiver.questions.contains(where: {
+                            isCheck ? $0.body?.data["attempt"] == key : $0.body == nil
+                        }) {
+                            try receiver.next().answer(right: true)
+                        }
                     }
                     withExtendedLifetime(sent) {}
                     #expect(

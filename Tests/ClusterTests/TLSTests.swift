@@ -267,9 +267,9 @@ extension ClusterTests {
         func editedConfiguration() throws {
             try withCluster(nodes: 1) { cluster in
                 try cluster.edit(cluster.configuration(of: 1)) {
-                    $0.replacing("bank.example", with: "b.example")
+                    $0.replacing("log_days: 7", with: "log_days: 8")
                 }
-                try reload(cluster, 1, until: "settings=allowed_targets\n")
+                try reload(cluster, 1, until: "settings=state\n")
                 try cluster.edit(cluster.configuration(of: 1)) { $0 + "}" }
                 try reload(cluster, 1, until: "would not restart")
                 #expect(try cluster.open("va_1", at: 1).status == 201)

@@ -188,7 +188,7 @@ struct ConfigurationDialingTests {
     }
 
     @Test(
-        "the order of carriers has a fingerprint and needs a restart; an origin only needs a restart"
+        "the order of carriers has a fingerprint, an origin has none, and neither needs a restart"
     )
     func changes() throws {
         #expect(try ConfigurationFixture.read().fingerprints["dialing"] == nil)
@@ -199,7 +199,7 @@ struct ConfigurationDialingTests {
         #expect(first.fingerprints == moved.fingerprints)
         #expect(
             [first, swapped, moved].map(first.settingsNeedingRestart) == [
-                [], ["dialing"], ["dialing"],
+                [], [], [],
             ]
         )
         #expect(
@@ -209,7 +209,7 @@ struct ConfigurationDialingTests {
         )
     }
 
-    @Test("a reload replaces credentials, but not those of a carrier that was moved or removed")
+    @Test("a reload replaces credentials, also of a carrier that was moved")
     func reload() throws {
         let path = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
         defer { try? FileManager.default.removeItem(atPath: path) }
@@ -233,9 +233,8 @@ struct ConfigurationDialingTests {
         #expect(try reloaded(Self.main, "main: \(entry)") == "Basic YTpi")
         #expect(
             try reloaded(Self.main + ", api: 'https://api.example'", "main: \(entry)")
-                == authorization(old)
+                == "Basic YTpi"
         )
-        #expect(try reloaded(Self.spare, "spare: \(entry)") == authorization(old))
         #expect(throws: ConfigurationError.self) { try reloaded(Self.main, "") }
     }
 }

@@ -12,7 +12,7 @@ struct AccessControl {
     private let keys: AttemptKeys
     private let connections: any Connections
     private let metrics: RequestMetrics
-    private var authorizer: Authorizer
+    private(set) var authorizer: Authorizer
     private var providers: [String: any Provider]
     private var audit: AuditLog
     private(set) var refusedCallbacks = RefusedCallbacks()
@@ -30,7 +30,7 @@ struct AccessControl {
     }
 
     mutating func use(_ secrets: Secrets) {
-        (authorizer, providers) = (Authorizer(secrets), secrets.providers)
+        (authorizer, providers) = (Authorizer(secrets, after: authorizer), secrets.providers)
     }
 
     // MARK: Bearer tokens

@@ -4,11 +4,11 @@ package import HTTP
 internal import Providers
 package import Verification
 
-/// Finds the client of a bearer token.
+/// Finds the client of a bearer token, and notes when each token was last used.
 ///
 /// Tokens are compared as SHA-256 digests: every digest is compared to its end, so the time taken tells neither a
 /// length nor a prefix nor which client matched.
-package struct Authorizer: Sendable {
+package final class Authorizer {
     package struct Denial: Error, Sendable {
         /// The names are for log lines.
         package enum Reason: String, Sendable {
@@ -24,13 +24,36 @@ package struct Authorizer: Sendable {
         package var problem: Problem
     }
 
-    private let clients: [APIClient]
-    private let tokens: [(digest: [UInt8], client: Int)]
+    package struct TokenUse {
+        package let client: String
+        /// In the client's list, from 1.
+        package let place: Int
+        package fileprivate(set) var lastAt: WallTime
+    }
 
-    package init(_ secrets: Secrets) {
+    private let clients: [APIClient]
+    private var tokens: [(digest: [UInt8], client: Int)] = []
+    /// In the order of `tokens`.
+    private(set) var uses: [TokenUse] = []
+
+    /// A token that `previous` knows keeps the time of its last use.
+    package init(_ secrets: Secrets, after previous: Authorizer? = nil) {
         clients = secrets.clients
-        tokens = clients.enumerated().flatMap { position, client in
-            client.tokens.map { (SHA256.hash(of: $0.bytes), position) }
+        for (position, client) in clients.enumerated() {
+            for (place, token) in zip(1..., client.tokens) {
+                let digest = SHA256.hash(of: token.bytes)
+                let lastAt = previous?.tokens.firstIndex { $0.digest == digest }.flatMap {
+                    previous?.uses[$0].lastAt
+                }
+                tokens.append((digest, position))
+                uses.append(
+                    TokenUse(
+                        client: client.name,
+                        place: place,
+                        lastAt: lastAt ?? WallTime(milliseconds: 0)
+                    )
+                )
+            }
         }
     }
 
@@ -43,13 +66,14 @@ package struct Authorizer: Sendable {
         }
         let presented = SHA256.hash(of: bearer)
         var found: Int?
-        for token in tokens where constantTimeEqual(token.digest, presented) {
-            found = token.client
+        for at in tokens.indices where constantTimeEqual(tokens[at].digest, presented) {
+            found = at
         }
         guard let found else {
             throw Denial(reason: .unknownToken, problem: .unauthenticated(tokenGiven: true))
         }
-        let client = clients[found]
+        uses[found].lastAt = now
+        let client = clients[tokens[found].client]
         if let expiry = client.expiresAt, expiry.milliseconds <= now.milliseconds {
             throw Denial(
                 reason: .expired,

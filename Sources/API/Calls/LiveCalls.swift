@@ -42,6 +42,10 @@ package struct LiveCalls {
         )
     }
 
+    mutating func use(_ configuration: NodeConfiguration) {
+        checkers = configuration.checkers.map(\.name)
+    }
+
     /// Notes that this node has a call, and gives it a fallback node if its platform takes one.
     mutating func accept(
         _ received: consuming NormalizedCallback,

@@ -35,9 +35,14 @@ final class Checkers {
         var mayResend = true
     }
 
-    let settings: [CheckerSettings]
-    private(set) var statistics: [Statistics]
-    private let clients: [OutboundClient]
+    private(set) var current: [CheckerSettings] = []
+    /// By name.
+    private(set) var statistics: [String: Statistics] = [:]
+    /// By slot: every version that a reload has brought, so that checks in flight end where they began.
+    private var settings: [CheckerSettings] = []
+    private var clients: [OutboundClient] = []
+    private let poller: Poller
+    private let mailbox: Mailbox<LoopMessage>
     private let trust: OutboundTrust
     private let log: Log
     private var inFlight: [UInt64: Check] = [:]
@@ -52,11 +57,17 @@ final class Checkers {
         mailbox: Mailbox<LoopMessage>,
         log: Log
     ) {
-        (self.settings, self.trust, self.log) = (settings, trust, log)
-        statistics = settings.map { _ in Statistics() }
+        (self.trust, self.poller, self.mailbox, self.log) = (trust, poller, mailbox, log)
+        use(settings)
+    }
+
+    func use(_ newer: [CheckerSettings]) {
+        current = newer
+        settings += newer.filter { !settings.contains($0) }
+        statistics.merge(newer.map { ($0.name, Statistics()) }) { counted, _ in counted }
         var limits = OutboundClient.Limits()
         limits.connections = Self.maxInFlight
-        clients = settings.enumerated().map { slot, checker in
+        clients += settings.enumerated().dropFirst(clients.count).map { [mailbox] slot, checker in
             OutboundClient(
                 checker.origin,
                 route: ProxyEnvironment.process.route(to: checker.origin),
@@ -97,7 +108,7 @@ final class Checkers {
         wall: WallTime
     ) {
         let name = order.permit.checker
-        guard let slot = settings.firstIndex(where: { $0.name == name }),
+        guard let slot = current.first(where: { $0.name == name }).flatMap(settings.firstIndex),
             let credentials = secrets.checkers[name]
         else {
             return finish(
@@ -135,7 +146,7 @@ final class Checkers {
         }
         lastID += 1
         inFlight[lastID] = check
-        statistics[check.slot].inFlight += 1
+        statistics[settings[check.slot].name]?.inFlight += 1
         client.tls = trust.context(for: settings[check.slot])
         client.send(check.request, id: lastID, at: now, until: check.deadline)
     }
@@ -145,7 +156,7 @@ final class Checkers {
             client.expire(at: now)
             for (id, result) in client.takeResults() {
                 guard var check = inFlight.removeValue(forKey: id) else { continue }
-                statistics[check.slot].inFlight -= 1
+                statistics[settings[check.slot].name]?.inFlight -= 1
                 // The checker has closed an idle connection; the same bytes are the same entry.
                 if case .failed(let failure) = result, failure.isStaleConnection, check.mayResend {
                     check.mayResend = false
@@ -161,12 +172,17 @@ final class Checkers {
 
     private func finish(_ check: Check, _ result: (DigitsEntry, reason: String), _ now: Instant) {
         var result = result
-        statistics[check.slot].results[result.0 == .notSent ? .failed : result.0, default: 0] += 1
+        statistics[settings[check.slot].name]?.results[
+            result.0 == .notSent ? .failed : result.0,
+            default: 0
+        ] += 1
         // A request that was sent again may have arrived the first time.
         if result.0 == .notSent, !check.mayResend || !check.callback.rules.limitsFailedChecks {
             result.0 = .failed
         }
-        statistics[check.slot].time.observe(nanoseconds: now.nanoseconds(since: check.startedAt))
+        statistics[settings[check.slot].name]?.time.observe(
+            nanoseconds: now.nanoseconds(since: check.startedAt)
+        )
         finish(check.callback, check.context, result, settings[check.slot].name, now)
     }
 

@@ -17,17 +17,29 @@ final class Dialer {
     private static let extraSeconds: UInt64 = 1800
     private static let maxSeconds: UInt64 = 14_400
 
-    let carriers: [CarrierSettings]
+    /// One version of a carrier's settings; it outlasts a reload, so that its dials end where they began.
+    private struct Slot {
+        let settings: CarrierSettings
+        let client: OutboundClient
+        let tokens: TokenSource?
+        /// A replaced version keeps its own, so that no address gets another's credentials.
+        var credentials: (carrier: any Carrier, provider: any Provider)?
+    }
+
     /// Requests that this node has finished, by carrier and status.
-    private(set) var counts: [[Dial.Status: UInt64]]
-    private let settings: DialSettings
-    /// One for each carrier's API, followed by those of the token sources.
-    private let clients: [OutboundClient]
-    /// By carrier.
-    private let tokenSources: [TokenSource?]
+    private(set) var counts: [String: [Dial.Status: UInt64]] = [:]
+    private var settings = DialSettings()
+    /// In the dispatcher's order.
+    private var slots: [Slot] = []
+    /// The slots that take new dials, in the configured order.
+    private var current: [Int] = []
+    /// Those of all slots and token sources, by poll token.
+    private var clients: [OutboundClient] = []
+    private let poller: Poller
+    private let mailbox: Mailbox<LoopMessage>
     private let trust: OutboundTrust
     private let log: Log
-    private var dispatcher: DialDispatcher
+    private var dispatcher = DialDispatcher(carriers: [], context: PollToken.make(.carrier))
     /// Not sent yet; only those that wait for a token outlast an iteration.
     private var orders: [(order: DialDispatcher.Order, since: Instant)] = []
     /// A reload may replace a carrier while its request is in flight.
@@ -36,14 +48,41 @@ final class Dialer {
 
     init(
         _ settings: DialSettings?,
+        _ secrets: Secrets,
         trust: OutboundTrust,
         poller: Poller,
         mailbox: Mailbox<LoopMessage>,
         log: Log
     ) {
-        self.settings = settings ?? DialSettings()
-        carriers = self.settings.carriers
-        (self.trust, self.log, counts) = (trust, log, carriers.map { _ in [:] })
+        (self.trust, self.poller, self.mailbox, self.log) = (trust, poller, mailbox, log)
+        use(settings, secrets)
+    }
+
+    var carriers: [CarrierSettings] { settings.carriers }
+
+    func use(_ newer: DialSettings?, _ secrets: Secrets) {
+        settings = newer ?? DialSettings()
+        let added = carriers.filter { carrier in !slots.contains { $0.settings == carrier } }
+        for carrier in added {
+            let tokens = carrier.tokenURL.map {
+                TokenSource(carrier, at: $0, client: addClient(to: $0.origin), trust: trust)
+            }
+            slots.append(
+                Slot(settings: carrier, client: addClient(to: carrier.origin), tokens: tokens)
+            )
+        }
+        current = carriers.compactMap { carrier in slots.firstIndex { $0.settings == carrier } }
+        for (slot, carrier) in zip(current, carriers) {
+            slots[slot].credentials = secrets.carriers[carrier.name].flatMap { own in
+                secrets.providers[carrier.provider].map { (own, $0) }
+            }
+        }
+        dispatcher.reconfigure(
+            adding: added.map { .init(name: $0.name, callsPerSecond: $0.callsPerSecond) }
+        )
+    }
+
+    private func addClient(to origin: WebOrigin) -> OutboundClient {
         var limits = OutboundClient.Limits()
         (limits.connections, limits.time) = (
             DialDispatcher.maxInFlight, DialDispatcher.requestTimeout
@@ -51,30 +90,19 @@ final class Dialer {
         limits.timeAfterStatus = .seconds(2)
         // A reset on a reused connection would leave it unknown whether there is a call.
         limits.reusesConnections = false
-        func client(to origin: WebOrigin, slot: Int) -> OutboundClient {
-            OutboundClient(
-                origin,
-                route: ProxyEnvironment.process.route(to: origin),
-                limits: limits,
-                poller: poller,
-                makeToken: { PollToken.make(.carrier, slot: slot, generation: $0) },
-                lookUp: { host throws(SystemError) in
-                    try Resolver.lookUp(host) { mailbox.post(.carrierResolved(slot: slot, $0)) }
-                }
-            )
-        }
-        var clients = carriers.enumerated().map { client(to: $1.origin, slot: $0) }
-        tokenSources = carriers.map { carrier in
-            guard let url = carrier.tokenURL else { return nil }
-            let own = client(to: url.origin, slot: clients.count)
-            clients.append(own)
-            return TokenSource(carrier, at: url, client: own, trust: trust)
-        }
-        self.clients = clients
-        dispatcher = DialDispatcher(
-            carriers: carriers.map { .init(name: $0.name, callsPerSecond: $0.callsPerSecond) },
-            context: PollToken.make(.carrier)
+        let (slot, mailbox) = (clients.count, mailbox)
+        let client = OutboundClient(
+            origin,
+            route: ProxyEnvironment.process.route(to: origin),
+            limits: limits,
+            poller: poller,
+            makeToken: { PollToken.make(.carrier, slot: slot, generation: $0) },
+            lookUp: { host throws(SystemError) in
+                try Resolver.lookUp(host) { mailbox.post(.carrierResolved(slot: slot, $0)) }
+            }
         )
+        clients.append(client)
+        return client
     }
 
     static func connectionLimit(_ configuration: NodeConfiguration) -> Int {
@@ -105,12 +133,13 @@ final class Dialer {
         isStopping: Bool,
         at now: Instant
     ) {
-        for (slot, client) in zip(carriers.indices, clients) where !sent.isEmpty {
+        for slot in slots.indices where !sent.isEmpty {
+            let client = slots[slot].client
             client.expire(at: now)
             for (id, result) in client.takeResults() {
                 guard let (carrier, attempt, token) = sent.removeValue(forKey: id) else { continue }
                 if let token, case .response(let response, _) = result, response.status == 401 {
-                    tokenSources[slot]?.discard(token)
+                    slots[slot].tokens?.discard(token)
                 }
                 finish(id, Self.read(result, from: carrier), of: attempt, slot: slot, at: now)
             }
@@ -129,19 +158,20 @@ final class Dialer {
             guard let callee = keys.callee(pending.destination, of: pending.attempt, pending.salt),
                 settings.problem(with: callee) == nil
             else { return [] }
-            return carriers.indices.filter {
-                carriers[$0].serves(callee.number)
-                    && callee.carrier ?? carriers[$0].name == carriers[$0].name
+            return current.filter {
+                let carrier = slots[$0].settings
+                return carrier.serves(callee.number)
+                    && callee.carrier ?? carrier.name == carrier.name
             }
         }
         orders += new.map { ($0, now) }
-        for slot in carriers.indices where dispatcher.health[slot].status != before[slot] {
+        for slot in current where dispatcher.health[slot].status != before[slot] {
             logHealth(of: slot)
         }
     }
 
     private func logHealth(of slot: Int) {
-        let name = carriers[slot].name
+        let name = slots[slot].settings.name
         if dispatcher.health[slot].status == .working {
             log.info("dial", "the carrier works again", ["carrier": .text(name)])
         } else {
@@ -157,32 +187,35 @@ final class Dialer {
     ///
     /// - Returns: whether another iteration is due at once.
     func send(
-        _ secrets: Secrets,
         keys: AttemptKeys,
         at now: Instant,
         wall: WallTime,
         origins: Origins
     ) -> Bool {
-        for source in tokenSources { source?.poll(at: now) }
+        for slot in slots.indices { slots[slot].tokens?.poll(at: now) }
         guard !orders.isEmpty else { return false }
         let due = orders
         orders = []
         for (order, since) in due {
-            let (settings, pending) = (carriers[order.carrier], order.pending)
+            let (slot, pending) = (slots[order.carrier], order.pending)
             func decline(_ detail: String) {
                 let result = CarrierResult(.declined, detail: detail)
                 finish(order.id, result, of: pending.attempt, slot: order.carrier, at: now)
             }
-            guard let carrier = secrets.carriers[settings.name],
-                let provider = secrets.providers[settings.provider],
+            guard let (carrier, provider) = slot.credentials,
                 let callee = keys.callee(pending.destination, of: pending.attempt, pending.salt),
                 let (origin, fallback) = origins(NodeID(pending.dial.origin.node))
             else {
                 decline("the node lacks the carrier's secrets")
                 continue
             }
+            // A reload may have blocked the number since the dial was claimed.
+            guard settings.problem(with: callee) == nil else {
+                dispatcher.finish(order.id, .blocked, detail: "no carrier serves the number")
+                continue
+            }
             var token: Secret?
-            if let oauth = carrier.oauth, let source = tokenSources[order.carrier] {
+            if let oauth = carrier.oauth, let source = slot.tokens {
                 let isLate = now >= since.advanced(by: TokenSource.timeout)
                 switch isLate ? .failed("timed out") : source.grant(for: oauth, at: now) {
                 case .token(let granted, _)?: token = granted
@@ -211,8 +244,8 @@ final class Dialer {
                 Int(pending.dial.terms.ringSeconds), pending.hangsUpOnMachine, wall
             )
             sent[order.id] = (carrier, pending.attempt, token)
-            clients[order.carrier].tls = trust.context(for: settings, at: settings.origin)
-            clients[order.carrier].send(
+            slot.client.tls = trust.context(for: slot.settings, at: slot.settings.origin)
+            slot.client.send(
                 OutboundRequest(carrier.request(for: call)),
                 id: order.id,
                 at: now,
@@ -250,14 +283,14 @@ final class Dialer {
             case .unknown: (.unknown, .unknown)
             }
         dispatcher.finish(id, outcome, detail: result.detail)
-        counts[slot][status, default: 0] += 1
+        counts[slots[slot].settings.name, default: [:]][status, default: 0] += 1
         guard status != .placed, failureLines.allows(at: now) else { return }
         log.warning(
             "dial",
             status == .refused
                 ? "the carrier placed no call" : "the carrier may or may not have placed the call",
             [
-                "carrier": .text(carriers[slot].name), "attempt": .text(attempt.text),
+                "carrier": .text(slots[slot].settings.name), "attempt": .text(attempt.text),
                 "error": .text(result.detail), "left_out": .count(failureLines.takeLeftOut()),
             ]
         )

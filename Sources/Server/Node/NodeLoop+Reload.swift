@@ -5,7 +5,7 @@ import Providers
 import Reactor
 import Replica
 
-/// Replaces secrets and certificates while the node runs.
+/// Replaces flows, targets, carriers, checkers, secrets and certificates while the node runs.
 extension NodeLoop {
     /// `SIGHUP`: everything is replaced, or nothing.
     func reload() {
@@ -19,7 +19,7 @@ extension NodeLoop {
             failure = "certificates not reloaded; the old ones stay in use"
             // Last of the steps that can fail, because it takes effect at once.
             let kept = try reloadCertificates(for: newer)
-            use(fresh)
+            use(configuration.applying(newer), fresh)
             metrics.history.lastReloadSucceeded = true
             let warnings = warn(about: newer, kept: kept)
             sender?.report(succeeded: true, warnings.joined(separator: "\n"))
@@ -51,16 +51,19 @@ extension NodeLoop {
         -> [ConfigurationError.Finding]
     {
         let watch = FileWatch(configuration.pemFiles + newer.pemFiles)
-        let hasNewEndpoints = configuration.settingsNeedingRestart(in: newer)
-            .contains(where: ["webhooks", "dialing", "checkers"].contains)
-        if hasNewEndpoints { _ = try OutboundTrust(newer) }
+        let hasNewEndpoints =
+            configuration.settingsNeedingRestart(in: newer)
+            .contains("webhooks") || newer.checkers != configuration.checkers
+            || newer.dialing?.carriers != configuration.dialing?.carriers
+        let trust = try hasNewEndpoints ? OutboundTrust(newer, besides: tls.outbound) : nil
         var kept: [ConfigurationError.Finding] = []
         do throws(ConfigurationError) {
             let credentials = try tls.read(newer.tls)
+            if let trust { tls.outbound.takeServices(from: trust) }
             do throws(ConfigurationError) {
                 try tls.outbound.load()
             } catch {
-                // A removed endpoint runs until the restart, but its files may be gone.
+                // A removed webhook runs until the restart, but its files may be gone.
                 guard hasNewEndpoints else { throw error }
                 kept = error.findings
             }
@@ -69,6 +72,7 @@ extension NodeLoop {
         } catch {
             // A certificate that has expired in use must not delay revoking a token.
             guard newer.tls == tls.settings, tls.watch.isInUse else { throw error }
+            if let trust { tls.outbound.takeServices(from: trust) }
             kept = error.findings
         }
         return kept
@@ -86,8 +90,12 @@ extension NodeLoop {
         )
     }
 
-    private func use(_ fresh: Secrets) {
-        secrets = fresh
+    private func use(_ applied: NodeConfiguration, _ fresh: Secrets) {
+        (configuration, secrets) = (applied, fresh)
+        dialer.use(applied.dialing, fresh)
+        checkers.use(applied.checkers)
+        metrics.outcomes.add(flows: applied.flows.map(\.name))
+        log.info("node", "configuration reloaded", ["hash": .count(applied.sharedSettingsHash)])
         frontEnd.reload(configuration, fresh)
         replica.useEvidenceKeys(fresh.evidence.keys(for: configuration))
         log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])

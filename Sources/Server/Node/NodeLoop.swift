@@ -18,7 +18,7 @@ final class NodeLoop {
     /// Nanoseconds of an iteration for new requests; however many come, peers and timers are served too.
     private static let requestTime: UInt64 = 20_000_000
 
-    let configuration: NodeConfiguration
+    var configuration: NodeConfiguration
     var secrets: Secrets
     let tls: NodeTLS
     let keys: AttemptKeys
@@ -123,6 +123,7 @@ final class NodeLoop {
         )
         dialer = Dialer(
             configuration.dialing,
+            secrets,
             trust: tls.outbound,
             poller: poller,
             mailbox: mailbox,
@@ -225,7 +226,7 @@ final class NodeLoop {
         if webhooks.send(secrets, itemCount: replica.machine.itemCount, at: now) {
             needsTurn = true
         }
-        let hasDialled = dialer.send(secrets, keys: keys, at: now, wall: clusterTime) {
+        let hasDialled = dialer.send(keys: keys, at: now, wall: clusterTime) {
             frontEnd.calls.origins(forDialOf: $0, replica, at: now)
         }
         if hasDialled || dialer.isDue(replica, at: now) { needsTurn = true }

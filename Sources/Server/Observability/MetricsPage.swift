@@ -340,11 +340,11 @@ struct MetricsPage {
             .counter,
             help: "Requests to carriers that this node finished, by status; sum over the nodes."
         )
-        for (carrier, counts) in zip(dialer.carriers, dialer.counts) {
+        for carrier in dialer.carriers {
             for status in Dial.Status.allCases where status != .pending {
                 text.sample(
                     [("carrier", carrier.name), ("status", status.name)],
-                    counts[status, default: 0]
+                    dialer.counts[carrier.name]?[status] ?? 0
                 )
             }
         }
@@ -356,7 +356,7 @@ struct MetricsPage {
     }
 
     private mutating func writeChecks(_ checkers: Checkers) {
-        let all = Array(zip(checkers.settings.map(\.name), checkers.statistics))
+        let all = checkers.current.map { ($0.name, checkers.statistics[$0.name] ?? .init()) }
         text.begin(
             "verdict_checks_total",
             .counter,
@@ -397,6 +397,18 @@ struct MetricsPage {
             by: "client",
             node.secrets.clients.map { ($0.name, $0.expiresAt.map { $0.milliseconds / 1000 }) }
         )
+        text.begin(
+            "verdict_token_last_used_timestamp_seconds",
+            .gauge,
+            help:
+                "Unix time at which this node last saw a token, by its place in the client's list; 0 if not since its start."
+        )
+        for use in node.frontEnd.tokenUses {
+            text.sample(
+                [("client", use.client), ("token", "\(use.place)")],
+                use.lastAt.milliseconds / 1000
+            )
+        }
         text.counter(
             "verdict_tls_handshake_failures_total",
             "TLS handshakes that failed or timed out, by port.",
@@ -407,8 +419,13 @@ struct MetricsPage {
             ]
         )
         text.gauge(
+            "verdict_configuration_hash",
+            "Hash of the running settings that should be equal on all nodes, without secrets.",
+            node.configuration.sharedSettingsHash
+        )
+        text.gauge(
             "verdict_last_reload_successful",
-            "0 if the last reload left old secrets or certificates in use.",
+            "0 if the last reload left old settings, secrets or certificates in use.",
             metrics.history.lastReloadSucceeded && !node.tls.watch.hasFailed
         )
     }

@@ -25,12 +25,17 @@ struct OutcomeMetrics {
     private static let platforms = providerNames + ["json", "none", other]
 
     /// The last is `other`.
-    private var flows: [Flow]
+    private var flows = [Flow(name: other)]
     private var ledTerms: Set<Term> = []
 
-    init(flows names: some Sequence<String> = []) {
-        let named = names.filter { $0 != Self.other }.sorted().prefix(Self.maxFlows)
-        flows = (named + [Self.other]).map { Flow(name: $0) }
+    init(flows names: [String] = []) { add(flows: names) }
+
+    /// A removed flow keeps its series, since its open attempts still end.
+    mutating func add(flows names: [String]) {
+        for name in names.sorted()
+        where flows.count <= Self.maxFlows && !flows.contains(where: { $0.name == name }) {
+            flows.insert(Flow(name: name), at: flows.count - 1)
+        }
     }
 
     /// Counts what the replica has applied since the last call.

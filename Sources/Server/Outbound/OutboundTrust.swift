@@ -3,27 +3,43 @@ internal import TLS
 
 /// The authorities that each HTTPS webhook, carrier and checker is verified against, and the client certificate that it is shown.
 final class OutboundTrust {
-    private let endpoints: [(name: String, authority: String?, keyPair: TLSSettings.KeyPair?)]
+    private typealias Endpoint = (name: String, authority: String?, keyPair: TLSSettings.KeyPair?)
+
+    private let webhooks: [Endpoint]
+    /// Carriers and checkers, which a reload replaces; they are named by their authority.
+    private var services: [Endpoint]
+    /// Never shrinks, since a request to a removed service may still be waiting.
     private var contexts: [String: TLSContext] = [:]
     /// Loaded once, because reading the system's bundle would stall the loop.
     private var system: TLSContext?
 
-    init(_ configuration: NodeConfiguration) throws(ConfigurationError) {
+    init(_ configuration: NodeConfiguration, besides running: OutboundTrust? = nil)
+        throws(ConfigurationError)
+    {
+        system = running?.system
         let carriers = (configuration.dialing?.carriers ?? []).filter(\.usesTLS)
         let checkers = configuration.checkers.filter(\.origin.isSecure)
-        endpoints =
+        webhooks =
             configuration.webhooks.filter(\.origin.isSecure).map {
                 ($0.name, $0.authority, $0.keyPair)
             }
-            + carriers.map { ("carrier \($0.name)", $0.authority, nil) }
-            + checkers.map { ("checker \($0.name)", $0.authority, nil) }
+        services = (carriers.map(\.authority) + checkers.map(\.authority)).map {
+            (Self.name(of: $0), $0, nil)
+        }
         try load()
     }
+
+    func takeServices(from newer: OutboundTrust) {
+        (services, system) = (newer.services, newer.system)
+        for service in services { contexts[service.name] = newer.contexts[service.name] }
+    }
+
+    private static func name(of authority: String?) -> String { "authority \(authority ?? "")" }
 
     /// Reads every file; if one is bad, nothing changes.
     func load() throws(ConfigurationError) {
         var fresh: [String: TLSContext] = [:]
-        for endpoint in endpoints {
+        for endpoint in webhooks + services {
             let authorities = try endpoint.authority.map { path throws(ConfigurationError) in
                 try PEMFiles.certificates(path)
             }
@@ -40,7 +56,7 @@ final class OutboundTrust {
                 fresh[endpoint.name] = system
             }
         }
-        contexts = fresh
+        contexts.merge(fresh) { $1 }
     }
 
     private static func context(_ authorities: [Certificate]?, from source: String)
@@ -54,9 +70,9 @@ final class OutboundTrust {
     /// Nil for an `http` URL.
     func context(for endpoint: WebhookSettings) -> TLSContext? { contexts[endpoint.name] }
     func context(for carrier: CarrierSettings, at origin: WebOrigin) -> TLSContext? {
-        origin.isSecure ? contexts["carrier \(carrier.name)"] : nil
+        origin.isSecure ? contexts[Self.name(of: carrier.authority)] : nil
     }
     func context(for checker: CheckerSettings) -> TLSContext? {
-        contexts["checker \(checker.name)"]
+        checker.origin.isSecure ? contexts[Self.name(of: checker.authority)] : nil
     }
 }
