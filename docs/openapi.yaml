@@ -585,6 +585,47 @@ paths:
             application/problem+json:
               schema: { $ref: "#/components/schemas/Problem" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/summary:
+    get:
+      operationId: summary
+      summary: Count the outcomes of a period
+      description: Other parameters, since after until, and more than 10,000 groups get 400.
+      security: [{ bearer: [read] }]
+      parameters:
+        - name: since
+          in: query
+          description: Inclusive; 24 hours before the period's end if absent.
+          schema: { $ref: "#/components/schemas/Time" }
+        - name: until
+          in: query
+          description: Exclusive; now if absent.
+          schema: { $ref: "#/components/schemas/Time" }
+        - name: by
+          in: query
+          description: >-
+            Any of flow, state, cause, carrier, country, hour and day, separated by commas.
+            Without it, all outcomes form one group.
+          schema: { type: string, examples: ["flow,cause"] }
+        - $ref: "#/components/parameters/holdMs"
+        - $ref: "#/components/parameters/prefer"
+      responses:
+        "200":
+          description: The groups that have outcomes.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/Summary" }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409":
+          description: The problem upgrade-not-finished.
+          content:
+            application/problem+json:
+              schema: { $ref: "#/components/schemas/Problem" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /v1/alerts:
     get:
       operationId: alerts
@@ -1861,6 +1902,7 @@ components:
             index: { type: integer }
             decided_at: { $ref: "#/components/schemas/Time" }
             reason: { $ref: "#/components/schemas/Reason" }
+            cause: { $ref: "#/components/schemas/Cause" }
             channel: { type: string }
             call: { type: string }
             region: { type: string }
@@ -1882,6 +1924,12 @@ components:
       type: string
       enum: [fraud, not_placed, no_callback]
       description: A fraud report, no carrier took the call, or no valid callback followed the last dial.
+    Cause:
+      type: string
+      description: >-
+        Why the attempt was not verified; absent if it was opened below feature level 5.
+        Later releases may add values.
+      examples: [wrong_code, locked, check_failed, hung_up, no_input, busy, no_answer, machine]
     MaskedNumber: { type: string, description: Only the last four digits are shown., examples: ["+*******0006"] }
     Dial:
       type: object
@@ -2140,7 +2188,9 @@ components:
         channel: { type: string }
         dial: { type: integer, description: With the event dial; its number. }
         carrier: { type: string }
-        detail: { type: string, description: Why the dial was refused or is unknown. }
+        detail: { type: string, description: "Why the dial was refused or is unknown, or why the check has failed." }
+        prompt: { type: string, description: "With the event opened; the words of the request, without a code." }
+        silence: { type: boolean, const: true, description: "The answer asked for keys, and a gather ended without any." }
         status: { type: string, description: "How a call ended, or a dial's current status." }
         outcome: { type: string }
         client: { type: string, description: "The first sender: a client's name, or PROVIDER:KEY for a platform." }
@@ -2292,9 +2342,29 @@ components:
         flow: { type: string }
         state: { $ref: "#/components/schemas/State" }
         reason: { $ref: "#/components/schemas/Reason" }
+        cause: { $ref: "#/components/schemas/Cause" }
         index: { type: integer, description: The log entry that decided the attempt. }
         decided_at: { $ref: "#/components/schemas/Time" }
         leaf: { type: string, contentEncoding: base64, description: The item as a Merkle leaf. }
+    Summary:
+      type: object
+      required: [groups]
+      properties:
+        groups: { type: array, items: { $ref: "#/components/schemas/SummaryGroup" } }
+    SummaryGroup:
+      type: object
+      description: A dimension is absent if it was not asked for, or if its value is not known.
+      required: [count, verified]
+      properties:
+        flow: { type: string }
+        state: { $ref: "#/components/schemas/State" }
+        cause: { $ref: "#/components/schemas/Cause" }
+        carrier: { type: string, description: "That of the served call, or else the last one that was asked." }
+        country: { type: string, description: The calling code of the dialled number., examples: ["+44"] }
+        hour: { $ref: "#/components/schemas/Time" }
+        day: { type: string, format: date, description: In UTC. }
+        count: { type: integer }
+        verified: { type: integer, description: How many of count were verified. }
     AlertPage:
       type: object
       required: [origin, items]
