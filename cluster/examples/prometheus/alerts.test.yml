@@ -409,6 +409,20 @@ tests:
         exp_samples: []
       - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
 
+  - name: "VerdictConfigurationDiffers: a rollout is tolerated, and clusters may differ"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_configuration_hash{job="verdict",instance="a"}', values: 1x20}
+      - {series: 'verdict_configuration_hash{job="verdict",instance="b"}', values: 2x17 1x2}
+      - {series: 'verdict_configuration_hash{job="verdict-test",instance="c"}', values: 4x20}
+      - {series: 'verdict_configuration_hash{job="verdict-test",instance="d"}', values: 3x10 4x9}
+    promql_expr_test:
+      - eval_time: 14m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictConfigurationDiffers", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 15m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+      - {eval_time: 19m, expr: *firing, exp_samples: []}
+
   - name: "VerdictPeerHandshakesFailing: the public port does not count"
     interval: 1m
     input_series:

@@ -340,8 +340,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refused its new secrets or certificates, and may fail to restart."
+          summary: "{{ $labels.instance }} refused its new settings, secrets or certificates, and may fail to restart."
           runbook_url: docs/operate/troubleshoot-calls.md#certificates-and-clients
+
+      - alert: VerdictConfigurationDiffers
+        expr: max by (job) (verdict_configuration_hash) != min by (job) (verdict_configuration_hash)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The nodes run with different settings, so a request's result can depend on its node."
+          runbook_url: docs/operate/troubleshoot-calls.md#requests-fail
 
       - alert: VerdictPeerHandshakesFailing
         expr: rate(verdict_tls_handshake_failures_total{port="peer"}[5m]) > 0

@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# Runs the script of docs/build/test-your-backend.md on free ports, and compares its outcomes with the page's table.
+source Tests/InteropChecks/common.bash
+need python3
+
+page=$PWD/docs/build/test-your-backend.md
+port=$(PYTHONPATH=Tests/InteropChecks/lib python3 -c 'import cluster; print(cluster.free_base_port())')
+work=$(mktemp -d)
+trap 'tail -n 20 "$work"/*.log || true; rm -rf "$work"' EXIT
+cd "$work"
+ln -s "$VERDICT_BINARY" verdict
+awk '/^```/ { inside = $0 == "```sh"; next } inside' "$page" | sed -E "s/(--base-port) [0-9]+/\1 $port/" >page.sh
+PATH=$work:$PATH timeout 180 bash page.sh >page.log
+
+expected=$(awk -F '`' '/^\| `\+/ { print "test_" substr($2, length($2)), $4, $6 }' "$page")
+[ -n "$expected" ]
+same "$(awk '/^[0-9]/ { print $5, $3, $6 }' page.log | sort)" "$expected"
