@@ -51,12 +51,11 @@ extension NodeConfiguration {
         return values.mapValues { shortened(SHA256.hash(of: Array(joined($0).utf8))) }
     }
 
-    /// The fingerprints and the checkers' names as one number, which a metric's float holds exactly.
+    /// The fingerprints as one number, which a metric's float holds exactly.
     package var sharedSettingsHash: UInt64 {
         // After a change of members, the lists of peers may differ.
         let parts =
             fingerprints.filter { $0.key != "peers" }.map { "\($0) \($1)" }.sorted()
-            + checkers.map(\.name)
         return SHA256.hash(of: Array(joined(parts).utf8)).prefix(6).reduce(0) {
             $0 << 8 | UInt64($1)
         }

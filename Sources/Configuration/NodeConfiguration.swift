@@ -167,8 +167,15 @@ package struct NodeConfiguration: Sendable {
     package func applying(_ newer: NodeConfiguration) -> NodeConfiguration {
         var applied = self
         (applied.flows, applied.allowedTargets) = (newer.flows, newer.allowedTargets)
-        (applied.dialing, applied.checkers) = (newer.dialing, newer.checkers)
+        (applied.dialing, applied.checkers) = (
+            newer.dialing, newer.checkers + checkers(missingFrom: newer)
+        )
         return applied
+    }
+
+    /// They keep serving until the restart, because open attempts may name them.
+    func checkers(missingFrom newer: NodeConfiguration) -> [CheckerSettings] {
+        checkers.filter { old in !newer.checkers.contains { $0.name == old.name } }
     }
 
     /// The top-level settings that differ in a newer version of the file and take effect only at a restart.

@@ -20,6 +20,9 @@ extension Secrets {
         }) {
             fresh.webhooks[old.name] = webhooks[old.name]
         }
+        for old in running.checkers(missingFrom: newer) {
+            fresh.checkers[old.name] = checkers[old.name]
+        }
         return try fresh.matched(with: running.applying(newer))
     }
 }

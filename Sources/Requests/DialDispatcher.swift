@@ -40,6 +40,8 @@ package struct DialDispatcher {
     private static let claimSeconds: UInt32 = 5
     /// After this time a claim's sender is taken for dead.
     private static let abandonSeconds: UInt32 = 18
+    /// How long a dial without a route waits for a reload that its receiving node has had already.
+    private static let rolloutSeconds: UInt32 = 10
     /// For commands that the state does not show yet.
     private static let retryInterval = Duration.seconds(3)
     private static let scanInterval = Duration.milliseconds(250)
@@ -294,7 +296,9 @@ package struct DialDispatcher {
         guard let carrier = own.route.first else {
             // While `dialing` is rolled out, the dial waits for a leader that has it.
             return carriers.isEmpty
-                ? nil : finish(.refused(triesNext: false), "no carrier serves the number")
+                || time < pending.askedTime.advanced(bySeconds: Self.rolloutSeconds)
+                ? nil
+                : finish(.refused(triesNext: false), "the number is blocked, or has no carrier")
         }
         guard load[carrier] < Self.maxInFlight else { return nil }
         guard now >= paces[carrier].nextClaimAt else {

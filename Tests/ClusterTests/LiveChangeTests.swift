@@ -94,6 +94,43 @@ extension ClusterTests {
             }
         }
 
+        @Test(
+            "a rollout strands neither an attempt of a renamed checker, nor a dial that the leader does not allow yet"
+        )
+        func rollout() throws {
+            try withCluster(starts: false) { cluster in
+                let (carrier, checker) = try (FakeCarrier(201, #"{"sid":"CA1"}"#), FakeChecker())
+                try cluster.configure([carrier])
+                try cluster.configure(checker: checker)
+                try cluster.start(flows: "pin: { kind: 'code', checker: 'bank' }")
+                try cluster.ask("pin", flow: "pin")
+                try cluster.edit(cluster.secretsFile) { $0.replacing("bank:", with: "core:") }
+                let follower = try cluster.leader() % 3 + 1
+                for node in [follower] + cluster.numbers.filter({ $0 != follower }) {
+                    try cluster.edit(cluster.configuration(of: node)) {
+                        $0.replacing(/bank([:'])/) { "core\($0.1)" }.replacing(
+                            "['+1']",
+                            with: "['+49']"
+                        )
+                    }
+                    #expect(try reload(cluster, node) == 0)
+                    if node == follower {
+                        try cluster.begin("dial", #""dial":{"to":"+493023125000"},"#, at: node)
+                    }
+                }
+                try eventually("the dial is placed") {
+                    try carrier.serve()
+                    return carrier.requests.count == 1
+                }
+                let entry = try Phone(cluster, "pin").send(
+                    "?step=1",
+                    ["Digits": LocalCluster.digits]
+                )
+                try checker.next().answer(right: true)
+                #expect(try entry.answer().passes)
+            }
+        }
+
         @Test("each token's last use is shown, and follows the token through a reload")
         func tokenUse() throws {
             try withCluster(nodes: 1) { cluster in

@@ -211,7 +211,7 @@ final class Dialer {
             }
             // A reload may have blocked the number since the dial was claimed.
             guard settings.problem(with: callee) == nil else {
-                dispatcher.finish(order.id, .blocked, detail: "no carrier serves the number")
+                dispatcher.finish(order.id, .blocked, detail: "the number is blocked")
                 continue
             }
             var token: Secret?

@@ -13,6 +13,8 @@ package struct Dial: Hashable, Sendable {
         package let time: LogTime
     }
 
+    static let lockedDetail = "the subject is locked"
+
     /// Counted from 1.
     package let number: UInt8
     let asked: Moment
@@ -129,6 +131,7 @@ package struct PendingDial: Sendable {
     package let hangsUpOnMachine: Bool
 
     package var askedAt: EntryIndex { dial.asked.index }
+    package var askedTime: LogTime { dial.asked.time }
 
     /// The carriers that may take it, best first; `configured` are those that serve its number.
     package func route<Carrier>(among configured: [Carrier], name: (Carrier) -> String) -> [Carrier]

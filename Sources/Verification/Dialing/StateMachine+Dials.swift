@@ -70,7 +70,7 @@ extension StateMachine {
                 dial,
                 claim: nil,
                 .refused(triesNext: false),
-                detail: "the subject is locked",
+                detail: Dial.lockedDetail,
                 at: moment
             )
         case .claim(let dial, let carrier):
