@@ -29,7 +29,7 @@ package final class Exchange {
     var client: APIClient?
     /// Set once a platform's signature is accepted; other requests get JSON.
     var platform: PlatformCallback?
-    /// At a platform's fixed URL, set once the call's attempt is found.
+    /// The route's; at a platform's fixed URL, set once the call's attempt is found.
     var attempt: AttemptID?
     /// Takes the place of any error: the request came to the fallback URL, so the platform has nowhere else to go.
     var apology: Response?

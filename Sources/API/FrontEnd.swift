@@ -10,7 +10,7 @@ package import Verification
 ///
 /// The numbered sections are a request's life. A key press passes `receive`, `serve`, `serveAttempt` and `submit`,
 /// waits for its commit, and comes back through `resume`, `advance`, `render` and `respond`. The components decide;
-/// this type owns the exchanges and carries their decisions out.
+/// this type owns the exchanges and carries their decisions out. A `context` names a request's connection.
 package final class FrontEnd {
     /// I/O for the server to start.
     package enum Action {
@@ -26,7 +26,7 @@ package final class FrontEnd {
     package let metrics = RequestMetrics()
     package var clocks: Clocks
     package var shutdown = Shutdown.notRequested
-    /// Another loop iteration is due at once; the loop resets it.
+    /// The replica has got work after its turn, so the loop must not sleep; the loop resets it.
     package var needsTurn = false
     package var calls: LiveCalls
 
@@ -199,7 +199,7 @@ package final class FrontEnd {
 
     // MARK: 3. Wait
 
-    /// Continues a request whose commit, read or load has ended.
+    /// The loop calls it when the replica reports the end of a commit, read or load.
     package func resume(
         _ context: UInt64,
         _ event: RequestHandler.Event,

@@ -113,6 +113,9 @@ package struct IncomingCallback {
         return checkers?.contains(name) == false
     }
 
+    /// Makes a lone fraud key count, since its caller may hang up before the log can ask for a repeat.
+    mutating func giveUpAskingAgain() { command.lacksTerminator = false }
+
     /// The callback as a hold's URL may repeat it.
     package func forHold(in machine: borrowing StateMachine, flow: FlowDefinition?) -> Callback {
         var held = command

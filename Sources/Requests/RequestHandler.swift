@@ -222,6 +222,7 @@ package struct RequestHandler {
 
     /// Queues what a caller reported, when the connection closes before the reply.
     package mutating func abandon(_ replica: inout ReplicaNode, at now: Instant) {
+        incoming?.giveUpAskingAgain()
         guard !redactPIN(&replica), let callback, isAuthorized,
             sender == .liveCall || callback.event == .digits
         else { return }
@@ -515,6 +516,7 @@ package struct RequestHandler {
     ) -> RequestStep {
         let unavailable = RequestStep.reply(.unavailable(reason))
         if let refusal = refuseFlow(&replica) { return refusal }
+        incoming?.giveUpAskingAgain()
         let mayBePIN = redactPIN(&replica)
         guard let callback, isAuthorized else { return unavailable }
         if replica.isServing, replica.isAtHand(attempt),

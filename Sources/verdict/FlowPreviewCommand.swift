@@ -14,7 +14,7 @@ enum FlowPreviewCommand {
             is not given stays in braces, and codes are examples. Exits 2 if an open would refuse a variable.
             """,
         options: [
-            .init(name: "--config", value: "FILE", help: "a node's configuration"),
+            .init(name: "--config", value: "FILE", help: "a node's configuration; required"),
             .init(name: "--language", value: "TAG", help: "the attempt's language"),
             .init(
                 name: "--variable",

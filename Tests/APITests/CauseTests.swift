@@ -68,11 +68,24 @@ struct CauseTests {
         try call(open("verified"), "", VirtualCluster.digits)
         try call(open("wrong_code"), "111111", "222222", "333333")
         try call(open("wrong_code.then-gone"), "111111", "")
+        try open(
+            "locked.while-queued",
+            "strict",
+            #""subject":"bob","dial":{"to":"+493023125001"},"#
+        )
         let later = try open("locked.before", "strict", #""subject":"bob","#)
         try call(open("locked", "strict", #""subject":"bob","#), "111111")
         try call(later, VirtualCluster.digits)
         try call(open("fraud", "payment", #""variables":{"amount":"5 EUR","payee":"Shop"},"#), "9")
         try call(open("hung_up"))
+        let victim = try open(
+            "unconfirmed_fraud",
+            "transfer",
+            #""variables":{"amount":"5 EUR","payee":"Shop"},"#
+        )
+        try victim.post()
+        try victim.post("?step=1", ["Digits": "9", "FinishedOnKey": ""])
+        try victim.hangUp()
         try call(open("no_input"), "", "")
         try call(open("no_input.then-busy"), "")
         try Phone(cluster, "no_input.then-busy", call: "CA2").end("busy")
@@ -102,13 +115,15 @@ struct CauseTests {
             receivedAt: cluster.replicas.wall(0),
             request: RequestID(node: 1, incarnation: 0, sequence: 0)
         )
-        let claim = DialCommand(
-            .claim(dial: 1, carrier: "main"),
-            of: Example.id("no_callback"),
-            origin: origin
-        )
-        cluster.replicas.with(0) {
-            _ = $0.submit(.dial(claim), context: .max, at: cluster.replicas.now)
+        for attempt in ["no_callback", "locked.while-queued"] {
+            let claim = DialCommand(
+                .claim(dial: 1, carrier: "main"),
+                of: Example.id(attempt),
+                origin: origin
+            )
+            cluster.replicas.with(0) {
+                _ = $0.submit(.dial(claim), context: .max, at: cluster.replicas.now)
+            }
         }
         cluster.replicas.run(for: .seconds(41))
     }
@@ -138,15 +153,12 @@ struct CauseTests {
             let target = "/v1/summary?by=cause,carrier,country,hour,day"
             let before = try cluster.get(target, at: 1)
             let groups = (try cluster.decode(before) as Groups).groups
-            for group in groups { #expect(group.count == items.count { $0.cause == group.cause }) }
+            let counted = groups.flatMap { Array(repeating: $0.cause ?? "", count: $0.count) }
+            #expect(counted.sorted() == items.map { $0.cause ?? "" }.sorted())
             #expect(
-                groups.count == OutcomeCause.allCases.count + 1
-                    && groups.map(\.verified).reduce(0, +) == 1
+                groups.map(\.verified).reduce(0, +) == 1 && groups.compactMap(\.carrier) == ["main"]
             )
-            #expect(
-                groups.compactMap(\.carrier) == ["main"]
-                    && groups.compactMap(\.country) == ["+49", "+49"]
-            )
+            #expect(groups.compactMap(\.country) == ["+49", "+49", "+49"])
             #expect(before.text.contains(#""hour":"2023-11-14T22:00:00.000Z","day":"2023-11-14""#))
 
             #expect(try cluster.erase("attempts/no_callback").status == 200)

@@ -27,6 +27,27 @@ struct PolicyTests {
         }
     }
 
+    @Test("a fraud key without # counts if an outage keeps its caller from being asked again")
+    func loneKeyInOutage() throws {
+        try withCluster(timers: "request_hold_ms: 600") { cluster in
+            try cluster.replicas.elect(1)
+            try cluster.begin(
+                "va_1",
+                flow: "transfer",
+                #""variables":{"amount":"5 EUR","payee":"Shop"},"#
+            )
+            let phone = Phone(cluster, "va_1")
+            try phone.post()
+            cluster.replicas.cutOff(0)
+            #expect(try phone.post("?step=1", ["Digits": "9", "FinishedOnKey": ""]).isHold)
+            try phone.hangUp()
+            cluster.replicas.heal()
+            try eventually("fraud is reported", on: cluster.clock) {
+                try cluster.get("/v1/alerts", at: 2).text.contains("fraud_reported")
+            }
+        }
+    }
+
     @Test("a waiting reader whose token was removed gets no outcome")
     func revokedReader() throws {
         try withCluster(nodes: 1) { cluster in

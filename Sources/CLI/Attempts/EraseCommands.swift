@@ -22,7 +22,8 @@ package enum EraseCommands {
         operands: ["SUBJECT"],
         summary: "erase a subject and the details of all its attempts",
         details: """
-            Each attempt keeps only its ID, flow, outcome and time. The subject's locks and counts end.
+            Each attempt keeps only its ID, flow, outcome, cause, carrier, calling code and time.
+            The subject's locks and counts end.
             Safe to repeat, and tries up to \(rounds) times after a 503. Exits 1 while one of the attempts is open.
 
             \(remains)
@@ -38,7 +39,8 @@ package enum EraseCommands {
         operands: ["ID"],
         summary: "erase the details of a decided attempt",
         details: """
-            The attempt keeps only its ID, flow, outcome and time. Safe to repeat, and tries up to \(rounds) times
+            The attempt keeps only its ID, flow, outcome, cause, carrier, calling code and time.
+            Safe to repeat, and tries up to \(rounds) times
             after a 503. Exits 1 if the attempt is open or does not exist.
 
             \(remains)

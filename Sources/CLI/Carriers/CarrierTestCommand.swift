@@ -58,7 +58,7 @@ package struct CarrierTestCommand {
         guard !all.isEmpty else {
             throw CommandFailure(
                 .no,
-                "the node has no carrier; add one to dialing.carriers, and restart the nodes"
+                "the node has no carrier; add one to dialing.carriers, and reload the nodes"
             )
         }
         guard let name = arguments.value("--carrier") else { return all }

@@ -4,7 +4,8 @@
 package enum OutcomeCause: UInt8, Hashable, Sendable, CaseIterable {
     case wrongCode = 1
     case locked, fraud, checkFailed, hungUp, noInput, busy, noAnswer, callFailed, machine,
-        notPlaced, noCallback, noCall, agent, reported, cancelled, codeNotEntered, notConfirmed
+        notPlaced, noCallback, noCall, agent, reported, cancelled, codeNotEntered, notConfirmed,
+        unconfirmedFraud
 
     package var name: String {
         switch self {
@@ -26,6 +27,7 @@ package enum OutcomeCause: UInt8, Hashable, Sendable, CaseIterable {
         case .cancelled: "cancelled"
         case .codeNotEntered: "code_not_entered"
         case .notConfirmed: "not_confirmed"
+        case .unconfirmedFraud: "unconfirmed_fraud"
         }
     }
 
@@ -43,8 +45,9 @@ package enum OutcomeCause: UInt8, Hashable, Sendable, CaseIterable {
             default: verdict.locksSubject ? .locked : .wrongCode
             }
         }
-        // A stranger's call says nothing about the person, but an earlier dial's call does.
         let dials = attempt.dialing?.dials ?? []
+        if dials.last?.detail == Dial.lockedDetail { return .locked }
+        // A stranger's call says nothing about the person, but an earlier dial's call does.
         let lines = attempt.callbacks.filter { line in
             line.disposition != .mismatched
                 && (attempt.isEntitled(line.call) || dials.contains { $0.call == line.call })
@@ -63,10 +66,11 @@ package enum OutcomeCause: UInt8, Hashable, Sendable, CaseIterable {
                 $0.moment.index > lastEntry?.index ?? attempt.opened.index
             } ?? false
         if lastEntry?.check == .unchecked || hasLostCheck { return .checkFailed }
+        if lastEntry?.check == .loneFraudKey { return .unconfirmedFraud }
         if attempt.awaitsAgent { return .agent }
         if has(.wrong) { return .wrongCode }
         if attempt.hasSpokenCode { return .codeNotEntered }
-        if has(.wrongDraw, .incomplete, .loneFraudKey) { return .wrongCode }
+        if has(.wrongDraw, .incomplete) { return .wrongCode }
         return attempt.holdsUnjudgedDigits ? .notConfirmed : nil
     }
 

@@ -141,7 +141,7 @@ class Check:
         page.sees("va_2", "va_3")
         page.look("search")
         page.press("va_3")
-        page.sees(MARKUP, "Call <b>va_3</b>", "used the last try")
+        page.sees(MARKUP, "Call <b>va_3</b>", "Rejected (subject locked)", "used the subject's last guess")
         assert not page.count("main img, main b")
         page.press("onerror")
         page.sees("Locked after too many wrong codes", "6 wrong codes in a row (6 in login)", "va_2", MARKUP)
