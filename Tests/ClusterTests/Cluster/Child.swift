@@ -60,6 +60,10 @@ final class Child {
         unsafe posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
         unsafe posix_spawn_file_actions_addopen(&actions, 1, output, flags, 0o600)
         unsafe posix_spawn_file_actions_addopen(&actions, 2, errors, flags, 0o600)
+        // Under `swift test`, other modules' pipes and sockets would count against a low limit.
+        for inherited in Int32(3)..<256 {
+            unsafe posix_spawn_file_actions_addclose(&actions, inherited)
+        }
 
         // The test runner's own signal mask is not the command's business.
         var attributes = posix_spawnattr_t()
