@@ -10,7 +10,7 @@ private final class OAuthRig {
         var dials: [Dial]
     }
 
-    let issuer: FakeCarrier
+    var issuer: FakeCarrier
     let bandwidth: FakeCarrier
     private let spare: FakeCarrier
     private let cluster: LocalCluster
@@ -93,16 +93,20 @@ extension ClusterTests {
                 try rig.dial()
 
                 try cluster.edit(cluster.secretsFile) { $0.replacing("hidden-2", with: "hidden-3") }
+                let old = exchange(&rig.issuer, with: try FakeCarrier(nil))
+                rig.issue("d")
                 try cluster.edit(cluster.configuration(of: 1)) {
-                    $0.replacing("/token'", with: "/moved'")
+                    $0.replacing(old.api, with: rig.issuer.api)
                 }
                 try rig.reload()
                 try rig.dial()
-                #expect(rig.bandwidth.authorizations == "aaaabcc".map { "Bearer hidden-\($0)" })
-                let logins = [1, 1, 2, 2].map {
+                #expect(rig.bandwidth.authorizations == "aaaabcd".map { "Bearer hidden-\($0)" })
+                let logins = [1, 1, 2, 3].map {
                     "Basic " + Base64.string(Array("id:hidden-\($0)".utf8))
                 }
-                #expect(rig.issuer.authorizations == logins)
+                try old.serve()
+                #expect(old.authorizations == logins.dropLast())
+                #expect(rig.issuer.authorizations == [logins[3]])
                 #expect(try !cluster.log(1).contains("hidden"))
             }
         }

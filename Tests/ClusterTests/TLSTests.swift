@@ -267,9 +267,9 @@ extension ClusterTests {
         func editedConfiguration() throws {
             try withCluster(nodes: 1) { cluster in
                 try cluster.edit(cluster.configuration(of: 1)) {
-                    $0.replacing("log_days: 7", with: "log_days: 8")
+                    $0.replacing("segment_mib: 1", with: "segment_mib: 2")
                 }
-                try reload(cluster, 1, until: "settings=state\n")
+                try reload(cluster, 1, until: "settings=journal\n")
                 try cluster.edit(cluster.configuration(of: 1)) { $0 + "}" }
                 try reload(cluster, 1, until: "would not restart")
                 #expect(try cluster.open("va_1", at: 1).status == 201)

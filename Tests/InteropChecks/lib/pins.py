@@ -129,7 +129,7 @@ def expect(cluster: Cluster, process: subprocess.Popen[str], status: int, *verdi
     assert process.wait() == status, (process.args, transcript)
     words = command(cluster, "attempt", "timeline", transcript.split()[-1])
     timeline = subprocess.check_output(words, text=True, env=cluster.environment)
-    judged = [line.split()[-4] for line in timeline.splitlines() if line.endswith(" code, checker trial")]
+    judged = re.findall(r"(\w+) code, checker trial", timeline)
     assert judged == list(verdicts) and "asked checker trial" in timeline, (transcript, timeline)
 
 
