@@ -65,7 +65,7 @@ extension ReplicaNode {
     }
 
     private mutating func apply(_ entry: Entry, at now: Instant) {
-        checkpointing.appliedBytes += entry.cost
+        checkpointer.applied(bytes: entry.cost)
         let changedBefore = mayHaveChangedAt
         mayHaveChangedAt = entry.index
         if let level = entry.activatedLevel, level > machine.level {

@@ -48,7 +48,10 @@ extension ReplicaNode {
             scrubbing.state.counts.damages += 1
             output.notices.append(.index(.corrupt(reason)))
         case .load: loadCompleted(number, result, at: now)
-        case .merge: mergeReadCompleted(result, of: read, at: now)
+        case .merge:
+            do {
+                try compactor.take(result, of: read, &store, &machine)
+            } catch { compactionFailed(error, at: now) }
         case .indexRewrite: rewriteReadCompleted(result, of: read, at: now)
         case .repair: recordExamined(result, of: read, at: now)
         case .recordCopy: copyRead(result, of: read)

@@ -55,8 +55,8 @@ package struct ReplicaNode: ~Copyable {
     var installer: SnapshotInstaller
 
     var store: StateStore
-    var checkpointing = Checkpointing()
-    var merging = Merging()
+    var checkpointer: Checkpointer
+    var compactor: Compactor
     var indexUpkeep = IndexUpkeep()
     var scrubbing = Scrubbing()
     var repairs: [RecordRepair] = []
@@ -161,7 +161,8 @@ package struct ReplicaNode: ~Copyable {
         self.store = start.store
         self.installer = SnapshotInstaller(configuration, resuming: start.store.fetched, at: now)
         self.counters = start.counters
-        self.checkpointing.appliedBytes = start.appliedBytes
+        self.checkpointer = Checkpointer(configuration.state, appliedBytes: start.appliedBytes)
+        self.compactor = Compactor(configuration.state)
         self.journal = start.journal
         self.machine = start.machine
         self.mayHaveChangedAt = LogIndex(self.machine.appliedIndex.number)
@@ -248,7 +249,7 @@ package struct ReplicaNode: ~Copyable {
         takeIntakeWork()
         prefetch()
         var hasCheckpointWork = driveCheckpoint(at: now)
-        if driveMerge(at: now) { hasCheckpointWork = true }
+        if driveCompaction(at: now) { hasCheckpointWork = true }
         if output.background == nil, installer.isActive, registry?.isFencePending != true {
             perform(installer.nextBatch(raft, &journal, store, health), at: now)
         }

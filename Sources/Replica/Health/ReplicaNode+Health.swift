@@ -122,7 +122,7 @@ extension ReplicaNode {
     mutating func rebuildBeforeMemoryEnds(at now: Instant) {
         guard quarantine != nil, !isRebuilding else { return }
         let limits = configuration.state
-        if checkpointing.appliedBytes >= limits.quarantinedBytes
+        if checkpointer.appliedBytes >= limits.quarantinedBytes
             || machine.dirtyCount >= limits.quarantinedAttempts
         {
             _ = rebuild(at: now)

@@ -15,7 +15,7 @@ extension ReplicaNode {
     }
 
     mutating func keepInstalling(at now: Instant) {
-        if store.isMarkRefused, checkpointing.retryAt ?? now <= now { store.isMarkRefused = false }
+        if store.isMarkRefused, !checkpointer.isBackingOff(at: now) { store.isMarkRefused = false }
         // A state that is to be built anew comes from the leader.
         if isRebuilding, !isRetired, let leader = raft.leader, leader != node {
             perform(installer.fetch(from: leader, at: now), at: now)

@@ -37,7 +37,8 @@ extension ReplicaNode {
         let isGone = journal.cannotGive(index, committed: raft.commitIndex)
         guard isLong || isGone else { return false }
         // The core asks again. Where two differ, whom the third would have to agree with, it has its state from the log.
-        guard mayHandOn(entry.index, mergedAt: merging.chosenAt, to: peer, at: lastTurnAt) else {
+        guard mayHandOn(entry.index, mergedAt: compactor.compactedAt, to: peer, at: lastTurnAt)
+        else {
             return journal.lacks(index) || !comparison.isTold
         }
         output.send(.pull(.checkpointOffered(entry)), to: peer)
@@ -55,7 +56,7 @@ extension ReplicaNode {
         if file == RunName.manifest, offset == 0 {
             // Without an answer it asks again.
             if isServing, let entry = checkpoint,
-                !mayHandOn(entry.index, mergedAt: merging.chosenAt, to: peer, at: now)
+                !mayHandOn(entry.index, mergedAt: compactor.compactedAt, to: peer, at: now)
             {
                 return
             }
@@ -93,13 +94,13 @@ extension ReplicaNode {
                 askForRecords(peer, at: now)
             } else if before.manifest.entry == store.manifest?.entry {
                 // Who had the manifest and asked for nothing more may have a log that begins behind it.
-                checkpointing.isWanted = true
+                checkpointer.request()
             }
         }
         endOffers { $0.peer == peer }
         guard isServing else { return }
         guard let manifest = store.manifest else {
-            checkpointing.isWanted = true
+            checkpointer.request()
             return
         }
         comparison.holdsUntil = now
@@ -107,7 +108,7 @@ extension ReplicaNode {
             Offered(
                 peer: peer,
                 manifest: manifest,
-                mergedAt: merging.chosenAt,
+                mergedAt: compactor.compactedAt,
                 bytes: manifest.encoded(),
                 handles: store.pinCheckpoint(),
                 askedAt: now

@@ -310,7 +310,7 @@ extension ReplicaNode {
         for at in backups.indices {
             if case .preparing(let index) = backups[at].phase {
                 guard let manifest = store.manifest, manifest.entry.index >= index else {
-                    checkpointing.isWanted = true
+                    checkpointer.request()
                     continue
                 }
                 guard !lacksLog(backups[at]) else { continue }

@@ -3,76 +3,45 @@ package import Raft
 import Store
 import Verification
 
-/// The checkpoint under way.
-struct Checkpointing {
-    enum Phase {
-        case idle
-        /// Records are encoded, some a turn.
-        case encoding
-        /// All are encoded: the disk has to finish.
-        case writing
-        /// The checkpoint is durable: where the records lie is noted, some a turn.
-        case settling
-    }
-    var phase = Phase.idle
-    /// The entry whose state is written.
-    var entry = EntryID.zero
-    /// Records written, in the order of the run.
-    var written: [WrittenRecord] = []
-    /// Those before are settled.
-    var settled = 0
-    /// Cost of the entries applied since the newest checkpoint was begun.
-    var appliedBytes = 0
-    var retryAt: Instant?
-    /// A peer asked for a checkpoint, and there is none yet.
-    var isWanted = false
-}
-
+/// Decides when `Checkpointer` and `Compactor` run, and routes the results of background writes.
 extension ReplicaNode {
-    /// Does a slice of the checkpoint under way, or begins one that is due.
-    ///
     /// - Returns: whether more can be done at once.
     mutating func driveCheckpoint(at now: Instant) -> Bool {
-        switch checkpointing.phase {
-        case .idle:
-            guard isCheckpointDue(at: now) || isEvidenceDue(at: now) else { return false }
-            beginCheckpoint()
-            return true
-        case .encoding:
-            guard store.wantsRecords else { return false }
-            let isComplete = machine.encodeCheckpoint(
-                maxBytes: configuration.state.encodedPerTurn
-            )
-            store.write(machine.takeEncoded(), into: &checkpointing.written)
-            if isComplete {
-                store.sealCheckpoint()
-                checkpointing.phase = .writing
+        if checkpointer.isRunning { return checkpointer.step(&store, &machine) }
+        let isDue =
+            checkpointer.isDue(store, machine) && isServing && !installer.isActive
+            && !isCheckpointHeld(at: now)
+        guard isDue || health.isEvidenceDue, !isRetired, !machine.isBetweenEntries,
+            !checkpointer.isBackingOff(at: now)
+        else { return false }
+        if checkpointer.isDueForUpkeep(store, machine) { intake.replaceFile() }
+        counters.checkpointsBegun += 1
+        checkpointer.start(&store, &machine, raft, asDiagnosticCopy: quarantine != nil)
+        return true
+    }
+
+    /// - Returns: whether more can be done at once.
+    mutating func driveCompaction(at now: Instant) -> Bool {
+        guard compactor.isRunning else {
+            if store.hasObsolete { store.releaseObsolete() }
+            guard isServing, isStoreIdle, checkpoint != nil, !isCheckpointHeld(at: now)
+            else { return false }
+            return compactor.startIfDue(&store, &machine, at: now)
+        }
+        // A state that is not trusted must not decide which records are dropped.
+        if !isServing, compactor.isInterruptible { compactor.abort(&store, &machine, at: now) }
+        do {
+            return try compactor.step(&store, &machine, at: now) {
+                diskReads.issue($0, for: .merge, into: &output)
             }
-            return true
-        case .writing: return false
-        case .settling:
-            settleRecords()
+        } catch {
+            compactionFailed(error, at: now)
             return true
         }
     }
 
-    private func isCheckpointDue(at now: Instant) -> Bool {
-        guard isServing, !installer.isActive, !isRetired, appliedIndex > checkpointedIndex,
-            now >= checkpointing.retryAt ?? now, !machine.isBetweenEntries,
-            !isCheckpointHeld(at: now)
-        else { return false }
-        return checkpointing.isWanted || isUpkeepDue
-            || checkpointing.appliedBytes >= configuration.state.checkpointBytes
-            || machine.dirtyCount >= configuration.state.checkpointAttempts
-    }
-
-    private var isUpkeepDue: Bool {
-        store.checkpointTime?.milliseconds ?? 0 < machine.upkeep.last.milliseconds
-    }
-
-    private func isEvidenceDue(at now: Instant) -> Bool {
-        health.isEvidenceDue && !isRetired && !machine.isBetweenEntries
-            && now >= checkpointing.retryAt ?? now
+    private var isStoreIdle: Bool {
+        !checkpointer.isRunning && !compactor.isRunning && !indexUpkeep.isUnderWay
     }
 
     /// The entry that the newest durable checkpoint stands for; the log from the next one on is what
@@ -91,45 +60,7 @@ extension ReplicaNode {
 
     /// Nothing is being written of the state, nor read: for whoever changes it behind its back.
     package var isStateAtRest: Bool {
-        checkpointing.phase == .idle && !merging.isUnderWay && loads.isEmpty && !isRetired
-            && !machine.isBetweenEntries && !indexUpkeep.isUnderWay
-    }
-
-    private var checkpointedIndex: LogIndex { store.checkpointEntry?.index ?? .zero }
-
-    private mutating func beginCheckpoint() {
-        guard let term = raft.term(at: appliedIndex) else {
-            fatalError("invariant broken: entry \(appliedIndex) was applied and is not in the log")
-        }
-        let entry = EntryID(term: term, index: appliedIndex)
-        if isUpkeepDue { intake.replaceFile() }
-        checkpointing.entry = entry
-        counters.checkpointsBegun += 1
-        checkpointing.isWanted = false
-        checkpointing.appliedBytes = 0
-        checkpointing.written.removeAll(keepingCapacity: true)
-        checkpointing.written.reserveCapacity(machine.dirtyRecordCount)
-        checkpointing.settled = 0
-        checkpointing.phase = .encoding
-        store.beginCheckpoint(
-            of: &machine,
-            at: entry,
-            terms: raft.terms(through: appliedIndex),
-            asEvidence: quarantine != nil
-        )
-    }
-
-    private mutating func settleRecords() {
-        let end = min(
-            checkpointing.settled + configuration.state.settledPerTurn,
-            checkpointing.written.count
-        )
-        store.settle(checkpointing.written[checkpointing.settled..<end], in: &machine)
-        checkpointing.settled = end
-        guard end == checkpointing.written.count else { return }
-        machine.endCheckpoint()
-        checkpointing.phase = .idle
-        checkpointing.written = []
+        isStoreIdle && loads.isEmpty && !isRetired && !machine.isBetweenEntries
     }
 
     /// The next work for the queue beside the log's.
@@ -141,10 +72,7 @@ extension ReplicaNode {
             return store.setAsideBatch()
         }
         if let batch = nextRepairBatch() { return batch }
-        let entry = checkpointing.entry
-        return store.nextBatch(
-            mayPublish: raft.durableIndex >= entry.index && raft.term(at: entry.index) == entry.term
-        )
+        return store.nextBatch(mayPublish: checkpointer.mayPublish(raft))
     }
 
     /// What the log has of before this time need not be kept.
@@ -175,55 +103,45 @@ extension ReplicaNode {
         switch store.completed(number, result) {
         case .wrote: break
         case .checkpoint(let manifest):
-            checkpointing.phase = .settling
             counters.checkpoints += 1
             journal.checkpointed(through: manifest.entry.index)
             journal.keepsPlaces = false
             removeOldLog()
-            output.notices.append(
-                .checkpointDone(
-                    manifest.entry.index,
-                    records: checkpointing.written.count,
-                    runs: manifest.runs.count
-                )
-            )
+            output.notices.append(checkpointer.published(manifest))
             prepareBackups(at: now)
         case .kept(let entry):
-            endCheckpointInVain()
+            checkpointer.abort(&machine)
             output.notices.append(.digest(.evidenceKept(entry)))
             perform(health.evidenceSaved(healthFacts(at: now)), at: now)
         case .merge:
             journal.keepsPlaces = false
-            mergePublished()
+            counters.merges += 1
+            output.notices.append(compactor.published(store, lastChange: mayHaveChangedAt))
         case .indexed:
             indexUpkeep.finish(store, &machine)
             output.notices.append(.index(.written(records: store.indexEntries)))
         case .marked: journal.keepsPlaces = false
         case .repaired: repairWritten(isDurable: true, at: now)
         case .setAside: restart()
-        case .failed(let work, let error):
-            counters.storeFailures += 1
-            output.notices.append(.storeFailed("\(work)", error))
-            if work == .merge { abandonMerge(at: now, forLackOfRoom: error.isLackOfRoom) }
-            if work == .index {
-                indexUpkeep.abandon(&store, until: now.advanced(by: configuration.state.retryAfter))
-            }
-            if work == .repair { repairWritten(isDurable: false, at: now) }
-            if work == .mark {
-                checkpointing.retryAt = now.advanced(by: configuration.state.retryAfter)
-            }
-            guard work == .checkpoint else { return }
-            endCheckpointInVain()
-            checkpointing.retryAt = now.advanced(by: configuration.state.retryAfter)
-            let facts = healthFacts(at: now)
-            perform(health.evidenceFailed(isInstalling: isFetchingCheckpoint, facts), at: now)
+        case .failed(let work, let error): storeFailed(work, error, at: now)
         }
     }
 
-    /// What was written is not the newest checkpoint: its records belong to the next one.
-    private mutating func endCheckpointInVain() {
-        machine.abandonCheckpoint()
-        checkpointing.phase = .idle
-        checkpointing.written = []
+    mutating func storeFailed(_ work: StateStore.Work, _ error: DiskError, at now: Instant) {
+        counters.storeFailures += 1
+        output.notices.append(.storeFailed("\(work)", error))
+        switch work {
+        case .merge: compactor.abort(&store, &machine, isDiskFull: error.isLackOfRoom, at: now)
+        case .index:
+            indexUpkeep.abandon(&store, until: now.advanced(by: configuration.state.retryAfter))
+        case .repair: repairWritten(isDurable: false, at: now)
+        case .mark: checkpointer.backOff(at: now)
+        case .checkpoint:
+            checkpointer.abort(&machine)
+            checkpointer.backOff(at: now)
+            let facts = healthFacts(at: now)
+            perform(health.evidenceFailed(isInstalling: isFetchingCheckpoint, facts), at: now)
+        case .removal, .setAside: break
+        }
     }
 }

@@ -8,7 +8,7 @@ extension ReplicaNode {
     /// - Returns: whether more can be done at once.
     package mutating func driveIndex(at now: Instant) -> Bool {
         if indexUpkeep.isTimeToLook(at: now), isServing, !isRetired, checkpoint != nil,
-            checkpointing.phase == .idle, !merging.isUnderWay, !store.isIndexBatchUnderWay
+            !checkpointer.isRunning, !compactor.isRunning, !store.isIndexBatchUnderWay
         {
             indexUpkeep.look(&store, machine, configuration.state.index, at: now)
         }

@@ -7,7 +7,7 @@ extension ReplicaNode {
     mutating func keepLog(at now: Instant) {
         diskReads.retry(at: now, into: &output)
         // A checkpoint makes a segment one that can be made again.
-        if let damage = journal.postponedDamage, !mend(damage) { checkpointing.isWanted = true }
+        if let damage = journal.postponedDamage, !mend(damage) { checkpointer.request() }
     }
 
     /// A part of the log could not be read: what is damaged is made again from the others.

@@ -23,8 +23,7 @@ extension ReplicaNode {
     /// - A list of records that alone is damaged is made again from them by a start, which costs less than another state.
     mutating func judgeRun(at now: Instant) {
         // Where the newest versions lie is being noted.
-        if case .settling = checkpointing.phase { return }
-        if case .moving = merging.phase { return }
+        guard !checkpointer.isRelocating, !compactor.isRelocating else { return }
         guard let run = store.run(scrubbing.state.handle) else { return endRunScrub() }
         guard !awaitsRepairs(in: run, at: now) else { return }
         var mending = StateStore.Mending.merge
@@ -32,7 +31,7 @@ extension ReplicaNode {
         for finding in scrubbing.state.findings {
             let remedy = remedy(of: finding)
             if remedy != .merged { mending = .keep }
-            if remedy == .writtenAgain { checkpointing.isWanted = true }
+            if remedy == .writtenAgain { checkpointer.request() }
             if remedy == .kept { kept = finding.failure.reason }
             let place = StateScrub.Place(run: run.sequence, offset: finding.offset)
             scrubbing.state.count(run, at: finding.offset)
@@ -160,13 +159,17 @@ extension ReplicaNode {
         }
     }
 
-    /// A merge cannot read what it is to copy: it ends, and the run is looked through at once.
-    mutating func mergeFoundDamage(_ error: JournalError, at now: Instant) {
-        guard configuration.scrubBytesPerSecond > 0, merging.input < merging.inputs.count else {
-            return giveUpState("\(error)")
+    mutating func compactionFailed(_ failure: Compactor.Failure, at now: Instant) {
+        switch failure {
+        case .io(let error): storeFailed(.merge, error, at: now)
+        case .inconsistentState(let reason): giveUpState(reason)
+        case .corrupt(let error, let file): mergeFoundDamage(error, in: file, at: now)
         }
-        let handle = merging.inputs[merging.input]
-        abandonMerge(at: now)
+    }
+
+    private mutating func mergeFoundDamage(_ error: JournalError, in handle: Int, at now: Instant) {
+        guard configuration.scrubBytesPerSecond > 0 else { return giveUpState("\(error)") }
+        compactor.abort(&store, &machine, at: now)
         store.mend(handle, .keep)
         scrubbing.state.urgent = handle
         // What was passed already is looked at again.
