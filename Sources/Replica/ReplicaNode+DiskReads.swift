@@ -39,23 +39,29 @@ extension ReplicaNode {
         case .backup(let wanted): backupRead(wanted, result, of: read)
         case .intake(let began): intakeReadCompleted(result, began: began, at: now)
         case .logScrub: do { try journal.scrubbed(result, of: read) } catch { readFailed(error) }
-        case .manifestScrub: manifestScrubbed(result)
-        case .stateScrub: stateScrubbed(result, of: read, at: now)
-        case .indexScrub:
-            guard let reason = scrubbing.index.take(result, of: read, store, at: now) else {
-                return
-            }
-            scrubbing.state.counts.damages += 1
-            output.notices.append(.index(.corrupt(reason)))
+        case .manifestScrub:
+            // If the file is being replaced, it is read again later.
+            guard isManifestStable else { return }
+            output.notify(scrubber.takeManifest(try? result.get(), &store))
+        case .stateScrub: scrubber.takeDataChunk(result, of: read, &store, at: now)
+        case .indexScrub: output.notify(scrubber.takeIndexPages(result, of: read, store, at: now))
         case .load: loadCompleted(number, result, at: now)
         case .merge:
             do {
                 try compactor.take(result, of: read, &store, &machine)
             } catch { compactionFailed(error, at: now) }
         case .indexRewrite: rewriteReadCompleted(result, of: read, at: now)
-        case .repair: recordExamined(result, of: read, at: now)
-        case .recordCopy: copyRead(result, of: read)
+        case .repair:
+            let intact = repairs.take(result, of: read, peers, &diskReads, at: now, into: &output)
+            if let intact { scrubber.clear(intact, wasRepaired: false, &store) }
+        case .recordCopy:
+            issue(copies.take(result, of: read, &store, machine, into: &output), for: .recordCopy)
         }
+    }
+
+    /// Starts the read that a component wants, if any.
+    mutating func issue(_ read: DiskRead?, for owner: DiskReads.Owner) {
+        if let read { diskReads.issue(read, for: owner, into: &output) }
     }
 
     private mutating func entries(

@@ -58,10 +58,8 @@ package struct ReplicaNode: ~Copyable {
     var checkpointer: Checkpointer
     var compactor: Compactor
     var indexUpkeep = IndexUpkeep()
-    var scrubbing = Scrubbing()
-    var repairs: [RecordRepair] = []
-    /// No record is repaired twice: the disk does not keep what is written there.
-    var repaired: [StateScrub.Place] = []
+    var scrubber: Scrubber
+    var repairs = RecordRepairs()
     var copies = RecordCopies()
     var loads = LoadTable()
     /// No request is held longer.
@@ -163,6 +161,10 @@ package struct ReplicaNode: ~Copyable {
         self.counters = start.counters
         self.checkpointer = Checkpointer(configuration.state, appliedBytes: start.appliedBytes)
         self.compactor = Compactor(configuration.state)
+        self.scrubber = Scrubber(
+            bytesPerSecond: configuration.scrubBytesPerSecond,
+            interval: configuration.scrubInterval
+        )
         self.journal = start.journal
         self.machine = start.machine
         self.mayHaveChangedAt = LogIndex(self.machine.appliedIndex.number)
@@ -452,8 +454,7 @@ package struct ReplicaNode: ~Copyable {
         pull(at: now)
         watchIndex(at: now)
         scrub(at: now)
-        keepRepairing(at: now)
-        lookForCopy()
+        driveRepairs(at: now)
         keepInstalling(at: now)
         startAnewWithoutHelp(at: now)
         rebuildBeforeMemoryEnds(at: now)

@@ -43,6 +43,8 @@ package struct ReplicaOutput: ~Copyable {
         messages.append(Envelope(to: peer, message: message))
     }
 
+    mutating func notify(_ notice: Notice?) { if let notice { notices.append(notice) } }
+
     /// Turns the results that have not left yet into failures.
     mutating func retractResponses() {
         for i in completions.indices {

@@ -78,7 +78,7 @@ extension ReplicaNode {
     package var condition: NodeCondition {
         if isRebuilding { return .rebuilding }
         if health.quarantine != nil || health.isBehindEvidence { return .quarantined }
-        let whole = scrubbing.state.keepsDamage ? NodeCondition.damaged : .healthy
+        let whole = scrubber.ledger.unrepairedSince != nil ? NodeCondition.damaged : .healthy
         guard let registry else { return whole }
         if registry.exclusion != nil { return .excluded }
         switch raft.participation {

@@ -115,8 +115,7 @@ extension ReplicaNode {
 
     /// Places of runs that are known to be damaged, and those of them that are kept so.
     package var knownDamages: (all: Int, kept: Int) {
-        let known = scrubbing.state.known.values
-        return (known.count, known.count { $0 == .kept })
+        (scrubber.ledger.count, scrubber.ledger.unrepairedCount)
     }
 
     /// Whether the newest durable checkpoint has a file.
@@ -126,6 +125,6 @@ extension ReplicaNode {
 
     /// Where the record lies that was repaired last.
     package var lastRepaired: (file: String, offset: Int)? {
-        repaired.last.map { (RunName.file($0.run), $0.offset) }
+        repairs.repaired.last.map { (RunName.file($0.sequence), $0.offset) }
     }
 }

@@ -35,7 +35,7 @@ extension ReplicaNode {
         raft.peerConnected(peer, at: now, into: &actions)
         settle(at: now)
         pullFromNewcomer()
-        askForRecords(peer, at: now)
+        repairs.retry(with: peer, at: now)
         // Forwards on the old link may be lost.
         if raft.leader == peer {
             proposer.leaderReconnected()

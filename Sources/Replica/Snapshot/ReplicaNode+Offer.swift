@@ -90,8 +90,8 @@ extension ReplicaNode {
         if let before = pulling.offered.first(where: { $0.peer == peer }) {
             if let run = before.lastRun {
                 // Who begins anew in the middle of a run may have found it damaged.
-                scrubbing.state.urgent = run
-                askForRecords(peer, at: now)
+                scrubber.prioritize(file: run)
+                repairs.retry(with: peer, at: now)
             } else if before.manifest.entry == store.manifest?.entry {
                 // Who had the manifest and asked for nothing more may have a log that begins behind it.
                 checkpointer.request()

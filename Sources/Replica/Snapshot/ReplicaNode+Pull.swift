@@ -99,8 +99,9 @@ extension ReplicaNode {
                 at: now
             )
             perform(steps, at: now)
-        case .recordWanted(let trace): serveRecord(trace, to: peer)
-        case .record(let trace, let payload): receiveRecord(trace, payload, from: peer, at: now)
+        case .recordWanted(let trace): copies.enqueue(trace, from: peer)
+        case .record(let trace, let payload):
+            repairs.receive(payload, for: trace, from: peer, peers, at: now)
         case .comparisonWanted(let index): comparisonAsked(index, at: now)
         case .entries(let from, let first, let entries):
             guard let asked = pulling.asked, asked.peer == peer, asked.from == from else { return }

@@ -71,7 +71,7 @@ extension ReplicaNode {
             }
             return store.setAsideBatch()
         }
-        if let batch = nextRepairBatch() { return batch }
+        if let batch = repairs.nextBatch(&store, at: lastTurnAt) { return batch }
         return store.nextBatch(mayPublish: checkpointer.mayPublish(raft))
     }
 
@@ -121,7 +121,7 @@ extension ReplicaNode {
             indexUpkeep.finish(store, &machine)
             output.notices.append(.index(.written(records: store.indexEntries)))
         case .marked: journal.keepsPlaces = false
-        case .repaired: repairWritten(isDurable: true, at: now)
+        case .repaired: repairWritten()
         case .setAside: restart()
         case .failed(let work, let error): storeFailed(work, error, at: now)
         }
@@ -134,7 +134,7 @@ extension ReplicaNode {
         case .merge: compactor.abort(&store, &machine, isDiskFull: error.isLackOfRoom, at: now)
         case .index:
             indexUpkeep.abandon(&store, until: now.advanced(by: configuration.state.retryAfter))
-        case .repair: repairWritten(isDurable: false, at: now)
+        case .repair: repairs.writeFailed(at: now)
         case .mark: checkpointer.backOff(at: now)
         case .checkpoint:
             checkpointer.abort(&machine)

@@ -34,19 +34,19 @@ extension ReplicaNode {
         } catch {
             indexUpkeep.abandon(&store, until: now.advanced(by: configuration.state.retryAfter))
             if let sequence = RunName.sequence(read.file) {
-                scrubbing.state.urgent = store.run(after: sequence - 1, through: sequence)
+                scrubber.prioritize(file: store.run(after: sequence - 1, through: sequence))
             } else {
-                scrubbing.index.noteFailure(of: read, at: now)
+                scrubber.index.noteFailure(of: read, at: now)
             }
         }
     }
 
     /// Reads suspect pages again, and rebuilds a corrupt file once the cluster can spare this node.
     mutating func watchIndex(at now: Instant) {
-        if let read = scrubbing.index.nextRetry(store) {
+        if let read = scrubber.index.nextRetry(store) {
             diskReads.issue(read, for: .indexScrub, into: &output)
         }
-        guard let (file, reason, since) = scrubbing.index.corruption, isServing else { return }
+        guard let (file, reason, since) = scrubber.index.corruption, isServing else { return }
         let others = peers.voters(at: now)
         // A status is half a second old, so a busy peer seems to lag by thousands of entries.
         let spare = others.count {
@@ -55,7 +55,7 @@ extension ReplicaNode {
                     >= raft.commitIndex.number
         }
         guard isAlone || spare >= raft.membership.quorum else {
-            return scrubbing.index.postpone(to: now)
+            return scrubber.index.postpone(to: now)
         }
         // Nodes that have waited for the same peer must not leave together.
         let rank = raft.membership.voters.count { $0 < node }

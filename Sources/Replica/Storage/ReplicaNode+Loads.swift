@@ -184,7 +184,7 @@ extension ReplicaNode {
             for waiter in load.waiters { goOn(waiter) }
             return
         }
-        if load.place.isLookup { scrubbing.index.noteFailure(of: load.read, at: now) }
+        if load.place.isLookup { scrubber.index.noteFailure(of: load.read, at: now) }
         let isRepairing =
             isChecksumWrong && repairRecord(in: load.read.file, at: load.read.offset, at: now)
         guard isRepairing || load.failures + 1 < ReplicaNode.maxLoadFailures else {
@@ -193,15 +193,17 @@ extension ReplicaNode {
             guard !health.isStateUseless else { return }
             if load.place.isLookup {
                 // An unreadable page never means that a record is absent, so the entry would wait for ever.
-                if let found = scrubbing.index.corruption, isNeededToApply(load.place) {
+                if let found = scrubber.index.corruption, isNeededToApply(load.place) {
                     discardIndex(found.file, found.reason)
                 }
                 return
             }
             // Who asks for one attempt is not worth all others: only an entry that is to be applied cannot do without its
             // record, and where enough others serve nothing is lost meanwhile.
-            if isNeededToApply(load.place) || mayGiveUp(at: now) { return giveUpState(reason) }
-            scrubbing.state.urgent = load.place.location.run
+            if isNeededToApply(load.place) || mayDiscardState(at: now) {
+                return giveUpState(reason)
+            }
+            scrubber.prioritize(file: load.place.location.run)
             return
         }
         var again = load
