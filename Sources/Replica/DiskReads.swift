@@ -17,7 +17,7 @@ struct DiskReads {
         /// Entries for a gap in a peer's log, or in this node's.
         case pull(LogRead)
         case snapshotChunk(for: NodeID)
-        case backup(BackupRead)
+        case backup(Backups.Chunk)
         case intake(began: Instant)
         case logScrub, manifestScrub, stateScrub, indexScrub
         case load, merge, indexRewrite, repair, recordCopy
@@ -75,7 +75,7 @@ extension DiskReads.Owner {
     fileprivate var readsLog: Bool {
         switch self {
         case .replication, .pull, .logScrub: true
-        case .backup(let read): read.part != .file
+        case .backup(let chunk): chunk.entries != nil
         default: false
         }
     }

@@ -36,7 +36,17 @@ extension ReplicaNode {
         case .snapshotChunk(let peer):
             // An unreadable file is reported as missing; the peer starts over.
             answerFile(read.file, UInt64(read.offset), try? result.get(), to: peer)
-        case .backup(let wanted): backupRead(wanted, result, of: read)
+        case .backup(let chunk):
+            do {
+                let next = try Backups.answer(
+                    chunk,
+                    with: result,
+                    of: read,
+                    &journal,
+                    into: &output
+                )
+                issue(next, for: owner)
+            } catch { readFailed(error) }
         case .intake(let began): intakeReadCompleted(result, began: began, at: now)
         case .logScrub: do { try journal.scrubbed(result, of: read) } catch { readFailed(error) }
         case .manifestScrub:

@@ -49,8 +49,7 @@ package struct ReplicaNode: ~Copyable {
     /// What is known of the peers' promises is written down then.
     var nextNotesAt: Instant
     var health = StateHealth()
-    var nextDigestAt: Instant
-    var comparison: WantedComparison
+    var comparison: StateComparison
     var pulling = Pulling()
     var installer: SnapshotInstaller
 
@@ -89,7 +88,7 @@ package struct ReplicaNode: ~Copyable {
     var activation: Activation
     var notary: Notary
     var departure = Departure()
-    var backups: [Backup] = []
+    var backups: Backups
     package var counters = ReplicaCounters()
     /// As in `RaftNode`: without it each call of a method that does not change the node copies all of it.
     private let place: (any Sendable)? = nil
@@ -185,8 +184,8 @@ package struct ReplicaNode: ~Copyable {
         self.lastTurnAt = now
         self.nextHousekeepingAt = now
         self.nextNotesAt = now.advanced(by: ReplicaNode.notesInterval)
-        self.comparison = WantedComparison(wantedSince: now, wantedUntil: now, holdsUntil: now)
-        self.nextDigestAt = configuration.digestInterval.map { now.advanced(by: $0) } ?? now
+        self.comparison = StateComparison(configuration, at: now)
+        self.backups = Backups(comparesStates: configuration.digestInterval != nil)
         self.registry?.adopt(raft.committedMembership)
         noteMismatch(isFromLogAlone: start.isFromLogAlone, at: now)
         let skipped = start.stateFault == nil ? nil : store.manifest?.entry.index
@@ -413,7 +412,7 @@ package struct ReplicaNode: ~Copyable {
         output.notices.append(.roleChanged(change))
         proposer.roleChanged(&counters, into: &output)
         reads.requeueAll()
-        comparison.proposedAt = .zero
+        comparison.roleChanged()
         leaderChanged(change.leader, at: now)
         learning.leaderChanged(at: now)
         // The node is not ready before its leader has answered a ping.
@@ -445,7 +444,8 @@ package struct ReplicaNode: ~Copyable {
             nextNotesAt = now.advanced(by: ReplicaNode.notesInterval)
             registry?.keepNotes()
         }
-        checkDigests(at: now)
+        handOverInQuarantine(at: now)
+        compareStates(at: now)
         // What room there is, is for what decides.
         if clusterRoom(at: now) == .enough, !health.isStateUseless {
             proposer.reportRepeatsIfDue(at: now)

@@ -19,7 +19,7 @@ package enum RebuildRefusal: Hashable, Sendable {
     case isNeeded(serving: Int, needed: Int)
 }
 
-/// Feeds `StateHealth` and carries out its actions.
+/// Feeds `StateHealth` and `StateComparison`, and carries out their actions.
 extension ReplicaNode {
     /// Whether answers from this node's state may be given.
     @inline(__always)
@@ -78,6 +78,26 @@ extension ReplicaNode {
         // One that serves and has no room is better than one that does not serve.
         let serving = successor(at: now) { $0.condition.serves }
         if let next = successor(at: now) ?? serving { _ = transferLeadership(to: next, at: now) }
+    }
+
+    func hashTally(at now: Instant) -> HashTally {
+        let (own, quorum) = (machine.digest, raft.membership.quorum)
+        return HashTally(own: own, peers: peers, quorum: quorum, leaderSince: leaderSince, now: now)
+    }
+
+    mutating func compareStates(at now: Instant) {
+        let hasQueued = !proposer.forwarded.isEmpty
+        guard comparison.tick(raft, applied: appliedIndex, hasQueuedProposals: hasQueued, at: now),
+            isTimeKnown,
+            let check = comparison.proposal(
+                index: raft.lastIndex.next,
+                backups: backups.awaitedComparison,
+                hashTally(at: now),
+                into: &output
+            )
+        else { return }
+        proposer.propose(check)
+        counters.digestChecks += 1
     }
 
     /// Looks whether an applied entry has shown that this replica differs.

@@ -16,7 +16,7 @@ extension ReplicaNode {
             isDiskStalled: diskWatch.isStalled,
             promised: raft.promisedEntry,
             condition: condition,
-            mark: newestMark
+            mark: isRebuilding ? nil : machine.digest.marks.last
         )
     }
 

@@ -39,7 +39,7 @@ extension ReplicaNode {
         // The core asks again. Where two differ, whom the third would have to agree with, it has its state from the log.
         guard mayHandOn(entry.index, mergedAt: compactor.compactedAt, to: peer, at: lastTurnAt)
         else {
-            return journal.lacks(index) || !comparison.isTold
+            return journal.lacks(index) || !comparison.isSnapshotOverdue
         }
         output.send(.pull(.checkpointOffered(entry)), to: peer)
         return true
@@ -86,6 +86,24 @@ extension ReplicaNode {
         diskReads.issue(read, for: .snapshotChunk(for: peer), into: &output)
     }
 
+    /// Returns whether the checkpoint at `entry` may be sent; if not, its comparison is requested.
+    private mutating func mayHandOn(
+        _ entry: LogIndex,
+        mergedAt: LogIndex,
+        to peer: NodeID,
+        at now: Instant
+    ) -> Bool {
+        let tally = hashTally(at: now)
+        return comparison.requestSnapshot(
+            entry,
+            compactedAt: mergedAt,
+            for: peer,
+            raft,
+            tally,
+            into: &output
+        )
+    }
+
     private mutating func beginOffer(to peer: NodeID, at now: Instant) {
         if let before = pulling.offered.first(where: { $0.peer == peer }) {
             if let run = before.lastRun {
@@ -103,7 +121,7 @@ extension ReplicaNode {
             checkpointer.request()
             return
         }
-        comparison.holdsUntil = now
+        comparison.snapshotStarted(at: now)
         pulling.offered.append(
             Offered(
                 peer: peer,

@@ -1,3 +1,4 @@
+import Verification
 import Journal
 import Raft
 import Store
@@ -102,7 +103,8 @@ extension ReplicaNode {
         case .recordWanted(let trace): copies.enqueue(trace, from: peer)
         case .record(let trace, let payload):
             repairs.receive(payload, for: trace, from: peer, peers, at: now)
-        case .comparisonWanted(let index): comparisonAsked(index, at: now)
+        case .comparisonWanted(let index):
+            comparison.receiveRequest(index, raft, machine.digest, at: now)
         case .entries(let from, let first, let entries):
             guard let asked = pulling.asked, asked.peer == peer, asked.from == from else { return }
             pulling.asked = nil

@@ -10,7 +10,7 @@ extension ReplicaNode {
         if checkpointer.isRunning { return checkpointer.step(&store, &machine) }
         let isDue =
             checkpointer.isDue(store, machine) && isServing && !installer.isActive
-            && !isCheckpointHeld(at: now)
+            && !comparison.freezesCheckpoint(at: now)
         guard isDue || health.isEvidenceDue, !isRetired, !machine.isBetweenEntries,
             !checkpointer.isBackingOff(at: now)
         else { return false }
@@ -24,7 +24,7 @@ extension ReplicaNode {
     mutating func driveCompaction(at now: Instant) -> Bool {
         guard compactor.isRunning else {
             if store.hasObsolete { store.releaseObsolete() }
-            guard isServing, isStoreIdle, checkpoint != nil, !isCheckpointHeld(at: now)
+            guard isServing, isStoreIdle, checkpoint != nil, !comparison.freezesCheckpoint(at: now)
             else { return false }
             return compactor.startIfDue(&store, &machine, at: now)
         }
@@ -108,7 +108,7 @@ extension ReplicaNode {
             journal.keepsPlaces = false
             removeOldLog()
             output.notices.append(checkpointer.published(manifest))
-            prepareBackups(at: now)
+            advanceBackups(at: now)
         case .kept(let entry):
             checkpointer.abort(&machine)
             output.notices.append(.digest(.evidenceKept(entry)))
