@@ -42,11 +42,10 @@ extension ReplicaNode {
                 maxBytes: 1 << 20
             )
             for entry in entries.prefix(budget) {
-                guard isLoaded(entry) else {
-                    isApplyBlocked = true
-                    loads.holdForEntry(placesToLoad, in: &machine)
-                    break
+                isApplyBlocked = !loader.prepare(entry, &store, &machine) {
+                    diskReads.issue($0, for: .load, into: &output)
                 }
+                if isApplyBlocked { break }
                 isHeldUp = !machine.passDeadlines(
                     before: EntryIndex(entry.index.number),
                     time: LogTime(milliseconds: entry.time.milliseconds),
@@ -54,7 +53,7 @@ extension ReplicaNode {
                 )
                 if isHeldUp { break }
                 apply(entry, at: now)
-                loads.entryApplied(in: &machine)
+                loader.entryApplied(&machine)
             }
             budget -= entries.count
             raft.applied(through: appliedIndex)

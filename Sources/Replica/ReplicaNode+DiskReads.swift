@@ -55,7 +55,7 @@ extension ReplicaNode {
             output.notify(scrubber.takeManifest(try? result.get(), &store))
         case .stateScrub: scrubber.takeDataChunk(result, of: read, &store, at: now)
         case .indexScrub: output.notify(scrubber.takeIndexPages(result, of: read, store, at: now))
-        case .load: loadCompleted(number, result, at: now)
+        case .load: loadCompleted(result, of: read, at: now)
         case .merge:
             do {
                 try compactor.take(result, of: read, &store, &machine)

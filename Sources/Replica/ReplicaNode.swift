@@ -60,18 +60,11 @@ package struct ReplicaNode: ~Copyable {
     var scrubber: Scrubber
     var repairs = RecordRepairs()
     var copies = RecordCopies()
-    var loads = LoadTable()
+    var loader: RecordLoader
     /// No request is held longer.
     var holdsEndAt = Instant.distantFuture
-    /// Entries through this one were looked at for what they need loaded.
-    var prefetched = LogIndex.zero
     /// The next entry to be applied waits for a load.
     var isApplyBlocked = false
-    /// Attempts whose waiters were told in this turn or the last, and are asked for right after.
-    var served: [RecordKey] = []
-    var servedBefore = 0
-    /// Used over and over, to save allocations.
-    var placesToLoad: [RecordPlace] = []
     var intake: Intake
     /// A majority could not be reached since then.
     var cannotCommitSince: Instant?
@@ -164,6 +157,7 @@ package struct ReplicaNode: ~Copyable {
             bytesPerSecond: configuration.scrubBytesPerSecond,
             interval: configuration.scrubInterval
         )
+        self.loader = RecordLoader(prefetchLimit: configuration.state.maxLoads)
         self.journal = start.journal
         self.machine = start.machine
         self.mayHaveChangedAt = LogIndex(self.machine.appliedIndex.number)
@@ -258,7 +252,7 @@ package struct ReplicaNode: ~Copyable {
             output.background = nextBackground()
         }
         let hasEvictions = machine.evict(keeping: configuration.state.cacheBytes)
-        releaseServed()
+        loader.endIteration(&machine)
         return hasMore || proposer.canProposeMore(raft) || hasCheckpointWork || hasEvictions
             || hasIndexWork
     }
@@ -430,7 +424,7 @@ package struct ReplicaNode: ~Copyable {
         counters.timedOut += UInt64(overdue.count)
         output.completions += overdue
         output.reads += reads.expire(at: now)
-        keepLoads(at: now)
+        retryLoads(at: now)
         askAgain(at: now)
         watchDisk(at: now)
         watchIntake(at: now)

@@ -64,7 +64,7 @@ extension ReplicaNode {
         if isServing {
             let (voters, wall) = (raft.membership.voters, corrected(wall))
             for key in notary.sign(machine, voters: voters, at: now, wall: wall, into: &output) {
-                prefetch(key)
+                load(key)
             }
         }
         notary.complete(isServing: isServing, at: now, into: &output)

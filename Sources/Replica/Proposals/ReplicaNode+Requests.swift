@@ -65,7 +65,7 @@ extension ReplicaNode {
         holdsEndAt = min(holdsEndAt, end)
         proposer.endHolds(by: holdsEndAt)
         reads.endHolds(by: holdsEndAt)
-        loads.endHolds(by: holdsEndAt)
+        loader.limitWaits(to: holdsEndAt)
     }
 
     /// Requests of this node's own clients that wait for their entry.

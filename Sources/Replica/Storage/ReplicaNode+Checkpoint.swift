@@ -60,7 +60,7 @@ extension ReplicaNode {
 
     /// Nothing is being written of the state, nor read: for whoever changes it behind its back.
     package var isStateAtRest: Bool {
-        isStoreIdle && loads.isEmpty && !isRetired && !machine.isBetweenEntries
+        isStoreIdle && loader.isIdle && !isRetired && !machine.isBetweenEntries
     }
 
     /// The next work for the queue beside the log's.

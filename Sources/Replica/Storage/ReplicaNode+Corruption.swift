@@ -46,6 +46,35 @@ extension ReplicaNode {
         }
     }
 
+    mutating func loadFailed(_ failure: RecordLoader.Failure, at now: Instant) {
+        let (place, read) = (failure.load.place, failure.load.read)
+        if place.isLookup { scrubber.index.noteFailure(of: read, at: now) }
+        let isRepairing = failure.isCorrupt && repairRecord(in: read.file, at: read.offset, at: now)
+        if loader.retry(failure.load, isRepairing: isRepairing, at: now, into: &output) { return }
+        guard !health.isStateUseless else { return }
+        if place.isLookup {
+            // An unreadable page never means that a record is absent, so the entry would wait for ever.
+            if let found = scrubber.index.corruption, blocksNextEntry(place) {
+                discardIndex(found.file, found.reason)
+            }
+        } else if blocksNextEntry(place) || mayDiscardState(at: now) {
+            giveUpState(failure.reason)
+        } else {
+            // One failed request is no reason to stop serving all other attempts.
+            scrubber.prioritize(file: place.location.run)
+        }
+    }
+
+    private func blocksNextEntry(_ place: RecordPlace) -> Bool {
+        let next = appliedIndex.next
+        guard isApplyBlocked, next <= raft.commitIndex,
+            let entry = raft.entries(from: next, through: next, maxBytes: 1).first
+        else { return false }
+        var missing: [RecordPlace] = []
+        machine.unloaded(forCommand: entry.payload, into: &missing)
+        return missing.contains(place)
+    }
+
     // MARK: Repairing a record
 
     /// - Returns: whether the repair is worth waiting for.

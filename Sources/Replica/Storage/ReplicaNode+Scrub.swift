@@ -49,7 +49,7 @@ extension ReplicaNode {
         {
             return issue(read, for: .manifestScrub)
         }
-        let corrupt = scrubber.stepDataFiles(&store, areLoadsWaiting: !loads.isEmpty, at: now) {
+        let corrupt = scrubber.stepDataFiles(&store, areLoadsWaiting: !loader.isIdle, at: now) {
             diskReads.issue($0, for: .stateScrub, into: &output)
         }
         if let corrupt { scrubFoundCorruption(corrupt, at: now) }
