@@ -18,9 +18,8 @@ struct DiskReads {
         case pull(LogRead)
         case snapshotChunk(for: NodeID)
         case backup(Backups.Chunk)
-        case intake(began: Instant)
         case logScrub, manifestScrub, stateScrub, indexScrub
-        case load, merge, indexRewrite, repair, recordCopy
+        case load, merge, indexRewrite, repair, recordCopy, intake
     }
 
     private var inFlight: [UInt64: (read: DiskRead, owner: Owner, failures: Int)] = [:]

@@ -47,7 +47,7 @@ extension ReplicaNode {
                 )
                 issue(next, for: owner)
             } catch { readFailed(error) }
-        case .intake(let began): intakeReadCompleted(result, began: began, at: now)
+        case .intake: issue(intake.readCompleted(result, at: now, into: &output), for: .intake)
         case .logScrub: do { try journal.scrubbed(result, of: read) } catch { readFailed(error) }
         case .manifestScrub:
             // If the file is being replaced, it is read again later.

@@ -68,15 +68,6 @@ package struct ReplicaNode: ~Copyable {
     var intake: Intake
     /// A majority could not be reached since then.
     var cannotCommitSince: Instant?
-    /// What is done is written down with the next batch.
-    var isIntakeTidyDue = false
-    /// A read is under way that says whether there are attempts which the log did not find.
-    var isIntakeAsking = false
-    /// Room is looked for again then.
-    var nextIntakeTryAt: Instant
-    /// Parts of the intake that are read again, a page of the first one at a time.
-    var intakeReadings: [IntakeReading]
-    var nextIntakeReadAt: Instant
     var placement: Placement
     var activation: Activation
     var notary: Notary
@@ -110,7 +101,7 @@ package struct ReplicaNode: ~Copyable {
         if let known = try MemberRegistry.check(&disk, configuration) {
             configuration.raft.membership = known
         }
-        let foundIntake = try ReplicaNode.recoverIntake(from: &disk, configuration)
+        let foundIntake = try ReplicaNode.recoverIntake(from: &disk, configuration, at: now)
         output.notices += foundIntake.notices
         var intake = foundIntake.intake
         let start = try RecoveredState.recover(from: &disk, configuration, &intake, report: report)
@@ -163,9 +154,6 @@ package struct ReplicaNode: ~Copyable {
         self.mayHaveChangedAt = LogIndex(self.machine.appliedIndex.number)
         self.intake = intake
         self.cannotCommitSince = now
-        self.nextIntakeTryAt = now
-        self.nextIntakeReadAt = now
-        self.intakeReadings = intake.unread.map(IntakeReading.init)
         self.proposer = Proposer(configuration, at: now)
         self.reads = ReadTable(incarnation: configuration.incarnation)
         self.peers = PeerSet(raft, at: now)

@@ -67,7 +67,7 @@ struct Intake {
     var queue: [UInt64] = []
     var head = 0
     private var toWrite: [IntakeItem] = []
-    /// What was found on the disk, until it is written again; after what is new, and not before `tryForRoom`
+    /// What was found on the disk, until it is written again; after what is new, and not before `retryFullDiskAt`
     /// where there was no room for it.
     private var toRewrite: [IntakeItem] = []
     private var waitsForRoom = false
@@ -86,10 +86,21 @@ struct Intake {
     var refusedCount = 0
     private(set) var isWriting = false
     private var wantsNewFile = false
+    /// Finished records are noted on disk even if nothing else is to be written.
+    private var isFlushDue = false
+    private var retryFullDiskAt: Instant
+    private var rereader: IntakeRereader
+    /// A linearizable read is in flight, to confirm that refused records have no attempt.
+    private(set) var isConfirming = false
 
-    init(_ journal: IntakeJournal) { self.journal = journal }
+    init(_ journal: IntakeJournal, at now: Instant) {
+        self.journal = journal
+        retryFullDiskAt = now
+        rereader = IntakeRereader(journal.unread, at: now)
+    }
 
     var count: Int { records.count }
+    var isDrained: Bool { records.isEmpty && rereader.isDone }
     var diskBytes: Int { journal.diskBytes }
 
     /// When the oldest record was received.
@@ -100,11 +111,25 @@ struct Intake {
 
     private var firstNumber: UInt64? { queue[head...].first { records[$0] != nil } }
 
+    /// Queues records that were found on the disk; returns notices for the operator.
+    mutating func restore(_ records: [IntakeJournal.IntakeRecord]) -> [Notice] {
+        var notices: [Notice] = []
+        for record in records {
+            guard case .callback(let callback)? = try? Command(decoding: record.payload) else {
+                notices.append(.intakeUndecodable(number: record.number))
+                continue
+            }
+            restore(record.number, callback, payload: record.payload)
+        }
+        let count = records.count - notices.count
+        return count > 0 ? notices + [.intakeRecovered(records: count)] : notices
+    }
+
     /// A record that was found on the disk.
     ///
     /// It is written again: what a process reads may be what an earlier one wrote and could not make
     /// durable.
-    mutating func restore(_ number: UInt64, _ callback: Callback, payload: [UInt8]) {
+    private mutating func restore(_ number: UInt64, _ callback: Callback, payload: [UInt8]) {
         var record = Record(callback: callback, bytes: payload.count)
         record.isOnDisk = true
         record.isRestored = true
@@ -165,28 +190,41 @@ struct Intake {
 
     // MARK: Disk
 
-    /// A part of the files that the start could not read has been read, or some of it.
-    ///
-    /// - Returns: the records in it that are new, and what in it is lost.
-    mutating func read(
-        _ bytes: [UInt8],
-        of part: UnreadIntake,
-        isWhole: Bool,
-        isLast: Bool
-    ) throws(JournalError) -> (
-        records: [IntakeJournal.IntakeRecord], damage: [IntakePlace]
-    ) {
-        try journal.read(bytes, of: part, isWhole: isWhole, isLast: isLast)
+    /// Runs with the periodic tasks; returns a read of what startup could not read.
+    mutating func tick(at now: Instant, into output: inout ReplicaOutput) -> DiskRead? {
+        if retryFullDiskAt <= now { waitsForRoom = false }
+        isFlushDue = true
+        guard !rereader.isDone else { return nil }
+        return restore(rereader.tick(&journal, isWriting: isWriting, at: now), into: &output)
+    }
+
+    /// Takes the result of that read; returns the next one.
+    mutating func readCompleted(
+        _ result: Result<[UInt8], DiskError>,
+        at now: Instant,
+        into output: inout ReplicaOutput
+    ) -> DiskRead? {
+        restore(rereader.take(result, &journal, isWriting: isWriting, at: now), into: &output)
+    }
+
+    private mutating func restore(
+        _ found: IntakeRereader.Progress,
+        into output: inout ReplicaOutput
+    )
+        -> DiskRead?
+    {
+        output.notices += restore(found.records) + found.lost.map { .intakeDamaged($0) }
+        return found.nextRead
     }
 
     /// The next batch, if there is something to write and none is under way.
     ///
-    /// What only says that records are done waits for company, or until `isDue`; and in any case until a
+    /// What only says that records are done waits for company, or until the next `tick`; and in any case until a
     /// restart would apply their entries, which are those through `known`: a node that had neither the
     /// record nor the entry would take the same callback for a new one.
-    mutating func nextBatch(isDue: Bool, known: LogIndex) -> DiskBatch? {
+    mutating func nextBatch(known: LogIndex) -> DiskBatch? {
         // Nor is the disk asked for room again and again for what only says that records are done.
-        let isDue = isDue && !waitsForRoom && (done.first.map { $0.at <= known } ?? false)
+        let isDue = isFlushDue && !waitsForRoom && (done.first.map { $0.at <= known } ?? false)
         let rewrites = toWrite.isEmpty && !waitsForRoom && !toRewrite.isEmpty
         guard !isWriting, !toWrite.isEmpty || rewrites || isDue else { return nil }
         var items: [IntakeItem] = []
@@ -208,6 +246,7 @@ struct Intake {
         guard !items.isEmpty else { return nil }
         if wantsNewFile { journal.closeFile() }
         wantsNewFile = false
+        isFlushDue = false
         underWay = items
         isWriting = true
         batchNumber += 1
@@ -266,14 +305,11 @@ struct Intake {
         return waiters
     }
 
-    /// Room may have come for what was found on the disk.
-    mutating func tryForRoom() { waitsForRoom = false }
-
     /// The batch under way found no room: its records are not taken in, but for those that were found on the disk,
     /// which are there still and are tried again.
     ///
     /// - Returns: who waited for them.
-    mutating func foundNoRoom(_ number: UInt64) -> [Waiter] {
+    mutating func foundNoRoom(_ number: UInt64, retryAt: Instant) -> [Waiter] {
         invariant(isWriting && number == batchNumber, "intake batch \(number) is not under way")
         isWriting = false
         journal.foundNoRoom()
@@ -298,6 +334,7 @@ struct Intake {
         toWrite = []
         toRewrite.insert(contentsOf: kept, at: 0)
         waitsForRoom = true
+        retryFullDiskAt = retryAt
         underWay = []
         return waiters
     }
@@ -372,6 +409,13 @@ struct Intake {
         readyCount -= 1
         submittedBytes += Intake.cost(of: record)
     }
+
+    mutating func startConfirming() {
+        isConfirming = true
+        ask()
+    }
+
+    mutating func endConfirming() { isConfirming = false }
 
     /// What became of the record that an applied entry is of.
     struct Applied {

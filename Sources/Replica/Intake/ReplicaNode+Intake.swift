@@ -82,7 +82,7 @@ extension ReplicaNode {
     }
 
     /// All that was ever taken in here is in the log, as far as this node's disk gives it back.
-    package var hasDrainedIntake: Bool { intake.count == 0 && intakeReadings.isEmpty }
+    package var hasDrainedIntake: Bool { intake.isDrained }
 
     package func intakeDepth(wall: WallTime) -> IntakeDepth {
         let oldest = intake.oldest?.milliseconds ?? wall.milliseconds
@@ -173,9 +173,9 @@ extension ReplicaNode {
         _ error: DiskError,
         at now: Instant
     ) {
-        let refused = intake.foundNoRoom(number)
+        let retryAt = now.advanced(by: ReplicaNode.roomRetryInterval)
+        let refused = intake.foundNoRoom(number, retryAt: retryAt)
         counters.intakeRefused += UInt64(refused.count)
-        nextIntakeTryAt = now.advanced(by: ReplicaNode.roomRetryInterval)
         tell(refused, .notTakenIn)
     }
 
@@ -230,21 +230,20 @@ extension ReplicaNode {
 
     /// Asks for a linearizable read, if the log found no attempt for a record.
     mutating func askForIntake(at now: Instant) {
-        guard intake.hasRefused, !isIntakeAsking, isServing, canCommit else { return }
-        isIntakeAsking = true
-        intake.ask()
+        guard intake.hasRefused, !intake.isConfirming, isServing, canCommit else { return }
+        intake.startConfirming()
         beginRead(context: ReplicaNode.intakesContext, at: now)
     }
 
     /// Takes the answer out of those for clients, once it is there.
     mutating func takeIntakesAnswer() {
-        guard isIntakeAsking,
+        guard intake.isConfirming,
             let at = output.reads.firstIndex(where: {
                 $0.context == ReplicaNode.intakesContext
             })
         else { return }
         let isReady = output.reads.remove(at: at).isReady
-        isIntakeAsking = false
+        intake.endConfirming()
         guard isReady else { return }
         let givenUp = intake.answered(at: appliedIndex) { machine.presence(of: $0) != .absent }
         for (callback, waiting) in givenUp {
@@ -265,19 +264,15 @@ extension ReplicaNode {
             cannotCommitSince = now
         }
         tell(intake.expire(at: isRetired ? .distantFuture : now), .timedOut)
-        if nextIntakeTryAt <= now { intake.tryForRoom() }
-        readIntakeAgain(at: now)
-        isIntakeTidyDue = true
+        issue(intake.tick(at: now, into: &output), for: .intake)
     }
 
     /// The intake's next batch.
     mutating func takeIntakeWork() {
         guard output.intake == nil else { return }
         output.intake = intake.nextBatch(
-            isDue: isIntakeTidyDue,
             known: max(raft.durableCommitIndex, checkpoint?.index ?? .zero)
         )
-        if output.intake != nil { isIntakeTidyDue = false }
     }
 
     // MARK: Start
@@ -285,16 +280,17 @@ extension ReplicaNode {
     /// Reads the intake's files; which of its records stand in the log, `replay` says.
     static func recoverIntake(
         from disk: inout some Disk,
-        _ configuration: ReplicaConfiguration
+        _ configuration: ReplicaConfiguration,
+        at now: Instant
     ) throws(JournalError) -> (intake: Intake, notices: [Notice]) {
         let found = try IntakeJournal.recover(
             from: &disk,
             configuration: configuration.journal,
             fileSize: configuration.intake.fileSize
         )
-        var intake = Intake(found.journal)
+        var intake = Intake(found.journal, at: now)
         var notices = found.damage.map { Notice.intakeDamaged($0) }
-        notices += intake.unread.map { .intakeUnread($0.place) }
+        notices += found.journal.unread.map { .intakeUnread($0.place) }
         notices += intake.restore(found.records)
         return (intake, notices)
     }
