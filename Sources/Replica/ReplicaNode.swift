@@ -3,82 +3,103 @@ package import Raft
 package import Store
 package import Verification
 
-/// One copy of the system: a Raft node, its journal and the state machine, wired together.
+/// One replica: a Raft node, its log, the state machine and the components that maintain them.
 ///
-/// Sans-I/O: messages, finished disk work, requests and the time go in; messages, disk work and
-/// answers come out in `output`. The owner calls what happened, then `turn`, then carries `output`
-/// out. The same code runs under the reactor and under the simulator.
+/// It performs no I/O, so the server and the simulator run the same code. The owner passes in
+/// messages, requests and finished disk work, calls `turn`, and then carries out `output`.
+///
+/// The components do not call each other. The node's extensions decide when each may run, and
+/// route the results. Start reading at `turn` and `runPeriodicTasks`.
 package struct ReplicaNode: ~Copyable {
     package let configuration: ReplicaConfiguration
     package var output = ReplicaOutput()
+    package var counters = ReplicaCounters()
+
+    // MARK: Consensus and the state machine
+
     package internal(set) var raft: RaftNode
     package internal(set) var journal: LogJournal
     package internal(set) var machine: StateMachine
-
-    /// Actions of the core not carried out yet; empty between calls.
+    /// Raft's actions that `settle` has yet to perform; empty between calls.
     var actions: [Action] = []
+    /// The newest applied entry that is not a state comparison; at startup, the newest of all.
+    var mayHaveChangedAt: LogIndex
+    /// The next committed entry waits for a record load or a snapshot.
+    var isApplyBlocked = false
+    /// How far this node knows itself to be caught up with the leader.
+    var learning = Learning()
+
+    // MARK: Requests (Proposals, Intake, Evidence)
+
     var proposer: Proposer
+    /// Linearizable reads, of this node's clients and of peers.
     var reads: ReadTable
     var peerReads = PeerReads()
+    /// Callbacks that were acknowledged before their commit.
+    var intake: Intake
+    var notary: Notary
+    var cannotCommitSince: Instant?
+    /// During a shutdown, no request waits beyond this.
+    var holdsEndAt = Instant.distantFuture
+
+    // MARK: The cluster (Peers, Identity, Membership, Placement, Upgrade)
+
     var peers: PeerSet
-    /// The newest applied entry that may have changed the state, by the log and not by what the state made of it; after
-    /// a start the newest one of all.
-    var mayHaveChangedAt: LogIndex
-    /// This node's wall clock at its last turn.
-    var lastWall = WallTime(milliseconds: 0)
-    var lastTurnAt: Instant
-    var nextHousekeepingAt: Instant
-    var diskReads = DiskReads()
-    /// Journal reads that could not be planned yet.
-    var deferredReads: [LogRead] = []
-    var diskWatch = DiskWatch()
-    var learning = Learning()
-    /// What the peers were last told of `diskRoom`.
-    var announcedRoom = DiskRoom.enough
-    /// When this node took office last.
-    var leaderSince: Instant
-    /// This node's clock is far from most members'.
-    var isClockDoubted = false
-    /// Part of the log is missing on this disk.
-    var isLogIncomplete = false
-    /// Which directory stands for each member; `nil` where nobody asks.
+    /// Each member's data directory; `nil` in tests that have none.
     var registry: MemberRegistry?
     var identityWrites: UInt64 = 0
-    /// The journal had the disk last.
+    /// The log had the last write, so the registry goes next.
     private var isRegistrysTurn = true
-    /// What is known of the peers' promises is written down then.
-    var nextNotesAt: Instant
-    var health = StateHealth()
-    var comparison: StateComparison
-    var pulling = Pulling()
-    var installer: SnapshotInstaller
+    /// When the registry next saves what the peers have acknowledged.
+    private var nextNotesAt: Instant
+    /// This node's own removal.
+    var departure = Departure()
+    /// Where the leader should be.
+    var placement: Placement
+    /// The switch to a new feature level.
+    var activation: Activation
+
+    // MARK: The disk (Storage)
 
     var store: StateStore
+    var loader: RecordLoader
     var checkpointer: Checkpointer
     var compactor: Compactor
     var indexUpkeep = IndexUpkeep()
+    var backups: Backups
+    var diskReads = DiskReads()
+    /// Log reads for followers that could not be planned yet.
+    var deferredReads: [LogRead] = []
+    var diskWatch = DiskWatch()
+    /// The free space that the peers were last told of.
+    var announcedRoom = DiskRoom.enough
+
+    // MARK: Corruption and recovery (Storage, Health, Snapshot)
+
+    var health = StateHealth()
+    var comparison: StateComparison
     var scrubber: Scrubber
     var repairs = RecordRepairs()
     var copies = RecordCopies()
-    var loader: RecordLoader
-    /// No request is held longer.
-    var holdsEndAt = Instant.distantFuture
-    /// The next entry to be applied waits for a load.
-    var isApplyBlocked = false
-    var intake: Intake
-    /// A majority could not be reached since then.
-    var cannotCommitSince: Instant?
-    var placement: Placement
-    var activation: Activation
-    var notary: Notary
-    var departure = Departure()
-    var backups: Backups
-    package var counters = ReplicaCounters()
-    /// As in `RaftNode`: without it each call of a method that does not change the node copies all of it.
-    private let place: (any Sendable)? = nil
+    /// Requests for missing log entries, and the snapshots that peers download.
+    var pulling = Pulling()
+    var isLogIncomplete = false
+    var installer: SnapshotInstaller
 
-    /// When this process began.
+    // MARK: Time
+
     let startedAt: Instant
+    private(set) var leaderSince: Instant
+    /// Both clocks at the last `turn`.
+    private(set) var lastTurnAt: Instant
+    private(set) var lastWall = WallTime(milliseconds: 0)
+    /// When the periodic tasks are next due.
+    var nextHousekeepingAt: Instant
+    /// This node's wall clock is far from the majority's.
+    var isClockDoubted = false
+
+    /// Forces passing by address; see `RaftNode.place`.
+    private let place: (any Sendable)? = nil
 
     static let housekeepingInterval = Duration.milliseconds(100)
     static let notesInterval = Duration.seconds(30)
@@ -212,7 +233,7 @@ package struct ReplicaNode: ~Copyable {
             settle(at: now)
         }
         driveActivation(at: now)
-        if nextHousekeepingAt <= now { keepHouse(at: now) }
+        if nextHousekeepingAt <= now { runPeriodicTasks(at: now) }
         // Not between an entry and its answer, which needs what the entry has looked up.
         let hasIndexWork = output.completions.isEmpty ? driveIndex(at: now) : indexUpkeep.isUnderWay
         let hasMore = applyCommitted(at: now)
@@ -230,9 +251,15 @@ package struct ReplicaNode: ~Copyable {
         takeIntakesAnswer()
         takeDiskWork(at: now)
         takeIntakeWork()
+        let hasStoreWork = driveStore(at: now)
+        return hasMore || proposer.canProposeMore(raft) || hasStoreWork || hasIndexWork
+    }
+
+    /// Gives each job on the state store a slice; returns whether more can be done at once.
+    private mutating func driveStore(at now: Instant) -> Bool {
         prefetch()
-        var hasCheckpointWork = driveCheckpoint(at: now)
-        if driveCompaction(at: now) { hasCheckpointWork = true }
+        let hasCheckpointWork = driveCheckpoint(at: now)
+        let hasCompactionWork = driveCompaction(at: now)
         if output.background == nil, installer.isActive, registry?.isFencePending != true {
             perform(installer.nextBatch(raft, &journal, store, health), at: now)
         }
@@ -241,8 +268,7 @@ package struct ReplicaNode: ~Copyable {
         }
         let hasEvictions = machine.evict(keeping: configuration.state.cacheBytes)
         loader.endIteration(&machine)
-        return hasMore || proposer.canProposeMore(raft) || hasCheckpointWork || hasEvictions
-            || hasIndexWork
+        return hasCheckpointWork || hasCompactionWork || hasEvictions
     }
 
     /// The part of a turn that peers and the disk wait for; doing it first lets them work while entries are applied.
@@ -401,8 +427,8 @@ package struct ReplicaNode: ~Copyable {
         if let leader = connectedLeader { output.send(.ping(sentAt: now, status), to: leader) }
     }
 
-    /// What is due every 100 ms: time-outs, lost forwards, pings, the report of repeats.
-    private mutating func keepHouse(at now: Instant) {
+    /// Runs every 100 ms: timeouts and retries, then the cluster, then repair and recovery.
+    private mutating func runPeriodicTasks(at now: Instant) {
         nextHousekeepingAt = now.advanced(by: ReplicaNode.housekeepingInterval)
         counters.sentAgain = proposer.requests.sentAgain
         // So that a leader stays ready when it becomes a follower.
@@ -432,6 +458,11 @@ package struct ReplicaNode: ~Copyable {
         if clusterRoom(at: now) == .enough, !health.isStateUseless {
             proposer.reportRepeatsIfDue(at: now)
         }
+        maintainData(at: now)
+    }
+
+    /// The periodic tasks that find, repair and copy data: the log, the state, snapshots, backups.
+    private mutating func maintainData(at now: Instant) {
         keepLog(at: now)
         pull(at: now)
         watchIndex(at: now)
