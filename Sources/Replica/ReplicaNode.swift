@@ -23,6 +23,8 @@ package struct ReplicaNode: ~Copyable {
     /// Raft's actions that `settle` has yet to perform; empty between calls.
     var actions: [Action] = []
     /// The newest applied entry that is not a state comparison; at startup, the newest of all.
+    ///
+    /// It goes by the log alone, because a diverged state cannot say what has changed.
     var mayHaveChangedAt: LogIndex
     /// The next committed entry waits for a record load or a snapshot.
     var isApplyBlocked = false
@@ -217,13 +219,12 @@ package struct ReplicaNode: ~Copyable {
     /// Does what the calls since the last turn made possible: proposals and forwards in one batch,
     /// the next batch for the disk, answers.
     ///
-    /// Then reads `output`.
+    /// The caller then carries out `output`.
     ///
     /// - Parameters:
     /// - wall: this node's clock; becomes log time if this node leads, unless that is ahead or most clocks
     ///   are far from it.
-    /// - Returns: whether committed entries are left to apply, or requests to propose, so that
-    ///   another turn is due at once.
+    /// - Returns: whether work is left, so that another turn is due at once.
     @discardableResult
     package mutating func turn(at now: Instant, wall: WallTime) -> Bool {
         lastWall = wall
@@ -454,7 +455,7 @@ package struct ReplicaNode: ~Copyable {
         }
         handOverInQuarantine(at: now)
         compareStates(at: now)
-        // What room there is, is for what decides.
+        // Scarce disk space is kept for the entries that decide attempts.
         if clusterRoom(at: now) == .enough, !health.isStateUseless {
             proposer.reportRepeatsIfDue(at: now)
         }

@@ -2,6 +2,8 @@ import Raft
 import Verification
 
 /// Counts the state hashes that the voters have reported, for one decision of `StateComparison`.
+///
+/// The node makes one when a check is due or a peer asks for a snapshot. It owns no state.
 struct HashTally {
     /// A silent peer may be restarting for this long.
     private static let restartTime = Duration.seconds(10)

@@ -6,8 +6,8 @@ import Verification
 /// A `checkDigest` entry makes each replica record its hash (a `DigestMark`), which it reports in
 /// its pings. The next such entry carries the majority's hash, and quarantines those that differ.
 ///
-/// It owns the schedule and the requests for a comparison. The leader proposes a check every
-/// `digestInterval`, and sooner while a snapshot or a backup waits for one.
+/// It owns the schedule and the requests for a comparison. If the state has changed, the leader
+/// proposes a check every `digestInterval`; sooner while a snapshot or a backup waits for one.
 struct StateComparison {
     private static let soon = Duration.milliseconds(500)
     /// A request lapses unless it is repeated within this time.

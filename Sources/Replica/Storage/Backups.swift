@@ -240,6 +240,7 @@ struct Backups {
                 if records.isEmpty, let retry = journal.planRead(from: from, maxBytes: size) {
                     return retry
                 }
+                // The journal knows of that gap, so it is not thrown.
                 reply = records.isEmpty ? .failure(.missing(file: read.file)) : .success(records)
             } catch {
                 reply = .failure(error)

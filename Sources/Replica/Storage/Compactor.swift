@@ -155,6 +155,7 @@ struct Compactor {
             phase = .copying(next: records.upperBound)
         } catch let error as DiskError {
             guard case .copying = phase, !readsSingleRecords else {
+                // A retry would copy everything before the bad sector again and again.
                 throw error.isUnreadable
                     ? .corrupt(.disk(error), file: inputs[current]) : .io(error)
             }
@@ -166,7 +167,7 @@ struct Compactor {
         }
     }
 
-    /// The store has made the new file durable; `lastChange` is the newest entry that changed the state.
+    /// The store has made the new file durable; no entry after `lastChange` has changed the state.
     mutating func published(_ store: StateStore, lastChange: LogIndex) -> Notice {
         compactedAt = lastChange
         phase = .relocating(next: 0)

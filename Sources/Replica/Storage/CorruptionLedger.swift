@@ -19,23 +19,23 @@ struct CorruptionLedger {
     /// While this is set, the node tells its peers that it is `damaged`.
     private(set) var unrepairedSince: Instant?
     /// The applied index when `unrepairedSince` was last set.
-    private(set) var announcedAt = LogIndex.zero
+    private(set) var unrepairedSinceIndex = LogIndex.zero
 
     var count: Int { remedies.count }
     var unrepairedCount: Int { remedies.values.count { $0 == .kept } }
 
     func contains(_ location: FileOffset) -> Bool { remedies[location] != nil }
 
-    /// Returns the location's previous remedy; call `announce` after a file's last finding.
+    /// Returns the location's previous remedy; call `endFile` after a file's last finding.
     mutating func record(_ remedy: RunRemedy, at location: FileOffset) -> RunRemedy? {
         remedies.updateValue(remedy, forKey: location)
     }
 
-    mutating func announce(applied: LogIndex, at now: Instant) {
+    mutating func endFile(applied: LogIndex, at now: Instant) {
         if unrepairedCount == 0 {
             unrepairedSince = nil
         } else if unrepairedSince == nil {
-            (unrepairedSince, announcedAt) = (now, applied)
+            (unrepairedSince, unrepairedSinceIndex) = (now, applied)
         }
     }
 

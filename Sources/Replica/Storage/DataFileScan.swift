@@ -88,7 +88,9 @@ struct DataFileScan {
     }
 
     /// Chooses a finding's remedy; a record that is in memory is marked to be written again.
-    func chooseRemedy(for finding: Finding, _ store: StateStore, _ machine: inout StateMachine)
+    ///
+    /// `merged` means that a compaction can drop the bytes, and `kept` that they stay corrupt.
+    func startRemedy(for finding: Finding, _ store: StateStore, _ machine: inout StateMachine)
         -> RunRemedy
     {
         switch finding.fault.part {
@@ -149,6 +151,7 @@ struct DataFileScan {
             if finding.entry == nil { finding.fault.part = .list }
         case .list: break
         }
+        // A lost remainder has the same remedy as a corrupt record index (`list`).
         if findings.count + 1 >= Self.maxFindings { finding.fault.part = .list }
         findings.append(finding)
         // Without the record index, the next record cannot be found.

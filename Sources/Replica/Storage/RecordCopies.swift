@@ -6,8 +6,8 @@ import Verification
 /// Finds copies of single records for peers that repair their own (`RecordRepairs`).
 ///
 /// It owns the queue of requests, and searches for one at a time: in memory, then in the data
-/// files. A search starts with the periodic tasks. Even a lagging or diverged node may answer,
-/// because a copy counts only if its checksum matches the lost record's.
+/// files. A search starts with the periodic tasks, or when the last one ends. Even a lagging or
+/// diverged node may answer, because a copy counts only if it has the lost record's checksum.
 struct RecordCopies {
     private struct Request: Equatable {
         var peer: NodeID
@@ -55,6 +55,7 @@ struct RecordCopies {
         _ machine: borrowing StateMachine,
         into output: inout ReplicaOutput
     ) -> DiskRead? {
+        guard search != nil else { return nil }
         // Corruption on this node is left to its scrubber.
         let bytes = try? result.get()
         var found: [UInt8]?

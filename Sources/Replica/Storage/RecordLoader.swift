@@ -5,7 +5,7 @@ import Verification
 
 /// Reads evicted records back into memory, before an entry or a request needs them.
 ///
-/// It owns the loads in flight and the requests that wait for them, and pins each record in memory
+/// It owns the loads in flight and the requests that wait for them, and pins each awaited record
 /// until it has been used. It runs before each entry is applied, when a request names an evicted
 /// record, and once per loop iteration to prefetch. The node decides what a failed load means.
 struct RecordLoader {

@@ -132,6 +132,7 @@ struct RecordRepairs {
                 return nil
             }
             if (try? StateStore.record(in: bytes, of: read)) != nil {
+                // It was misread, or read before its repair.
                 return repairs.remove(at: i).location
             }
             repairs[i].phase = .asking(trace, entry)

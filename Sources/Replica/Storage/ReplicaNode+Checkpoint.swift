@@ -127,7 +127,8 @@ extension ReplicaNode {
         }
     }
 
-    mutating func storeFailed(_ work: StateStore.Work, _ error: DiskError, at now: Instant) {
+    private mutating func storeFailed(_ work: StateStore.Work, _ error: DiskError, at now: Instant)
+    {
         counters.storeFailures += 1
         output.notices.append(.storeFailed("\(work)", error))
         switch work {

@@ -10,8 +10,10 @@ import Verification
 /// 2. The next checkpoint rewrites a record that is in memory.
 /// 3. `RecordRepairs` fetches a record from a peer.
 /// 4. A restart rebuilds a file's record index.
-/// 5. The node discards its state and installs a snapshot, once the cluster can spare it. Until
-///    then it serves as `damaged`, unless a committed entry needs the record.
+/// 5. The node discards its state and installs a snapshot.
+///
+/// The last two wait until the cluster can spare the node. Meanwhile it serves as `damaged`,
+/// unless a committed entry needs the record.
 extension ReplicaNode {
     // MARK: Findings
 
@@ -21,11 +23,11 @@ extension ReplicaNode {
         var awaitsRepair = false
         for finding in scan.findings where finding.fault.part == .record && !finding.fault.isIOError
         {
-            guard scan.chooseRemedy(for: finding, store, &machine) == .kept else { continue }
+            guard scan.startRemedy(for: finding, store, &machine) == .kept else { continue }
             if repairRecord(in: scan.file.file, at: finding.offset, at: now) { awaitsRepair = true }
         }
         guard !awaitsRepair else { return }
-        let remedies = scan.findings.map { scan.chooseRemedy(for: $0, store, &machine) }
+        let remedies = scan.findings.map { scan.startRemedy(for: $0, store, &machine) }
         if remedies.contains(.writtenAgain) { checkpointer.request() }
         output.notices += scrubber.record(remedies, applied: appliedIndex, at: now)
         store.mend(scan.handle, remedies.allSatisfy { $0 == .merged } ? .merge : .keep)
@@ -35,7 +37,10 @@ extension ReplicaNode {
 
     mutating func compactionFailed(_ failure: Compactor.Failure, at now: Instant) {
         switch failure {
-        case .io(let error): storeFailed(.merge, error, at: now)
+        case .io(let error):
+            compactor.abort(&store, &machine, at: now)
+            counters.storeFailures += 1
+            output.notify(.storeFailed("merge", error))
         case .inconsistentState(let reason): giveUpState(reason)
         case .corrupt(let error, let file):
             guard scrubber.isEnabled else { return giveUpState("\(error)") }
@@ -111,7 +116,7 @@ extension ReplicaNode {
         guard announced <= now else { return scrubber.pauseScan(until: announced) }
         // A start reads the record indexes of uncovered data files only.
         let index = store.indexFile(covering: scan.handle)
-        if isAlone, let index, canRestartRepair(scan, at: now) { discardIndex(index, reason) }
+        if isAlone, let index, canRepairByRestarting(scan, at: now) { discardIndex(index, reason) }
         guard mayDiscardState(at: now) else { return scrubber.endScan(&store) }
         guard raft.role != .leader else {
             guard raft.isTransferring || healthySuccessor(at: now) != nil else {
@@ -119,13 +124,15 @@ extension ReplicaNode {
             }
             return scrubber.pauseScan(until: now.advanced(by: .seconds(1)))
         }
-        guard canRestartRepair(scan, at: now) else { return giveUpState(reason) }
+        guard canRepairByRestarting(scan, at: now) else { return giveUpState(reason) }
         scrubber.endScan(&store)
         if let index { discardIndex(index, reason) } else { restart() }
     }
 
-    /// A restart is tried only once, and only while the others are a majority.
-    private func canRestartRepair(_ scan: DataFileScan, at now: Instant) -> Bool {
+    /// A restart is tried only once, since a disk that lost the rebuilt index will do so again.
+    ///
+    /// It takes this node's vote away, so the other voters, if any, must be a majority.
+    private func canRepairByRestarting(_ scan: DataFileScan, at now: Instant) -> Bool {
         scan.hasOnlyCorruptIndex && scrubber.ledger.unrepairedCount == 1 && store.mended.isEmpty
             && (isAlone || peers.voters(at: now).count >= raft.membership.quorum)
     }
@@ -140,9 +147,10 @@ extension ReplicaNode {
         // A peer that lags, or that the next leader cannot reach, could not confirm the snapshot.
         let confirming = others.count {
             guard let applied = peers[$0.node]?.status?.appliedIndex else { return false }
-            return $0.condition.serves && applied >= scrubber.ledger.announcedAt
+            return $0.condition.serves && applied >= scrubber.ledger.unrepairedSinceIndex
                 && hearsAll($0.node, others, at: now)
         }
+        // Without comparisons there is nothing to confirm.
         let needed = configuration.digestInterval == nil ? 1 : raft.membership.quorum
         return confirming >= needed
             && others.contains { $0.condition == .healthy }

@@ -48,7 +48,7 @@ extension ReplicaNode {
         output.loaded.append(LoadCompletion(context: context, isReady: true))
     }
 
-    /// Without a waiter, the record stays in memory only for the next iteration.
+    /// Without a waiter, the record may be evicted again after the next iteration.
     mutating func load(_ key: RecordKey, for waiter: RecordLoader.Waiter? = nil) {
         loader.load(key, for: waiter, &store, machine) {
             diskReads.issue($0, for: .load, into: &output)

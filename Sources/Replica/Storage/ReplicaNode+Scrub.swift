@@ -38,7 +38,7 @@ extension ReplicaNode {
         let (read, startsRound) = scrubber.nextLogRead(&journal, at: now)
         issue(read, for: .logScrub)
         guard startsRound else { return }
-        // `PROMISE` and `IDENTITY` are small, so they are rewritten instead of verified.
+        // Only startup reads `PROMISE` and `IDENTITY`, so they are rewritten before all copies decay.
         journal.renewsPromise = true
         registry?.renew()
     }

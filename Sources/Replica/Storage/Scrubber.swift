@@ -17,8 +17,9 @@ package struct ScrubCounts: Hashable, Sendable {
 /// are needed or a second copy breaks.
 ///
 /// It owns the read budget, the position in each round and the ledger of known corruption. It runs
-/// with the periodic tasks, and starts at most one round per `scrubInterval`. It reports what it
-/// finds; `ReplicaNode+Corruption.swift` decides what the node does about it.
+/// with the periodic tasks, and starts at most one round per `scrubInterval`. It has a corrupt
+/// manifest rewritten, and keeps the log's end recorded in `PROMISE`. Other findings go to the node
+/// (`ReplicaNode+Corruption.swift`).
 struct Scrubber {
     /// The targets share the budget in rotation.
     enum Target: Int { case log, checkpoint, indexFiles }
@@ -193,7 +194,7 @@ struct Scrubber {
             if previous == nil { counts.damages += 1 }
             if previous != remedy { notices.append(.runDamaged(finding.fault.reason, remedy)) }
         }
-        ledger.announce(applied: applied, at: now)
+        ledger.endFile(applied: applied, at: now)
         return notices
     }
 
