@@ -1723,9 +1723,9 @@ components:
       description: >-
         The problem overloaded, no-quorum, not-handed-over, undecided-in-time, intake-full, stopping,
         disk-stalled, quarantined, not-admitted, no-backup-now, no-signing-key or flow-not-ready. The
-        result is unknown; retrying the same request is safe. Searches, timelines, evidence, consistency proofs and
-        pages of the feed or alerts queue behind live calls. They get overloaded if that queue is full, or if their
-        wait limit passes in it.
+        result is unknown; retrying the same request is safe. Searches, summaries, timelines, evidence, consistency
+        proofs and pages of the feed or alerts queue behind live calls. They get overloaded if that queue is full, or if
+        their wait limit passes in it.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
         Retry-After: { $ref: "#/components/headers/Retry-After" }
@@ -1984,7 +1984,7 @@ components:
         public: { type: array, items: { type: string }, description: The origins that this node accepts signatures for. }
         refused_signatures:
           type: array
-          description: Callbacks that this node has refused. An item goes an hour after its last refusal.
+          description: Callbacks that this node has refused since its start. An item goes an hour after its last refusal.
           items:
             type: object
             required: [provider, reason, count, last_at]
@@ -2107,7 +2107,7 @@ components:
     CallId: { type: string, pattern: "^[!-~]{1,256}$" }
     OptionalCallId: { type: [string, "null"], pattern: "^[!-~]{1,256}$" }
     Sequence: { type: [integer, string, "null"], pattern: "^[0-9]+$", minimum: 0, maximum: 18446744073709551615 }
-    OccurredAt: { type: [string, "null"], format: date-time, description: In the years 1970 to 9999. }
+    OccurredAt: { type: [string, "null"], format: date-time, description: "In the years 1970 to 9999, with an offset such as Z, +01:00 or +0100." }
     Channel: { type: [string, "null"], pattern: "^[A-Za-z0-9._:-]{1,32}$", description: voice if absent. }
     Answer:
       type: object
