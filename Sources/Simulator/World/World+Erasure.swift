@@ -170,13 +170,18 @@ extension World {
         let seconds =
             max((logSeconds ?? 0) + 2 * upkeep.segmentSeconds, upkeep.erasureSeconds)
             + 3 * UInt64(upkeep.upkeepSeconds)
+        let hasPassedRetention = checker.model.kept.marks.details > checker.committed[0].time
         for person in upkeep.people {
             guard let erasedAt = timeOfErasure(of: person) else { continue }
             for host in members {
-                // One data file is rewritten per second.
-                guard let left = host.process?.replica.stateFiles.count else { continue }
-                let files = UInt64(max(left, host.dataFilesWhenHealed))
-                guard max(erasedAt, healed) + 1000 * (seconds + files) < end else { continue }
+                guard let left = host.process?.replica.stateFiles else { continue }
+                // One data file is rewritten per second. Retention goes first, and rewrites a file
+                // twice more: to drop its details, and to forget it.
+                let competes = left.oldestUnerased != nil && hasPassedRetention
+                let rewrites = max(left.count, host.dataFilesWhenHealed) * (competes ? 3 : 1)
+                guard max(erasedAt, healed) + 1000 * (seconds + UInt64(rewrites)) < end else {
+                    continue
+                }
                 statistics.searchedDisks += 1
                 let file = host.disk.files(holding: Array(person.subject.utf8)).first {
                     // Files that were set aside stay until an operator removes them.
