@@ -15,3 +15,15 @@ PATH=$work:$PATH timeout 180 bash page.sh >page.log
 expected=$(awk -F '`' '/^\| `\+/ { print "test_" substr($2, length($2)), $4, $6 }' "$page")
 [ -n "$expected" ]
 same "$(awk '/^[0-9]/ { print $5, $3, $6 }' page.log | sort)" "$expected"
+
+# Nobody has judged the digits while the checker is down, so they must not count as wrong.
+rm -rf .verdict
+(
+    trap 'jobs -pr | xargs -r kill; wait' EXIT
+    ./verdict local up --nodes 1 --checker --base-port "$port" >node.log &
+    ./verdict local wait
+    ./verdict phone >unchecked.log 2>&1 &
+    until grep -qs 'Waiting for calls' unchecked.log; do kill -0 $! && sleep 0.1 || exit 1; done
+    ./verdict attempt open unchecked --flow pin --subject ann --expires-in 15 --dial +15005550205
+    same "$(timeout 60 ./verdict feed --follow --limit 1 | awk '/^[0-9]/ { print $3 }')" expired
+)

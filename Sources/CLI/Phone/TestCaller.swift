@@ -43,7 +43,8 @@ final class TestCaller: Caller {
     func wait() throws(CommandFailure) {
         switch number {
         case .passes: try report("verified")
-        case .wrongDigits: try report("rejected")
+        // In other flows the digits decide; such a call only waits for its transfer to an agent.
+        case .wrongDigits: if flow.kind == .confirm { try report("rejected") }
         case .reportsFraud: _ = try fraudKey()
         default: hasHungUp = true
         }
