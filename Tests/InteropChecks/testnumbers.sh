@@ -20,7 +20,7 @@ same "$(awk '/^[0-9]/ { print $5, $3, $6 }' page.log | sort)" "$expected"
 rm -rf .verdict
 (
     trap 'jobs -pr | xargs -r kill; wait' EXIT
-    ./verdict local up --nodes 1 --checker --base-port "$port" >node.log &
+    ./verdict local up --nodes 1 --backend "$((port + 2))" --base-port "$port" >node.log &
     ./verdict local wait
     ./verdict phone >unchecked.log 2>&1 &
     until grep -qs 'Waiting for calls' unchecked.log; do kill -0 $! && sleep 0.1 || exit 1; done
