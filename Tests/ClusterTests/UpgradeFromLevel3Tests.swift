@@ -26,17 +26,17 @@ private struct Services {
 }
 
 extension ClusterTests {
-    /// The fixtures were made by commit 90838736 for level 3, and by commit defb77a7 for level 4.
+    /// The first line of each recorded directory names the commit that made its fixtures.
     ///
     /// The recorded requests include reads of the attempts with their dials, of timelines and of subjects.
     /// No answer depends on the date: the log sets a retention of 100 years, the guess locks have no end,
     /// and the fraud locks ended during the recording.
     ///
-    /// Level 4 has its additions twice: attempts named `*_1` are in the directory's checkpoint, and `*_2` in the log
-    /// after it. `spanning` is open in the checkpoint. `f0` to `f37` keep the first index file from being merged.
+    /// Levels 4 and 5 have their additions twice: attempts named `*_1` are in the directory's checkpoint, and `*_2`
+    /// in the log after it. `spanning` is open in the checkpoint. `f0` and its like fill the first index file.
     @Suite("upgrades from level 3 and later")
     struct UpgradesFromLevel3 {
-        static let releases = [OldRelease(level: 3), OldRelease(level: 4)]
+        static let releases = (3...5).map(OldRelease.init)
 
         private func prepare(_ cluster: LocalCluster, for old: OldRelease) throws -> Services {
             try old.adopt(cluster)

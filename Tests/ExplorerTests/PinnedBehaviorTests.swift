@@ -4,7 +4,7 @@ import Verification
 
 /// Responses are recomputed, not stored, so an edit of the rules could change the answers of old attempts.
 ///
-/// The hashes are those of the rules of commit 90838736, and for level 4 of commit defb77a7, one for each scenario.
+/// There is one hash per scenario. They are from commit 90838736, for level 4 from defb77a7, and for 5 from 3cfaaefe.
 /// Change them only together with the explorer's events or scenarios, and take the new ones before you touch
 /// a rule.
 @Suite("the released levels keep their responses and state digests")
@@ -86,11 +86,43 @@ struct PinnedBehaviorTests {
                 0xd07b_06de_ceaa_3b8c, 0x3843_4fcd_74ba_1e7f,
             ],
         ],
+        .five: [
+            3: [
+                0xad22_72ee_5078_9564, 0xefe3_5a53_0c53_0408, 0x95d4_6b30_171b_1fab,
+                0x2915_9080_b236_4eb7, 0xfecb_13cb_f6d0_55e0, 0x78c9_670b_af2a_5834,
+                0xf9d6_9d88_fc1d_4ed3, 0xb2d2_1aad_fbed_49a9, 0xa638_d4e3_41dd_c1d8,
+                0x3f66_16af_6948_ec8b, 0x24d5_57df_0258_9a66, 0xf0e3_da3a_bf2e_c43d,
+                0x1d7d_2d82_7438_dfbc, 0x9a1e_4b30_f792_731f, 0xae20_ea83_ceef_ee6c,
+                0x7912_d0f5_7dfa_5c6c, 0x64b0_e343_f0a5_ea6a, 0x5a93_383e_8a47_6ea4,
+                0x054f_75d3_481f_467d, 0x5faf_08e3_9cca_8280, 0x9abe_c3b5_142e_cd7b,
+                0x1520_abec_d97d_4ff4, 0xd903_9e8e_090d_7f9a, 0x3e6c_bc67_bd30_b8db,
+            ],
+            4: [
+                0x4fb1_ac05_0943_cb1d, 0xe603_2a3a_bdae_a133, 0x485b_2709_8b73_3d03,
+                0xef49_a9e0_60a5_1ae2, 0x776d_73b0_7445_efa7, 0x641a_8f04_56e7_215f,
+                0x048e_8016_4a99_9b64, 0x4cec_3879_279f_586a, 0x223f_8b84_ffa4_9bd6,
+                0xd467_ec61_9428_6ff7, 0x5859_df91_3464_1743, 0xcab6_7698_f5e9_0e89,
+                0x63b3_a640_ea49_ebc8, 0x9e18_542f_5deb_3fa4, 0x48c0_0ca1_e8c3_760a,
+                0x4db1_701a_3ca4_6f1f, 0x9f9b_ed72_a519_4612, 0xb066_f9ba_2067_2c0c,
+                0x9096_b1b5_676b_3bc2, 0x3349_063a_1435_54e5, 0x3816_8995_ac47_3adf,
+                0xd60f_d8ad_9182_f7de, 0x7215_fb5c_0e15_1bff, 0x2106_2781_25e9_5372,
+            ],
+            5: [
+                0xfa6c_7adf_cc24_b1d6, 0x4bf6_6c47_0116_1936, 0xc41d_f54f_f131_31c9,
+                0xa477_901e_cea1_4459, 0x0a3f_fc35_a531_64cd, 0xdd2b_20a3_8097_f830,
+                0x06cc_28a4_000b_26a2, 0x0c13_782c_e90f_f890, 0x438a_4e7b_a3a6_8cab,
+                0xb5bf_4785_4bdb_fe9d, 0x06ac_0c7f_dfdc_5b14, 0xd454_c112_d5b6_193a,
+                0x8d88_dcba_d191_ae10, 0xab76_bd16_db07_bbe5, 0x829a_1df1_298e_67ff,
+                0xcec1_7dd4_2dde_bf07, 0xe1e6_a8d6_46f5_cb48, 0xcc8a_a610_96b2_6b28,
+                0x88f2_1af0_0a25_4c66, 0xc5b7_bf5b_98b6_211f, 0xd98c_8046_ad9f_d6f4,
+                0x22f2_a526_be70_fa6b, 0xb31f_7f8d_142f_864d, 0xb790_af9e_e23b_046d,
+            ],
+        ],
     ]
 
     @Test(
         "every sequence of events gives the pinned bytes",
-        arguments: [FeatureLevel.two, .three, .four]
+        arguments: [FeatureLevel.two, .three, .four, .five]
     )
     func pinned(level: FeatureLevel) {
         for depth in 3...explorationDepth {

@@ -131,7 +131,8 @@ struct OldRelease {
                 recorded.target.contains("/asterisk") ? providers.asterisk : providers.twilio
             // The signature covers the node's port, so it cannot be recorded.
             let origin = try cluster.member(node).public
-            let form = recorded.body.split(separator: "&").map { $0.split(separator: "=") }
+            let form = recorded.body.split(separator: "&")
+                .map { $0.split(separator: "=", omittingEmptySubsequences: false) }
             let signature = TwilioSignature.sign(
                 url: origin + recorded.target,
                 form: form.map { (String($0[0]), String($0[1])) },
