@@ -36,10 +36,15 @@ package struct DerivedTiming: Hashable, Sendable {
     }
 
     /// The round trip to the fastest majority, with a margin for its jitter; a starved minority does not lengthen it.
+    ///
+    /// Voters with slow disks count last. They answer pings at once, but a new leader only once its term is durable.
     static func majorityPeak(of voters: [PeerState], quorum: Int, at now: Instant) -> UInt64 {
         voters.filter { $0.isReachable(at: now) }
-            .map { ($0.meter.least ?? 0) + $0.delays.jitter / 2 * 3 }
-            .sorted().prefix(quorum - 1).last ?? 0
+            .map { voter -> (rank: Int, peak: UInt64) in
+                let peak = (voter.meter.least ?? 0) + voter.delays.jitter / 2 * 3
+                return (voter.hasFastDisk ? 0 : 1, peak)
+            }
+            .sorted { $0 < $1 }.prefix(quorum - 1).map(\.peak).max() ?? 0
     }
 
     /// Needs neither settings nor all round trips, so it also holds with fixed timers or while a voter is down.
