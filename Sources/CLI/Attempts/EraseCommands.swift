@@ -9,7 +9,7 @@ package enum EraseCommands {
 
     private static let remains = """
         The bytes stay in each node's log for state.log_days (if unset, retention_days), and in its data files
-        for about three weeks. With log_days 7, a running node has dropped them within 22 days.
+        for about three weeks. With log_days 7, a running node drops them after about 22 days.
         Backups and exported evidence are not reached.
         """
 

@@ -11,7 +11,7 @@ package enum DialProgress: Sendable {
 ///
 /// Carriers do not repeat a lost status callback, so a call that stays silent for too long is presumed to be over.
 struct DialledCall {
-    /// Silences are not recorded: a call may play four prompts and wait four times between two callbacks.
+    /// Not every silence is recorded: a call may play four prompts and wait four times between two callbacks.
     private static let silences: UInt32 = 4
     private static let promptSeconds: UInt32 = 15
 
