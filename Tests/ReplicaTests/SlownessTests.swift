@@ -62,6 +62,27 @@ struct SlownessTests {
         #expect(try slowPeers(after: "b") == [])
     }
 
+    @Test(
+        "the election timeout outlasts a starved voter's pauses only if the other has a slow disk",
+        arguments: [false, true]
+    )
+    func starvedVoter(isDiskSlow: Bool) throws {
+        let cluster = try cluster()
+        let pause: UInt64 = 600_000_000
+        if isDiskSlow { cluster.members[1].syncTime = .milliseconds(300) }
+        cluster.intercept = { from, _, message in
+            let wait = from == 2 ? pause - cluster.now.nanoseconds % pause : 0
+            cluster.latency = .milliseconds(5) + .nanoseconds(wait)
+            return message
+        }
+        for number in 0..<10 {
+            try cluster.open("a\(number)", at: 0)
+            cluster.run(for: .seconds(1))
+        }
+        let timeout = try #require(cluster.look(0) { $0.raft.timing.electionTimeout })
+        #expect((timeout > pause) == isDiskSlow)
+    }
+
     @Test("a restarted node is never caught up before it has the leader's entries")
     func restart() throws {
         let cluster = try cluster()
