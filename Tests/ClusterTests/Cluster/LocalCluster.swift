@@ -123,7 +123,8 @@ final class LocalCluster: TestCluster {
         commands += 1
         let path = "\(directory)/command-\(commands)"
         let child = try Child(words, output: path + ".out", errors: path + ".err")
-        let status = try child.exitStatus(within: .seconds(60))
+        // Filling a state takes more than a minute in a debug build on a busy machine.
+        let status = try child.exitStatus(within: .seconds(180))
         return (status, child.output, child.errors)
     }
 
