@@ -69,14 +69,8 @@ extension ClusterTests {
         func replace() throws {
             try withCluster { cluster in
                 let path = cluster.directory + "/load"
-                // Five unoptimised nodes on two shared cores cannot keep up with the full rate.
-                #if DEBUG
-                let rate = "5"
-                #else
-                let rate = "20"
-                #endif
                 let load = try Child(
-                    ["demo", "--dir", cluster.directory, "--rate", rate],
+                    ["demo", "--dir", cluster.directory, "--rate", isDebugBuild ? "5" : "20"],
                     output: path + ".out",
                     errors: path + ".err"
                 )

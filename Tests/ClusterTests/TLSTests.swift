@@ -71,15 +71,15 @@ extension ClusterTests {
         func backpressure() throws {
             try withCluster(nodes: 1, starts: false, https: true) { cluster in
                 try startHTTPS(cluster)
-                // About 38 MB, which is more than Linux buffers by default.
+                let pages = isDebugBuild ? 100 : 300
                 let requests =
-                    String(repeating: Wire.request("GET", "/metrics", token: nil), count: 100)
+                    String(repeating: Wire.request("GET", "/metrics", token: nil), count: pages)
                     + Wire.request("GET", "/livez", token: nil, headers: [("Connection", "close")])
                 let trust = try TLSContext.client(trusting: [identity(cluster, "ca").certificate])
                 let text = try exchange(Array(requests.utf8), port: cluster.httpPort(1), trust)
                 #expect(
                     text.utf8.split(separator: 10).count { $0.starts(with: "HTTP/1.1 200".utf8) }
-                        == 101
+                        == pages + 1
                 )
                 #expect(text.hasSuffix("alive\n"))
             }

@@ -123,8 +123,7 @@ final class LocalCluster: TestCluster {
         commands += 1
         let path = "\(directory)/command-\(commands)"
         let child = try Child(words, output: path + ".out", errors: path + ".err")
-        // Filling a state takes more than a minute in a debug build on a busy machine.
-        let status = try child.exitStatus(within: .seconds(180))
+        let status = try child.exitStatus(within: .seconds(isDebugBuild ? 180 : 60))
         return (status, child.output, child.errors)
     }
 
