@@ -235,7 +235,7 @@ package enum SimulateCommand {
 
     // MARK: Corpus
 
-    /// Runs the seeds of a file: one a line, `SEED [MINUTES]`, with `#` before why it is there.
+    /// Runs the seeds of a file: one a line, `SEED [MINUTES [SCENARIO]]`, with `#` before why it is there.
     private static func corpus(
         _ file: String,
         _ search: SimulateSearch
@@ -245,11 +245,17 @@ package enum SimulateCommand {
             let words = line.prefix { $0 != "#" }.split(separator: " ")
             guard !words.isEmpty else { continue }
             var options = search.options
-            guard let seed = UInt64(words[0]), words.count <= 2,
-                let minutes = words.count == 2 ? Int(words[1]) : options.minutes
+            guard let seed = UInt64(words[0]), words.count <= 3,
+                let minutes = words.count >= 2 ? Int(words[1]) : options.minutes
             else { throw CommandFailure(.usage, "\(file):\(number + 1): not a seed: \(line)") }
             options.seed = seed
             options.minutes = minutes
+            if words.count == 3 {
+                guard let scenario = FaultStory(rawValue: String(words[2])) else {
+                    throw CommandFailure(.usage, "\(file):\(number + 1): unknown scenario: \(line)")
+                }
+                (options.scenario, options.nodes) = (scenario, nil)
+            }
             let report = try SimulateSearch.once(options)
             totals.add(report)
             Terminal.print(report.summary)
