@@ -142,6 +142,20 @@ struct SlownessTests {
         #expect(cluster.term(0) <= term.next)
     }
 
+    @Test("late reports about a dead follower do not move leadership")
+    func lateReports() throws {
+        let cluster = try cluster()
+        let term = cluster.term(0)
+        cluster.crash(2)
+        // In steps, so that no silence reaches the election timeout.
+        for milliseconds in [100, 200, 300] {
+            cluster.latency = .milliseconds(milliseconds)
+            cluster.run(for: .milliseconds(400))
+        }
+        cluster.run(for: .seconds(5))
+        #expect(cluster.term(0) == term)
+    }
+
     @Test("a leader that is always overloaded still gives a follower its snapshot")
     func snapshotUnderOverload() throws {
         let cluster = try Cluster {

@@ -129,6 +129,7 @@ struct PeerSet {
         if let old = all[i].report { cuts.compare(old, with: report, timeout: timeout, at: now) }
         all[i].report = report
         all[i].reportedAt = now
+        all[i].reportWrittenAfter = all[i].answeredPingSentAt
         // After a rollback nothing would refresh them.
         if all[i].release?.level == .one { all[i].details = nil }
     }
@@ -158,6 +159,7 @@ struct PeerSet {
         // The smoothing of TCP's round-trip estimate (RFC 6298 §2).
         all[i].roundTrip = all[i].roundTrip.map { $0 - $0 / 8 + sample / 8 } ?? sample
         all[i].meter.add(sample)
+        all[i].answeredPingSentAt = Instant(nanoseconds: clock.at.nanoseconds - sample)
         all[i].delays.add(delay: sample - (all[i].meter.least ?? sample), at: clock.at)
         // A pong that a chunk delayed arrives after that chunk.
         if isFetching(from: i, at: clock.at) {

@@ -31,6 +31,10 @@ package struct PeerState: Hashable, Sendable {
     /// Its latest round-trip report, and when that arrived.
     var report: RoundTripReport?
     var reportedAt = Instant(nanoseconds: 0)
+    /// When the last ping that it answered was sent.
+    var answeredPingSentAt = Instant(nanoseconds: 0)
+    /// `answeredPingSentAt` at the report's arrival; links keep their order, so the report is no older.
+    var reportWrittenAfter = Instant(nanoseconds: 0)
     var connectedAt = Instant(nanoseconds: 0)
     /// What it last said for operators, on this link or an earlier one.
     package var details: NodeDetails?
@@ -94,6 +98,13 @@ package struct PeerState: Hashable, Sendable {
         guard let silence = report?[other]?.silence, silence != .max else { return nil }
         let age = (meter.least ?? 0) / 2 + UInt64(silence) * 1_000_000
         return reportedAt.nanoseconds > age ? reportedAt.nanoseconds - age : 0
+    }
+
+    /// A lower bound of `lastHeard`, which holds even if the report was delayed.
+    func lastHeardAtEarliest(_ other: NodeID) -> UInt64? {
+        guard let silence = report?[other]?.silence, silence != .max else { return nil }
+        let written = reportWrittenAfter.nanoseconds + (meter.least ?? 0) / 2
+        return written - min(written, UInt64(silence) * 1_000_000)
     }
 
     /// Whether it has recently reported, after `since`, not hearing `other` since then.

@@ -189,8 +189,10 @@ extension ReplicaNode {
             else { continue }
             let hearsAll = voters.allSatisfy { other in
                 if other == candidate { return true }
-                guard let heard = peer.lastHeard(other) else { return false }
                 let since = silentSince(other, at: now)
+                // A delayed report would make a dead node seem alive.
+                let heard = since == nil ? peer.lastHeard(other) : peer.lastHeardAtEarliest(other)
+                guard let heard else { return false }
                 let earliest =
                     since.map { $0.nanoseconds + margin }
                     ?? now.nanoseconds - min(now.nanoseconds, Placement.recently.nanosecondCount)
