@@ -7,9 +7,20 @@ struct ElectionBackoff {
     private static let longest: UInt64 = 10_000_000_000
 
     private var firstTermBegan: Instant?
+    private var mayYield = false
 
-    mutating func termBegan(at now: Instant) { firstTermBegan = firstTermBegan ?? now }
-    mutating func committed() { firstTermBegan = nil }
+    mutating func termBegan(at now: Instant) {
+        firstTermBegan = firstTermBegan ?? now
+        mayYield = true
+    }
+
+    mutating func committed() { self = ElectionBackoff() }
+
+    /// Whether to let a rival campaign first; once per fruitless term, since the rival may be unable to hear.
+    mutating func takeYield() -> Bool {
+        defer { mayYield = false }
+        return mayYield
+    }
 
     /// Lengthens a wait of `nanoseconds` that begins at `start`.
     func lengthen(_ nanoseconds: UInt64, from start: Instant) -> UInt64 {

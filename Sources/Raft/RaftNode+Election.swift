@@ -136,6 +136,7 @@ extension RaftNode {
         let grant =
             term > currentTerm && isUpToDate(request) && !hasLiveLeader(at: now)
             && !isDiskStuck && !isWritingVote && mayVote
+        if grant { yieldElection(to: peerIDs[peer], request, at: now) }
         if !grant, term > currentTerm { takeTurn(instead: request, of: peerIDs[peer], at: now) }
         send(
             .preVoteReply(VoteReply(granted: grant)),
@@ -143,6 +144,16 @@ extension RaftNode {
             term: grant ? term : currentTerm,
             into: &actions
         )
+    }
+
+    /// Two nodes that grant each other's pre-votes would both campaign, and split the vote again.
+    private mutating func yieldElection(to rival: NodeID, _ request: VoteRequest, at now: Instant) {
+        let winsTie = role == .preCandidate && request.lastEntry == log.lastID && id < rival
+        guard mayCampaign, !winsTie, backoff.takeYield() else { return }
+        if role == .preCandidate { role = restingRole }
+        let previous = electionDeadline
+        resetElectionDeadline(at: now)
+        electionDeadline = max(electionDeadline, previous)
     }
 
     mutating func receivedPreVoteReply(

@@ -72,6 +72,43 @@ struct SlowElectionTests {
         #expect(secondsAfterVote(in: 8) == 1)
     }
 
+    /// Node 2, after a term that has elected nobody.
+    private func afterFailedTerm() -> Solo {
+        let node = Solo { $0.node = n2 }
+        node.receive(.requestVote(request), from: n3, to: n2, term: 1)
+        node.persist()
+        return node
+    }
+
+    @Test(
+        "after a failed term, a pre-candidate yields to a longer log, or else to a lower number",
+        arguments: [(n1, UInt64(0), Role.follower), (n3, 0, .candidate), (n3, 1, .follower)]
+    )
+    func tieBreak(rival: NodeID, entries: UInt64, expected: Role) {
+        let node = afterFailedTerm()
+        node.waitForDeadline()
+        let last = EntryID(term: Term(entries), index: LogIndex(entries))
+        let request = VoteRequest(lastEntry: last, isTransfer: false)
+        node.receive(.preVote(request), from: rival, to: n2, term: 2)
+        node.receive(.preVoteReply(VoteReply(granted: true)), from: rival, to: n2, term: 2)
+        let role = node.raft.role
+        #expect(role == expected)
+    }
+
+    @Test("a granted pre-vote postpones a campaign once, so a rival that cannot hear blocks nobody")
+    func yieldsOnce() {
+        let node = afterFailedTerm()
+        node.now = Instant(nanoseconds: node.raft.nextDeadline.nanoseconds - 1)
+        node.receive(.preVote(request), from: n1, to: n2, term: 2)
+        let wait = node.raft.nextDeadline.nanoseconds(since: node.now)
+        #expect(wait >= 1_000_000_000)
+        node.waitForDeadline()
+        node.receive(.preVote(request), from: n1, to: n2, term: 2)
+        node.receive(.preVoteReply(VoteReply(granted: true)), from: n3, to: n2, term: 2)
+        let role = node.raft.role
+        #expect(role == .candidate)
+    }
+
     @Test("a new leader waits for its first replies as long as its election took")
     func firstQuorumCheck() {
         let node = candidate()

@@ -23,6 +23,8 @@ final class Process {
     /// By context; looked up only.
     var blindRequests: [UInt64: BlindRequest] = [:]
     var erasures: [UInt64: ErasureRequest] = [:]
+    /// The last term in which a pre-vote restarted its election timer.
+    var lastYieldTerm = Term.zero
 
     init(replica: consuming ReplicaNode, run: Int) {
         self.replica = replica

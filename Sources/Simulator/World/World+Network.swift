@@ -156,12 +156,17 @@ extension World {
         wake(to, after: plan.turnDelay)
     }
 
-    /// Only a vote that was granted starts the election timer again (dissertation §3.4).
+    /// Only a granted vote (dissertation §3.4), or one pre-vote per term, restarts the election timer.
     private func checkTimer(_ timer: Instant, _ message: Message, _ process: Process, _ node: Int) {
         let isGranted =
             process.replica.raft.votedFor == message.from
             && process.replica.raft.currentTerm == message.term
         guard process.replica.raft.nextDeadline > timer, !isGranted else { return }
+        let term = process.replica.raft.currentTerm
+        if case .preVote = message.body, message.term > term, process.lastYieldTerm < term {
+            process.lastYieldTerm = term
+            return
+        }
         checker.fail(
             "election timer",
             "n\(node + 1) refuses \(message.from) its vote and starts its timer again",
