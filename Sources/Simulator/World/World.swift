@@ -43,6 +43,8 @@ package final class World {
     var calmSince: UInt64 = 0
     /// When an entry was last committed anywhere.
     var lastCommitAt: UInt64 = 0
+    /// The most that slow replies have added to a rebuilding node's wait before it campaigns.
+    var lastResortDelay: UInt64 = 0
     /// When a node last began to lead.
     var leaderSince: UInt64 = 0
     /// How often leadership moved by itself since all is well.
