@@ -196,12 +196,17 @@ let package = Package(
         ),
         // Apart from Harness, so that the two slowest modules compile at the same time.
         room("SimulatorCommands", ["CLI", "Client", "Simulator", "Explorer"], flags: unoptimized),
-        .executableTarget(
-            name: "verdict",
-            dependencies: [
+        room(
+            "Program",
+            [
                 "Server", "CLI", "Harness", "SimulatorCommands", "Client", "Configuration",
                 "BuildInfo", "API",
             ],
+            flags: unoptimized
+        ),
+        .executableTarget(
+            name: "verdict",
+            dependencies: ["Program", "Client"],
             swiftSettings: strict + unoptimized
         ),
 
@@ -276,18 +281,18 @@ let package = Package(
         tests(
             of: "Cluster",
             [
-                "verdict", "Server", "Configuration", "HTTP", "Providers", "Digest", "Reactor",
+                "Server", "Configuration", "HTTP", "Providers", "Digest", "Reactor",
                 "TLS", "Raft", "Replica", "API", "TestSupport",
             ],
             resources: [.copy("Fixtures")]
         ),
 
         // This repository's own rules, and the commands of its README against the built command.
-        tests(of: "Repository", ["verdict"]),
+        tests(of: "Repository", []),
         tests(
             of: "Command",
             [
-                "verdict", "API", "CLI", "Calls", "Client", "Harness", "Server", "Configuration",
+                "Program", "API", "CLI", "Calls", "Client", "Harness", "Server", "Configuration",
                 "HTTP",
                 "Providers", "Verification", "Replica", "Simulator", "SimulatorCommands",
                 "TLS",

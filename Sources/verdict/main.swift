@@ -1,6 +1,6 @@
-import CLI
 import Client
 import Glibc
+import Program
 
 // A reader that has gone away is an error of the write, not a reason to die.
 _ = signal(SIGPIPE, SIG_IGN)

@@ -1,7 +1,7 @@
 import CLI
 import Client
 import Testing
-import verdict
+import Program
 
 @Suite("the command line")
 struct ArgumentsTests {

@@ -3,7 +3,7 @@ import Client
 import SimulatorCommands
 import Simulator
 import Testing
-import verdict
+import Program
 
 @Suite("the workers of a search")
 struct ChildProcessTests {

@@ -3,7 +3,7 @@ import Client
 import Foundation
 import Harness
 import Testing
-import verdict
+import Program
 
 @Suite("compare")
 struct CompareTests {

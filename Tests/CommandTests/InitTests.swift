@@ -5,7 +5,7 @@ import Providers
 import Server
 import TLS
 import Testing
-import verdict
+import Program
 
 @Suite("verdict init and certificates")
 final class InitTests {

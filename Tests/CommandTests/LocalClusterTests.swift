@@ -6,7 +6,7 @@ import Providers
 import Server
 import Testing
 import Verification
-import verdict
+import Program
 
 @Suite("clusters on one machine")
 struct LocalClusterTests {

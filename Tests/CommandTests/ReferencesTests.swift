@@ -1,7 +1,7 @@
 import CLI
 import FoundationEssentials
 import Testing
-import verdict
+import Program
 
 @Suite("References: commands")
 struct CommandReferences {
