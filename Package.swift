@@ -32,9 +32,6 @@ let unoptimized: [SwiftSetting] = [
     .unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))
 ]
 
-/// For test tools: debug information is a twelfth of their compile time, and the debug build has it.
-let withoutDebugInfo: [SwiftSetting] = [.unsafeFlags(["-gnone"], .when(configuration: .release))]
-
 func room(
     _ name: String,
     _ dependencies: [Target.Dependency] = [],
@@ -78,7 +75,7 @@ let package = Package(
         room("HTTP"),
         room("Audio", flags: []),
         room("Providers", ["Verification", "HTTP", "Digest"]),
-        room("Chaos", flags: withoutDebugInfo),
+        room("Chaos", flags: []),
 
         // Wiring: still sans-I/O.
         room("Journal", ["Raft", "Digest"]),
@@ -89,7 +86,7 @@ let package = Package(
         room(
             "Explorer",
             ["Requests", "Providers", "Verification", "HTTP", "Digest"],
-            flags: withoutDebugInfo
+            flags: []
         ),
 
         .target(
@@ -98,7 +95,7 @@ let package = Package(
                 "Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store",
                 "Digest",
             ],
-            swiftSettings: strict + unchecked + withoutDebugInfo
+            swiftSettings: strict + unchecked
         ),
 
         // The commit in `verdict --version`. SwiftPM notices an edit of the plugin only once this file changes.
@@ -192,7 +189,7 @@ let package = Package(
                 "Replica", "Raft", "Verification", "Journal", "Store", "Digest", "HTTP",
                 "Providers", "Reactor", "TLS",
             ],
-            flags: withoutDebugInfo
+            flags: []
         ),
         // Apart from Harness, so that the two slowest modules compile at the same time.
         room("SimulatorCommands", ["CLI", "Client", "Simulator", "Explorer"], flags: unoptimized),
@@ -204,10 +201,13 @@ let package = Package(
             ],
             flags: unoptimized
         ),
+        // Only this link is static, so the tests share its objects. Swift Testing has no static library,
+        // and a test target that depended on this one would inherit the flag.
         .executableTarget(
             name: "verdict",
             dependencies: ["Program", "Client"],
-            swiftSettings: strict + unoptimized
+            swiftSettings: strict + unoptimized,
+            linkerSettings: [.unsafeFlags(["-static-stdlib"], .when(configuration: .release))]
         ),
 
         // Shared by test targets, which import it with @testable.

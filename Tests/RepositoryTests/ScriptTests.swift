@@ -38,7 +38,7 @@ struct ScriptTests {
     func present() throws {
         for name in [
             "up", "down", "kill", "start", "pause", "resume", "chaos", "regions", "demo", "add",
-            "remove", "pbx",
+            "remove", "pbx", "build",
         ] {
             #expect(try ScriptTests.scripts().contains("cluster/\(name)"))
         }
