@@ -25,6 +25,8 @@ value() {
 
 # Makes the cluster's directory absolute: a node's process is known by its command line.
 resolve_directory() {
+    # Other systems' realpath lacks -m; cluster/install tells their users what to do.
+    [ "$(uname -s)" = Linux ] || "$repository/cluster/install"
     directory=$(realpath -m -- "$directory")
 }
 

@@ -10,6 +10,11 @@
 #include <time.h>
 #include <unistd.h>
 
+// Headers before Linux 5.11 lack the number, which is the same on x86-64 and ARM.
+#ifndef SYS_epoll_pwait2
+#define SYS_epoll_pwait2 441
+#endif
+
 // Old kernels answer newer system calls with ENOSYS, and containers' filters with any error they like.
 
 struct clinux_origin clinux_origin(int descriptor) {
@@ -42,7 +47,8 @@ int clinux_epoll_wait(int epoll, struct clinux_event *events, int count, int64_t
     static atomic_bool lacks_pwait2;
     int found = -1;
     if (!lacks_pwait2) {
-        found = epoll_pwait2(epoll, raw, count, nanoseconds < 0 ? NULL : &span, NULL);
+        // glibc has a wrapper only from 2.35 on.
+        found = (int)syscall(SYS_epoll_pwait2, epoll, raw, count, nanoseconds < 0 ? NULL : &span, NULL, (size_t)0);
         // A real error comes back from epoll_wait as well.
         if (found < 0 && errno != EINTR) lacks_pwait2 = 1;
     }

@@ -28,6 +28,7 @@ same "$(readelf --sections deb/usr/bin/verdict | grep -cE 'symtab|debug_')" 0
 same "$({ dpkg-deb --contents out/*.deb && tar --numeric-owner -tvf out/*.tar.gz; } |
     grep -vE '^(.rw.r-.r-.|lrwxrwxrwx) (root/root|0/0) ')" ""
 grep -E '^Depends: libc6 \(>= 2\.[0-9]+\), libssl3 \(>= 3[0-9.]+\) \| libssl3t64 ' deb/DEBIAN/control
+same "$(readelf --dynamic deb/usr/bin/verdict | grep -cE 'NEEDED.*(swift|Foundation|dispatch)')" 0
 PATH=$work/deb/usr/bin:$PATH
 verdict --version | grep -E '^verdict [0-9.]+ \(commit ([0-9a-f]{40,}(-dirty)?|unknown)\)$'
 
