@@ -197,7 +197,7 @@ let package = Package(
             "Program",
             [
                 "Server", "CLI", "Harness", "SimulatorCommands", "Client", "Configuration",
-                "BuildInfo", "API",
+                "BuildInfo", "API", "Digest",
             ],
             flags: unoptimized
         ),

@@ -17,6 +17,12 @@ enum SecretText {
         keyBytes(text) == nil ? characterProblem(text) ?? "must be 32 bytes in hex or base64" : nil
     }
 
+    static func ed25519KeyProblem(_ text: String) -> String? {
+        CryptoLibrary.hasEd25519
+            ? keyProblem(text)
+            : "needs Ed25519, which this host's OpenSSL lacks; enable a provider that has it, or remove the setting"
+    }
+
     static func keyBytes(_ text: String) -> [UInt8]? {
         let bytes = text.utf8.count == 64 ? Hex.decode(text) : Base64.decode(text)
         return bytes?.count == 32 ? bytes : nil

@@ -13,7 +13,7 @@ package struct EvidenceSeeds: Sendable {
 
     init(_ section: FieldReader, _ seen: inout SecretUses) {
         func seeds(_ fields: FieldReader, _ name: String) -> [Secret] {
-            let items = fields.strings(name, problem: SecretText.keyProblem)
+            let items = fields.strings(name, problem: SecretText.ed25519KeyProblem)
             if items.count > Cosigner.maxKeys {
                 fields.report(name, "must be a list of at most \(Cosigner.maxKeys) keys")
             }

@@ -27,7 +27,7 @@ extension Secrets {
             let keys = fields.strings(
                 "public_keys",
                 isRequired: true,
-                problem: SecretText.keyProblem
+                problem: SecretText.ed25519KeyProblem
             )
             if let given = fields.count(of: "public_keys"), !count.contains(given) {
                 fields.report(

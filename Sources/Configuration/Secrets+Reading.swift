@@ -26,7 +26,7 @@ extension Secrets {
             seen.note(fields.text("digest_key"), at: .root.appending("digest_key"))
         }
 
-        let seeds = fields.strings("signing_keys", problem: SecretText.keyProblem)
+        let seeds = fields.strings("signing_keys", problem: SecretText.ed25519KeyProblem)
         for seed in seeds { seen.note(seed.text, at: seed.path) }
         signingKeys = seeds.compactMap { SecretText.keyBytes($0.text) }.map { Secret(bytes: $0) }
 

@@ -18,7 +18,7 @@ package struct HMACKey: Sendable {
     package let algorithm: Algorithm
     private let context: KeyedContext
 
-    /// Prepares a key of any length, the empty one included.
+    /// Prepares a key of any length, but a strict FIPS provider needs at least 14 bytes.
     package init(algorithm: Algorithm, key: [UInt8]) {
         self.algorithm = algorithm
         context = KeyedContext(algorithm: algorithm, key: key)
@@ -49,15 +49,15 @@ package struct HMACKey: Sendable {
 extension HMACKey {
     /// Whether the loaded OpenSSL computes known answers, also when a key is used again.
     ///
-    /// The answers are test case 2 of RFC 2202 and of RFC 4231.
-    package static func passesSelfTest() -> Bool {
+    /// The answers are test case 1 of RFC 2202 and of RFC 4231, whose key is long enough for FIPS.
+    static func passesSelfTest() -> Bool {
         let answers: [(Algorithm, String)] = [
-            (.sha1, "effcdf6ae5eb2fa2d27416d5f184df9c259a7c79"),
-            (.sha256, "5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843"),
+            (.sha1, "b617318655057264e28bc0b6fb378c8ef146be00"),
+            (.sha256, "b0344c61d8db38535ca8afceaf0bf12b881dc200c9833da726e9376c2e32cff7"),
         ]
-        let message = Array("what do ya want for nothing?".utf8)
+        let message = Array("Hi There".utf8)
         return answers.allSatisfy { algorithm, answer in
-            let key = HMACKey(algorithm: algorithm, key: Array("Jefe".utf8))
+            let key = HMACKey(algorithm: algorithm, key: [UInt8](repeating: 0x0b, count: 20))
             return (1...2).allSatisfy { _ in Hex.string(key.authenticate(message)) == answer }
         }
     }
@@ -104,7 +104,7 @@ extension HMACKey: CustomStringConvertible, CustomDebugStringConvertible, Custom
     ///
     /// Found by trying, since distributions backport fixes without changing the version.
     private static let resetNeedsKey: Bool = {
-        let probe = KeyedContext(algorithm: .sha256, key: [1])
+        let probe = KeyedContext(algorithm: .sha256, key: [UInt8](repeating: 1, count: 32))
         return unsafe [UInt8](repeating: 1, count: 8).withUnsafeBytes { input in
             let first = unsafe probe.code(of: input, byteCount: 32, resendingKey: true)
             return unsafe probe.code(of: input, byteCount: 32, resendingKey: false) != first

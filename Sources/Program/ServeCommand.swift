@@ -1,6 +1,7 @@
 import CLI
 import Client
 import Configuration
+import Digest
 import Glibc
 import Server
 
@@ -40,6 +41,7 @@ enum CheckConfigCommand {
             Warnings, such as a certificate that expires soon, do not change the exit status.
             """
     ) { arguments throws(CommandFailure) in
+        if let problem = CryptoLibrary.problem { throw CommandFailure(.no, problem) }
         let configuration: NodeConfiguration
         let secrets: Secrets
         let tls: NodeTLS

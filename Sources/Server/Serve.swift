@@ -17,14 +17,8 @@ private import Verification
 package func serve(configurationAt path: String, joins: Bool = false) -> Int32 {
     // A renewal hook may send it at any time, and by default it ends the process.
     SignalSource.block([SignalSource.hangUp])
-    guard HMACKey.passesSelfTest() else {
-        writeToStandardError(
-            "OpenSSL failed the HMAC self-test, so correct codes would be rejected; upgrade libcrypto\n"
-        )
-        return 1
-    }
-    guard SecureRandom.isAvailable else {
-        writeToStandardError("OpenSSL has no random numbers; allow the system call getrandom\n")
+    if let problem = CryptoLibrary.problem {
+        writeToStandardError("\(problem)\n")
         return 1
     }
     var configuration: NodeConfiguration

@@ -34,16 +34,76 @@ extension ClusterTests {
             }
         }
 
+        @Test("codes are verified where HMAC keys need 14 bytes, as with a strict FIPS provider")
+        func strictFIPS() throws {
+            try withNode { cluster in
+                let source = """
+                    #define _GNU_SOURCE
+                    #include <dlfcn.h>
+                    #include <stddef.h>
+                    int EVP_MAC_init(void *context, void *key, size_t count, void *settings) {
+                        int (*real)(void *, void *, size_t, void *) = dlsym(RTLD_NEXT, "EVP_MAC_init");
+                        return key && count < 14 ? 0 : real(context, key, count, settings);
+                    }
+                    """
+                let strict = try preloading(source, in: cluster)
+                #expect(try checkConfig(cluster, strict).status == 0)
+                try cluster.start(1, variables: strict)
+                try cluster.awaitReady()
+                try verify("va_1", in: cluster)
+            }
+        }
+
         @Test(
-            "a node refuses to run with wrong HMACs or without random numbers",
+            "without Ed25519, each setting that needs it is named, and a node runs without them",
+            arguments: ["EVP_SIGNATURE_fetch", "EVP_PKEY_new_raw_private_key"]
+        )
+        func withoutEd25519(function: String) throws {
+            try withNode { cluster in
+                let source = """
+                    #define _GNU_SOURCE
+                    #include <dlfcn.h>
+                    #include <strings.h>
+                    void *\(function)(void *a, char *name, void *c, void *d) {
+                        void *(*real)(void *, char *, void *, void *) = dlsym(RTLD_NEXT, __func__);
+                        return name && strcasecmp(name, "ED25519") ? real(a, name, c, d) : 0;
+                    }
+                    """
+                let lacking = try preloading(source, in: cluster)
+                try cluster.start(1, variables: lacking)
+                #expect(try cluster.child(1).exitStatus() == 2)
+                let findings = try cluster.log(1).split(separator: "\n")
+                for setting in ["signing_keys", "cluster_keys", "node_keys", "public_keys"] {
+                    #expect(findings.contains { $0.contains(setting) && $0.contains("Ed25519") })
+                }
+                let words = ["evidence", "verify", "file", "--keys", "keys"]
+                #expect(try cluster.command(words, lacking).errors.contains("lacks Ed25519"))
+
+                try cluster.edit(cluster.directory + "/secrets.json5") {
+                    $0.replacing(/(?s)signing_keys:.*?providers:/, with: "providers:")
+                        .replacing(/telnyx: .*/, with: "")
+                }
+                try cluster.start(1, variables: lacking)
+                try cluster.awaitReady()
+                try verify("va_1", in: cluster)
+            }
+        }
+
+        @Test(
+            "a node refuses to run with wrong HMACs, or without an algorithm or random numbers",
             arguments: [
                 ("int EVP_MAC_update(void) { return 1; }", "HMAC self-test"),
                 ("int RAND_status(void) { return 0; }", "getrandom"),
+                ("void *EVP_MD_fetch(void) { return 0; }", "lacks SHA-256"),
+                ("void *EVP_MAC_fetch(void) { return 0; }", "lacks HMAC"),
+                ("void *EVP_CIPHER_fetch(void) { return 0; }", "lacks AES-256-GCM"),
             ]
         )
         func unusable(source: String, message: String) throws {
             try withNode { cluster in
-                try cluster.start(1, variables: preloading(source, in: cluster))
+                let broken = try preloading(source, in: cluster)
+                #expect(try checkConfig(cluster, broken).errors.contains(message))
+                try cluster.start(1, variables: broken)
                 #expect(try cluster.child(1).exitStatus() == 1)
                 #expect(try cluster.log(1).contains(message))
             }
@@ -86,6 +146,12 @@ extension ClusterTests {
                 let inspected = try cluster.command("inspect", cluster.dataDirectory(of: 1))
                 #expect(inspected.output.contains(", 3 starts"), "\(inspected.output)")
             }
+        }
+
+        private func checkConfig(_ cluster: LocalCluster, _ variables: [String: String]) throws
+            -> (status: Int32, output: String, errors: String)
+        {
+            try cluster.command(["check-config", cluster.directory + "/node-1.json5"], variables)
         }
 
         private func verify(_ attempt: String, in cluster: LocalCluster) throws {

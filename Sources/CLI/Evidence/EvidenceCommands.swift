@@ -1,4 +1,5 @@
 import Client
+import Digest
 import Glibc
 import Reactor
 import Verification
@@ -50,6 +51,7 @@ package enum EvidenceCommands {
             quorum, .json,
         ]
     ) { arguments throws(CommandFailure) in
+        try requireEd25519()
         let keyBytes = try contents(of: arguments.required("--keys"), limit: TrustedKeys.maxBytes)
         let quorum = try arguments.integer("--quorum", 1...64)
         let bytes = try contents(of: arguments.operands[0], limit: EvidenceFile.maxBytes)
@@ -65,6 +67,15 @@ package enum EvidenceCommands {
         }
         Terminal.print(arguments.has("--json") ? try JSON.text(report) : report.text)
         return .done
+    }
+
+    /// Without it, every signature would look forged.
+    private static func requireEd25519() throws(CommandFailure) {
+        guard !CryptoLibrary.hasEd25519 else { return }
+        throw CommandFailure(
+            .usage,
+            "this host's OpenSSL lacks Ed25519, so it cannot check signatures; enable a provider that has it"
+        )
     }
 
     private struct Refusal: Encodable {
@@ -97,6 +108,7 @@ package enum EvidenceCommands {
             quorum, .json,
         ] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
+        try requireEd25519()
         let report = try Auditor(arguments).run()
         Terminal.print(arguments.has("--json") ? try JSON.text(report) : report.text)
         return report.finding == nil ? .done : .no

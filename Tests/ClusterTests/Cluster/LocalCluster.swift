@@ -119,10 +119,17 @@ final class LocalCluster: TestCluster {
     func log(_ node: Int) throws -> String { try child(node).errors }
 
     /// Runs a command to its end, all its outputs in hand.
-    func command(_ words: [String]) throws -> (status: Int32, output: String, errors: String) {
+    func command(_ words: [String], _ variables: [String: String] = [:]) throws -> (
+        status: Int32, output: String, errors: String
+    ) {
         commands += 1
         let path = "\(directory)/command-\(commands)"
-        let child = try Child(words, output: path + ".out", errors: path + ".err")
+        let child = try Child(
+            words,
+            output: path + ".out",
+            errors: path + ".err",
+            variables: variables
+        )
         let status = try child.exitStatus(within: .seconds(isDebugBuild ? 180 : 60))
         return (status, child.output, child.errors)
     }
