@@ -131,10 +131,7 @@ let package = Package(
         room("Reactor", ["CLinux", "Journal", "TLS"], flags: inlinable + unchecked),
         room(
             "Configuration",
-            [
-                "Raft", "Verification", "Replica", "Requests", "Digest", "HTTP", "Providers",
-                "Reactor", "TLS",
-            ]
+            ["Raft", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS"]
         ),
         // It has no I/O, and uses only the values that Configuration has read.
         room(

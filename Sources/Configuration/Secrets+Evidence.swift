@@ -2,8 +2,7 @@ internal import Digest
 import HTTP
 internal import Providers
 internal import Raft
-package import Replica
-internal import Verification
+package import Verification
 
 /// The Ed25519 seeds that sign checkpoints; in each list the first one signs.
 package struct EvidenceSeeds: Sendable {

@@ -1,5 +1,4 @@
 import HTTP
-internal import Requests
 package import Verification
 
 /// One entry of `webhooks`; its secrets are in the secrets file.
@@ -37,7 +36,7 @@ package struct WebhookSettings: Sendable {
     /// For the fingerprint: the settings that release 0.2.0 lacks, if they are set.
     var newerSettings: [String] {
         (keyPair == nil ? [] : ["certificate"])
-            + (maxInFlight == WebhookDispatcher.maxInFlight ? [] : ["max_in_flight \(maxInFlight)"])
+            + (maxInFlight == WebhookDefaults.maxInFlight ? [] : ["max_in_flight \(maxInFlight)"])
     }
 
     /// Sorted by name.
@@ -95,7 +94,7 @@ package struct WebhookSettings: Sendable {
         where fields.has(given) && !fields.has(needed) {
             fields.report(needed, "is missing, but \(given) is set")
         }
-        let most = WebhookDispatcher.maxInFlight
+        let most = WebhookDefaults.maxInFlight
         maxInFlight = fields.integer("max_in_flight", 1...most, default: most)
         guard let url else { return nil }
         for setting in ["ca", "certificate"] where fields.has(setting) && !url.origin.isSecure {
@@ -143,7 +142,7 @@ package struct WebhookSettings: Sendable {
 
     private static func schedule(in fields: FieldReader) -> [UInt32] {
         let items = fields.list("retry_schedule")
-        guard fields.has("retry_schedule") else { return WebhookDispatcher.defaultSchedule }
+        guard fields.has("retry_schedule") else { return WebhookDefaults.schedule }
         if items.count > maxRetries {
             fields.report(
                 "retry_schedule",

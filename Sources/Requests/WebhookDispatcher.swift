@@ -32,11 +32,6 @@ package struct WebhookDispatcher {
         case gone
     }
 
-    /// Seconds before each retry; about three days in all.
-    package static let defaultSchedule: [UInt32] = [
-        5, 300, 1800, 7200, 18_000, 36_000, 50_400, 72_000, 86_400,
-    ]
-    package static let maxInFlight = 32
     /// Bounds the replicated state: with so many retries pending, a new item that fails holds the next for a minute.
     package static let maxRetries = 10_000
     private static let probeInterval = Duration.seconds(60)
@@ -91,7 +86,7 @@ package struct WebhookDispatcher {
         name: String,
         states: Set<AttemptState>,
         schedule: [UInt32],
-        maxInFlight: Int = WebhookDispatcher.maxInFlight,
+        maxInFlight: Int = WebhookDefaults.maxInFlight,
         timeoutSeconds: Int = 15,
         context: UInt64
     ) {

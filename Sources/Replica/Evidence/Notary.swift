@@ -1,18 +1,6 @@
-package import Digest
+internal import Digest
 internal import Raft
 internal import Verification
-
-/// The private keys with which a node signs checkpoints; in each list the first one signs.
-package struct EvidenceKeys: Sendable {
-    /// The same on all nodes.
-    package var cluster: [Ed25519.PrivateKey]
-    package var node: [Ed25519.PrivateKey]
-    package var region: String
-
-    package init(cluster: [Ed25519.PrivateKey], node: [Ed25519.PrivateKey], region: String) {
-        (self.cluster, self.node, self.region) = (cluster, node, region)
-    }
-}
 
 /// Collects a majority's cosignatures of the feed's tree when a client needs them, and cosigns for peers.
 ///

@@ -18,7 +18,7 @@ final class WebhookSender {
 
     /// The connections that all endpoints together may have, out of a process's `descriptors`.
     static func connectionLimit(endpoints: Int, descriptors: Int) -> Int {
-        min(endpoints * WebhookDispatcher.maxInFlight, max(endpoints, descriptors / 8))
+        min(endpoints * WebhookDefaults.maxInFlight, max(endpoints, descriptors / 8))
     }
 
     init(
