@@ -75,7 +75,7 @@ let package = Package(
         room("HTTP"),
         room("Audio", flags: []),
         room("Providers", ["Verification", "HTTP", "Digest"]),
-        room("Chaos", flags: []),
+        room("Chaos", flags: unoptimized),
 
         // Wiring: still sans-I/O.
         room("Journal", ["Raft", "Digest"]),
