@@ -203,7 +203,10 @@ let package = Package(
         .executableTarget(
             name: "verdict",
             dependencies: ["Program", "Client"],
-            swiftSettings: strict + unoptimized,
+            swiftSettings: strict + unoptimized + [
+                // Makes its object name the libraries that the static Foundation needs.
+                .unsafeFlags(["-static-stdlib"], .when(configuration: .release))
+            ],
             linkerSettings: [.unsafeFlags(["-static-stdlib"], .when(configuration: .release))]
         ),
 

@@ -1,4 +1,5 @@
 import Client
+import FoundationEssentials  // For the static link; see Package.swift.
 import Glibc
 import Program
 
