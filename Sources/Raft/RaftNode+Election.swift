@@ -26,7 +26,7 @@ extension RaftNode {
     /// now could only disturb (§4.2.3, §6.4.1).
     func hasLiveLeader(at now: Instant) -> Bool {
         if role == .leader { return true }
-        return leader != nil && now.nanoseconds(since: leaderHeard) < electionNanoseconds
+        return leader != nil && now.nanoseconds(since: leaderHeard) < timing.lease
     }
 
     /// The leader's process is gone: no lease protects it, and an election may start soon.

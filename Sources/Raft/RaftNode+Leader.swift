@@ -151,7 +151,7 @@ extension RaftNode {
         hasQuorum = counted >= quorum
         // One in repair becomes whole only under a leader: it is waited for where the others are too few to elect another.
         guard hasQuorum || !hasHeirs && active >= quorum else {
-            bequeath(into: &actions)
+            if let heir = timing.heir { send(.timeoutNow, to: heir, into: &actions) }
             becomeFollower(term: currentTerm, leader: nil, at: now, into: &actions)
             return
         }

@@ -18,9 +18,15 @@ package struct ElectionTiming: Hashable, Sendable {
     package var transfer: UInt64
     /// Whose turn comes first when this node, as leader, hears from nobody any more.
     package var heir: NodeID?
-    /// How long the farthest voter may need to reply, in nanoseconds.
+    /// How long the voters that a majority needs may take to reply, in nanoseconds.
     package var slowestReply: UInt64 = 0
+    /// The last leader's own election timeout, within which its heartbeats come.
+    package var leaderTimeout = UInt64.max
+    /// The voters campaign in a fixed order.
+    package var isStaggered = false
 
+    /// A voter with a longer timeout than the leader's must not delay the others' elections.
+    var lease: UInt64 { min(electionTimeout, leaderTimeout) }
     /// How long to wait for a reply, since the election timeout may be configured below a round trip.
     package var replyTimeout: UInt64 { max(electionTimeout, slowestReply) }
     package var transferTimeout: UInt64 { max(transfer, 2 * slowestReply) }
@@ -60,7 +66,7 @@ extension RaftNode {
     var campaignExtension: UInt64 { timing.replyTimeout - timing.electionTimeout }
     /// Widens the random waits where no stagger keeps distant candidates from splitting the vote.
     var campaignSpread: UInt64 {
-        timing.heir == nil ? min(3 * campaignExtension, 1_000_000_000) : 0
+        timing.isStaggered ? 0 : min(3 * campaignExtension, 1_000_000_000)
     }
     var heartbeatNanoseconds: UInt64 { timing.heartbeat }
 
@@ -91,24 +97,7 @@ extension RaftNode {
         // the same beat.
         electionDeadline = min(
             electionDeadline,
-            now.advanced(nanoseconds: random.below(timing.replyTimeout / 4))
+            now.advanced(nanoseconds: random.below(max(timing.lease, timing.slowestReply) / 4))
         )
-    }
-
-    /// Nobody has answered this leader for an election time-out, but they may hear it: one of them is
-    /// asked to take over, which costs the others no time-out of their own.
-    ///
-    /// That is the one whose turn is first, if it is known, or else the one with the longest log.
-    mutating func bequeath(into actions: inout [Action]) {
-        var best: Int?
-        for peer in peers.indices where peers[peer].counts && !peers[peer].isFull {
-            if peers[peer].node == timing.heir {
-                best = peer
-                break
-            }
-            if let best, peers[peer].matchIndex <= peers[best].matchIndex { continue }
-            best = peer
-        }
-        if let best { send(.timeoutNow, to: peerIDs[best], into: &actions) }
     }
 }

@@ -26,7 +26,7 @@ struct Transfer {
 }
 
 extension RaftNode {
-    /// Hands leadership over to a voter; nil: to the one whose log is the most complete.
+    /// Hands leadership over to a voter; without one, it only says why nothing starts.
     ///
     /// Proposals are refused until `.transferEnded`, which comes within `ElectionTiming.transfer`.
     ///
@@ -39,7 +39,7 @@ extension RaftNode {
         guard role == .leader else { return .notLeader(known: leader) }
         if let transfer { return .transferring(to: transfer.target) }
         if target == id { return .alreadyLeader }
-        guard let successor = target ?? bestSuccessor(at: now) else { return .noTarget }
+        guard let successor = target else { return .noTarget }
         guard let peer = peerIDs.firstIndex(of: successor), peers[peer].isVoter else {
             return .notVoter(successor)
         }
@@ -62,18 +62,6 @@ extension RaftNode {
 
     /// A transfer is under way.
     package var isTransferring: Bool { transfer != nil }
-
-    private func bestSuccessor(at now: Instant) -> NodeID? {
-        var best: Int?
-        for peer in peers.indices {
-            guard peers[peer].counts, !peers[peer].isFull,
-                now.nanoseconds(since: peers[peer].lastReply) < electionNanoseconds
-            else { continue }
-            if let best, peers[peer].matchIndex <= peers[best].matchIndex { continue }
-            best = peer
-        }
-        return best.map { peerIDs[$0] }
-    }
 
     /// Asks the target to campaign once it has the whole log on its disk.
     mutating func continueTransfer(into actions: inout [Action]) {

@@ -247,7 +247,7 @@ package struct RaftNode: ~Copyable {
         var next = Instant.distantFuture
         if role == .leader {
             next = heartbeatDeadline
-        } else if mayCampaign {
+        } else if mayCampaign || leader != nil {
             next = electionDeadline
         }
         if let transfer { next = min(next, transfer.deadline) }
@@ -260,8 +260,10 @@ package struct RaftNode: ~Copyable {
         endTransferIfOverdue(at: now, into: &actions)
         if role == .leader {
             if now >= heartbeatDeadline { heartbeat(at: now, into: &actions) }
-        } else if mayCampaign, now >= electionDeadline {
-            if isWritingVote {
+        } else if now >= electionDeadline {
+            if !mayCampaign {
+                leader = nil
+            } else if isWritingVote {
                 resetElectionDeadline(at: now)
             } else if awaitsVotes {
                 // A new term would void the votes that slow disks are still writing.

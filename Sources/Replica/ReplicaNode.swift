@@ -338,7 +338,7 @@ package struct ReplicaNode: ~Copyable {
         pull(at: now)
     }
 
-    /// Hands leadership to `target`, or to the best caught-up voter.
+    /// Hands leadership to `target`, or to the voter that ranks best.
     ///
     /// - Returns: why it was not begun; `nil` if it was, and a notice tells how it ended.
     package mutating func transferLeadership(
@@ -346,7 +346,7 @@ package struct ReplicaNode: ~Copyable {
         at now: Instant
     ) -> TransferRefusal? {
         let refusal = raft.transferLeadership(
-            to: target ?? successor(at: now),
+            to: target ?? successors(at: now).best(),
             at: now,
             into: &actions
         )

@@ -47,7 +47,7 @@ struct RandomSafetyTests {
             case 5: cluster.heal()
             case 6 where slowDisks: cluster.holdDisk(id)
             case 7: cluster.releaseDisk(id)
-            case 8: if let leader = cluster.leader { cluster.transfer(from: leader, to: nil) }
+            case 8: if let leader = cluster.leader { cluster.transfer(from: leader, to: id) }
             case 9: cluster.read(at: id)
             case 10: if let leader = cluster.leader { cluster.read(at: leader) }
             default:

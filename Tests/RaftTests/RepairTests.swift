@@ -231,7 +231,7 @@ struct RepairLeaderTests {
         #expect(solo.transfer(to: n2) == .noTarget)
         solo.wait(milliseconds: 100)
         solo.accept(durable: 2, round: 1, from: n3)
-        #expect(solo.transfer(to: nil) == nil)
+        #expect(solo.transfer(to: n3) == nil)
         #expect(solo.raft.role == .leader)
     }
 }

@@ -132,7 +132,7 @@ struct TimingTests {
 
     @Test("a leader that hears nobody any more leaves its office to whose turn is first")
     func heir() {
-        for (heir, expected) in [(n3, n3), (nil, n2)] as [(NodeID?, NodeID)] {
+        for heir in [n2, n3] {
             let solo = Solo()
             solo.becomeLeader()
             solo.persist()
@@ -144,7 +144,7 @@ struct TimingTests {
                 asked += solo.sent.filter { $0.body == .timeoutNow }.map(\.to)
             }
             #expect(solo.raft.role == .follower)
-            #expect(asked == [expected])
+            #expect(asked == [heir])
         }
     }
 
@@ -153,6 +153,7 @@ struct TimingTests {
         let cluster = Cluster()
         #expect(cluster.elect(n1))
         cluster.run(milliseconds: 300)
+        cluster[n1].raft.setTiming(timing(electionTimeout: 1000, heir: n2), at: cluster.now)
         cluster.cut(n2, from: n1, oneWay: true)
         cluster.cut(n3, from: n1, oneWay: true)
         // Its own patience, and no second one of the others.

@@ -19,18 +19,6 @@ struct TransferTests {
         #expect(cluster.violations.isEmpty)
     }
 
-    @Test("without a target the voter with the most complete log gets it")
-    func bestTarget() {
-        let cluster = Cluster()
-        #expect(cluster.elect(n1))
-        cluster.cut(n1, from: n2)
-        cluster.propose("a", at: n1)
-        cluster.run(milliseconds: 50)
-        #expect(cluster.transfer(from: n1, to: nil) == nil)
-        cluster.run(milliseconds: 50)
-        #expect(cluster.leader == n3)
-    }
-
     @Test("a target that is behind is brought up first; proposals are refused meanwhile")
     func behind() {
         let solo = Solo()

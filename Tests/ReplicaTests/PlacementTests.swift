@@ -3,6 +3,21 @@ import Raft
 import Replica
 import Testing
 
+extension PlacementPolicy {
+    /// Among voters that differ only in their round trips.
+    fileprivate mutating func look(at trips: RoundTrips, leader: Int, infers: Bool, now: Instant)
+        -> Int?
+    {
+        look(
+            at: trips,
+            leader: leader,
+            best: trips.bestLeader(infers: infers),
+            infers: infers,
+            now: now
+        )
+    }
+}
+
 @Suite("placement")
 struct PlacementTests {
     private static let millisecond: UInt64 = 1_000_000
@@ -50,6 +65,16 @@ struct PlacementTests {
         #expect(policy.look(at: trips, leader: 0, infers: true, now: at(16)) == nil)
         #expect(policy.look(at: trips, leader: 0, infers: true, now: at(25)) == nil)
         #expect(policy.look(at: trips, leader: 0, infers: true, now: at(26)) == 1)
+    }
+
+    @Test("it also moves if two neighbours take turns at being the best")
+    func neighbours() {
+        var policy = PlacementPolicy(settings())
+        let ways = [triangle(80, 81, 1), triangle(81, 80, 1)]
+        let targets = (0...10).compactMap {
+            policy.look(at: ways[$0 % 2], leader: 0, infers: true, now: at(Double($0)))
+        }
+        #expect(targets == [1])
     }
 
     @Test("a small gain is not worth a move, in milliseconds or in hundredths")
@@ -189,47 +214,21 @@ struct PlacementTests {
         }
     }
 
-    @Test("turns: all nodes draw up the same order, also when they measured a little differently")
-    func order() {
-        let five: [(Int, Int, UInt64)] = [
-            (0, 1, 81), (0, 2, 217), (0, 3, 88), (0, 4, 89), (1, 2, 175), (1, 3, 137), (1, 4, 20),
-            (2, 3, 165), (2, 4, 162), (3, 4, 158),
-        ]
-        func trips(_ more: UInt64) -> RoundTrips {
-            var trips = RoundTrips(count: 5)
-            for (a, b, side) in five {
-                trips[a, b] = side * PlacementTests.millisecond + more * UInt64(a)
-            }
-            return trips
+    @Test("all nodes draw up the same order, and each turn leaves time for the elections before it")
+    func turns() throws {
+        let cluster = try Cluster(size: 5) { $0.timing = TimingSettings() }
+        try cluster.elect(0)
+        // Nodes on a line; the round trips to their majorities without node 0 are 122, 82, 82 and 102 ms.
+        let places = [0, 10, 30, 71, 81]
+        cluster.intercept = { from, to, message in
+            cluster.latency = .milliseconds(abs(places[from] - places[to]))
+            return message
         }
-        let order = DerivedTiming.order(trips(0), besides: 0, [0, 1, 2, 3, 4])
-        #expect(order == [1, 4, 3, 2])
-        #expect(DerivedTiming.order(trips(90_000), besides: 0, [0, 1, 2, 3, 4]) == order)
-        #expect(DerivedTiming.order(trips(0), besides: 0, [2, 3]) == [2, 3])
-    }
-
-    @Test("each turn leaves the time for an election of those before it")
-    func turns() {
-        let trips = triangle(81, 217, 175)
-        let names = [NodeID(1), NodeID(2), NodeID(3)]
-        func timing(_ own: Int, leader: Int?) -> ElectionTiming {
-            DerivedTiming.timing(
-                trips,
-                own: own,
-                leader: leader,
-                present: [0, 1, 2],
-                longest: trips.longest,
-                names: names,
-                TimingSettings()
-            )
-        }
-        let millisecond = PlacementTests.millisecond
-        // Ireland leads: of the two others the first comes first, the other after two round trips.
-        #expect(timing(0, leader: 1).turn == 0)
-        #expect(timing(2, leader: 1).turn == (2 * 217 + 50) * millisecond)
-        // The leader's own turn is of no use; its heir is who comes first.
-        #expect(timing(1, leader: 1).heir == NodeID(1))
-        #expect(timing(0, leader: 1).electionTimeout == 400 * millisecond)
-        #expect(timing(0, leader: 1).transfer == 1000 * millisecond)
+        cluster.run(for: .seconds(10))
+        let timings = (0..<5).compactMap { cluster.look($0) { $0.raft.timing } }
+        #expect(timings.dropFirst().map { $0.turn / Self.millisecond } == [682, 0, 214, 428])
+        #expect(timings[0].heir == NodeID(3))
+        #expect(timings[1].electionTimeout == 400 * Self.millisecond)
+        #expect(timings[1].transfer == 1000 * Self.millisecond)
     }
 }

@@ -76,8 +76,10 @@ extension ReplicaNode {
     mutating func handOverInQuarantine(at now: Instant) {
         guard raft.role == .leader, !isServing else { return }
         // One that serves and has no room is better than one that does not serve.
-        let serving = successor(at: now) { $0.condition.serves }
-        if let next = successor(at: now) ?? serving { _ = transferLeadership(to: next, at: now) }
+        guard let next = successors(at: now).best(where: { $0.health < .notServing }) else {
+            return
+        }
+        _ = transferLeadership(to: next, at: now)
     }
 
     func hashTally(at now: Instant) -> HashTally {

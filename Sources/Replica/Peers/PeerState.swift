@@ -56,6 +56,16 @@ package struct PeerState: Hashable, Sendable {
         hasFastDisk && delays.jitter < nanoseconds
     }
 
+    /// What it reports of itself; `preference` counts if its release reports none.
+    func asVoter(assuming preference: LeaderPreference) -> LeaderRanking.Voter {
+        var voter = LeaderRanking.Voter(node)
+        let vitals = vitals
+        voter.health = LeaderRanking.Health(status)
+        voter.preference = vitals?.preference ?? preference
+        voter.hasSlowDisk = vitals?.isDiskSlow == true
+        return voter
+    }
+
     var understandsLevelTwo: Bool { announcedLevel ?? .one >= .two }
 
     /// A peer heard from within this time counts as reachable.

@@ -21,7 +21,12 @@ extension ReplicaNode {
     }
 
     package func vitals(at now: Instant) -> NodeVitals {
-        NodeVitals(syncTime: diskWatch.syncs.syncTime, isCaughtUp: lag(at: now) == .caughtUp)
+        NodeVitals(
+            syncTime: diskWatch.syncs.syncTime,
+            isCaughtUp: lag(at: now) == .caughtUp,
+            preference: leaderPreference,
+            electionTimeout: raft.timing.electionTimeout
+        )
     }
 
     /// Whether a peer has been heard from lately.

@@ -48,10 +48,8 @@ package struct DerivedTiming: Hashable, Sendable {
     }
 
     /// Needs neither settings nor all round trips, so it also holds with fixed timers or while a voter is down.
-    static func slowestReply(of voters: [PeerState], peak: UInt64, at now: Instant) -> UInt64 {
-        let trips = voters.filter { $0.isReachable(at: now) }.compactMap {
-            $0.meter.recent
-        }
+    static func slowestReply(of voters: [PeerState], peak: UInt64) -> UInt64 {
+        let trips = voters.compactMap(\.meter.recent)
         // An early sample can include a pause of either process.
         return trips.max().map { min(replyTime(roundTrip: max($0, peak)), 5000 * millisecond) } ?? 0
     }
@@ -63,51 +61,25 @@ package struct DerivedTiming: Hashable, Sendable {
         return max(1, min(eighth, electionTimeout / 2))
     }
 
-    /// The voters in the order of their turns when `leader` is lost: those first from which the others
-    /// are nearest.
-    ///
-    /// Round trips count in steps of 10 ms, so that nodes that measured a little differently agree.
-    package static func order(_ trips: RoundTrips, besides leader: Int?, _ voters: [Int]) -> [Int] {
-        let candidates = voters.filter { $0 != leader }
-        func reach(_ voter: Int) -> UInt64 {
-            candidates.reduce(0) {
-                $0 + ((trips.between(voter, $1) ?? 0) / (10 * millisecond))
-            }
-        }
-        return candidates.sorted { (reach($0), $0) < (reach($1), $1) }
-    }
-
-    /// How long a voter lets those before it try: within this an election that nothing disturbs is won.
+    /// How long a voter lets those before it try, given the round trip of each to its majority.
     ///
     /// Pre-vote and vote are two round trips; disks and processors have the rest.
-    package static func turn(place: Int, longest: UInt64) -> UInt64 {
-        UInt64(place) * (2 * longest + 50 * millisecond)
+    package static func turn(after roundTrips: [UInt64]) -> UInt64 {
+        roundTrips.reduce(0) { $0 + 2 * $1 + 50 * millisecond }
     }
 
-    package static let spread = 25 * millisecond
-
-    /// The pace of one voter.
-    package static func timing(
-        _ trips: RoundTrips,
-        own: Int,
-        leader: Int?,
-        present: [Int],
+    /// Sets the timers that follow from the longest round trip; returns false if the change is only noise.
+    package static func follow(
         longest: UInt64,
-        names: [NodeID],
-        _ settings: TimingSettings
-    ) -> ElectionTiming {
-        let electionTimeout = electionTimeout(longest: longest, settings)
-        let order = order(trips, besides: leader, present)
-        let place = order.firstIndex(of: own) ?? 0
-        var between: UInt64 = 0
-        for a in order { for b in order { between = max(between, trips.between(a, b) ?? 0) } }
-        return ElectionTiming(
-            electionTimeout: electionTimeout,
-            heartbeat: heartbeat(electionTimeout: electionTimeout, settings),
-            turn: turn(place: place, longest: between),
-            spread: spread,
-            transfer: max(1000 * millisecond, 2 * electionTimeout),
-            heir: order.first { $0 != own }.map { names[$0] }
-        )
+        _ settings: TimingSettings,
+        in timing: inout ElectionTiming
+    ) -> Bool {
+        let (old, new) = (timing.electionTimeout, electionTimeout(longest: longest, settings))
+        if timing.isStaggered, max(old, new) - min(old, new) <= old / 20 { return false }
+        timing.electionTimeout = new
+        timing.heartbeat = heartbeat(electionTimeout: new, settings)
+        timing.transfer = max(1000 * millisecond, 2 * new)
+        (timing.spread, timing.isStaggered) = (25 * millisecond, true)
+        return true
     }
 }

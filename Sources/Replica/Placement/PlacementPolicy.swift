@@ -45,10 +45,11 @@ package struct PlacementPolicy: Hashable, Sendable {
     package mutating func look(
         at trips: RoundTrips,
         leader: Int,
+        best: Int?,
         infers: Bool,
         now: Instant
     ) -> Int? {
-        guard let best = trips.bestLeader(infers: infers), best != leader,
+        guard trips.isComplete, let best, best != leader,
             let here = trips.meanDecision(leader: leader, infers: infers),
             let there = trips.meanDecision(leader: best, infers: infers),
             settings.isWorthMoving(from: here, to: there)
@@ -56,10 +57,10 @@ package struct PlacementPolicy: Hashable, Sendable {
             candidate = nil
             return nil
         }
-        if candidate != best {
-            candidate = best
-            since = now
-        }
+        // Two nodes of one region take turns at being the best, which must not restart the wait.
+        let previous = candidate.flatMap { trips.meanDecision(leader: $0, infers: infers) }
+        if previous.map({ settings.isWorthMoving(from: $0, to: there) }) ?? true { since = now }
+        candidate = best
         guard since.advanced(by: settings.stableFor) <= now, backoff.allows(at: now) else {
             return nil
         }

@@ -1,3 +1,4 @@
+import Journal
 package import Raft
 
 /// What a node knows of the ways between all nodes, and what follows from it.
@@ -6,6 +7,7 @@ struct Placement {
     static let recently = Duration.seconds(2)
 
     var policy: PlacementPolicy
+    var preference = PreferenceWatch()
     /// Keeps apart moves to a node that hears more of the others.
     var reachBackoff = MoveBackoff(first: .seconds(10), longest: .seconds(300))
     /// When the leader looks at the matrix again.
@@ -30,6 +32,8 @@ package struct PlacementView: Hashable, Sendable {
 package enum PlacementNotice: Hashable, Sendable {
     /// To where decisions take less time in the mean.
     case movesToBest(NodeID)
+    /// To a node with fewer reasons not to lead than this one has.
+    case givesWay(NodeID, LeaderPreference)
     /// To a node that hears another one that the leader does not, and all that the leader hears.
     case movesToReach(NodeID, of: NodeID)
     /// The election time-out follows the round trips, by more than a little.
@@ -57,13 +61,35 @@ extension ReplicaNode {
 
     private var infers: Bool { raft.configuration.commitInference }
 
+    private var ownRank: LeaderRanking.Voter {
+        var voter = LeaderRanking.Voter(node)
+        voter.health = LeaderRanking.Health(status)
+        voter.preference = leaderPreference
+        voter.hasSlowDisk = vitals(at: lastTurnAt).isDiskSlow
+        return voter
+    }
+
+    private func survey(at now: Instant) -> VoterSurvey {
+        VoterSurvey(ownRank, peers, raft.membership, roundTrips, at: now)
+    }
+
+    /// The voters that this leader could hand over to; not one that needs entries which are gone from its log.
+    func successors(at now: Instant) -> LeaderRanking {
+        let followers = raft.progress.filter { $0.counts && !journal.lacks($0.matchIndex.next) }
+        return survey(at: now).successors(among: followers, committed: raft.commitIndex)
+    }
+
+    private func bestPlace(at now: Instant) -> Int? {
+        survey(at: now).placement(infers: infers).best().flatMap { voters.firstIndex(of: $0) }
+    }
+
     package var placementView: PlacementView {
         let trips = roundTrips
         func mean(_ leader: Int?) -> UInt64? {
             leader.flatMap { trips.meanDecision(leader: $0, infers: infers) }
         }
         let leader = raft.leader.flatMap { voters.firstIndex(of: $0) }
-        var best = trips.bestLeader(infers: infers)
+        var best = trips.isComplete ? bestPlace(at: lastTurnAt) : nil
         let settings = configuration.placement ?? PlacementSettings()
         if let here = mean(leader), let there = mean(best),
             !settings.isWorthMoving(from: here, to: there)
@@ -108,8 +134,9 @@ extension ReplicaNode {
             placement.nextLookAt = now.advanced(by: ReplicaNode.lookInterval)
             followRoundTrips(at: now)
         }
-        guard raft.role == .leader, let settings = configuration.placement, settings.moves,
-            !raft.isMembershipPending
+        comparePreferences(at: now)
+        guard raft.role == .leader, !raft.isMembershipPending, !giveWay(at: now),
+            configuration.placement?.moves == true
         else { return }
         if moveToReach(at: now) { return }
         guard isTimeToLook else { return }
@@ -117,9 +144,15 @@ extension ReplicaNode {
         guard let own = voters.firstIndex(of: node), isAllWell(at: now) else {
             return placement.policy.interrupt()
         }
-        let target = placement.policy.look(at: roundTrips, leader: own, infers: infers, now: now)
-        // One with a damaged state is not better, unless this one has such a state itself.
-        guard let target, condition != .healthy || isHealthy(voters[target]) else { return }
+        let (trips, best) = (roundTrips, bestPlace(at: now))
+        let target = placement.policy.look(
+            at: trips,
+            leader: own,
+            best: best,
+            infers: infers,
+            now: now
+        )
+        guard let target else { return }
         // The matrix shows neither a slow disk nor a starved process.
         guard peers[voters[target]]?.isPrompt(within: raft.timing.replyTimeout / 2) == true else {
             return
@@ -153,11 +186,53 @@ extension ReplicaNode {
         return true
     }
 
-    private func isHealthy(_ voter: NodeID) -> Bool { peers[voter]?.status?.condition == .healthy }
-
     /// Whether a peer says that it has heard another node lately; true where nobody says such things.
     func hears(_ peer: NodeID, _ other: NodeID, at now: Instant) -> Bool {
         !sharesRoundTrips || peers[peer]?.hears(other, at: now) == true
+    }
+
+    // MARK: Preference
+
+    package var leaderPreference: LeaderPreference { placement.preference.own }
+
+    /// Another voter is preferred to this one, and will take over if that lasts.
+    package var isOutranked: Bool { placement.preference.isOutranked }
+
+    package mutating func setLeaderPreference(_ preference: LeaderPreference, at now: Instant) {
+        guard placement.preference.adopt(preference) else { return }
+        comparePreferences(at: now)
+        for peer in peers.connected { output.send(.roundTrips(roundTripReport(at: now)), to: peer) }
+    }
+
+    private mutating func comparePreferences(at now: Instant) {
+        let own = ownRank
+        let isOutranked = peers.all.contains {
+            $0.isVoter
+                && $0.asVoter(assuming: own.preference.assumedOfOlderPeer).isPreferred(to: own)
+                && $0.isReachable(at: now) && hearsMajority($0.node, at: now)
+        }
+        placement.preference.observe(isOutranked: isOutranked, at: now)
+    }
+
+    private func hearsMajority(_ voter: NodeID, at now: Instant) -> Bool {
+        voters.count { $0 == voter || hears(voter, $0, at: now) } >= raft.membership.quorum
+    }
+
+    /// Unlike a move for latency, this does not wait for voters that are down.
+    ///
+    /// - Returns: whether leadership is on its way.
+    private mutating func giveWay(at now: Instant) -> Bool {
+        guard placement.preference.isTransferDue(at: now), !raft.isTransferring,
+            raft.term(at: raft.commitIndex) == raft.currentTerm
+        else { return false }
+        let own = ownRank
+        let target = successors(at: now).best {
+            $0.isPreferred(to: own) && hearsMajority($0.node, at: now)
+        }
+        guard let target else { return false }
+        placement.preference.transferred(at: now)
+        handOver(to: target, .givesWay(target, own.preference), at: now)
+        return true
     }
 
     // MARK: Reach
@@ -179,12 +254,13 @@ extension ReplicaNode {
         guard !lost.isEmpty, lost.count < voters.count else { return false }
         let trips = roundTrips
         let margin = (trips.longest / 2) + 150_000_000
-        // Of those with a whole state first.
-        let candidates = voters.filter { !lost.contains($0) }
-        let inOrder =
-            candidates.filter { isHealthy($0) } + candidates.filter { !isHealthy($0) }
-        for candidate in inOrder {
-            guard let peer = peers[candidate], peer.status?.isWell == true,
+        // A voter with a worse preference would only hand leadership back, unless no phone rings here.
+        let own = leaderPreference
+        for voter in successors(at: now).voters
+        where voter.health.isWell && (voter.preference <= own || own.carriers.areAllLost) {
+            let candidate = voter.node
+            guard voters.contains(candidate), !lost.contains(candidate),
+                let peer = peers[candidate],
                 peer.freshReport(at: now) != nil
             else { continue }
             let hearsAll = voters.allSatisfy { other in
@@ -247,53 +323,40 @@ extension ReplicaNode {
 
     /// Derives the pace of elections from the round trips.
     private mutating func followRoundTrips(at now: Instant) {
-        var before = raft.timing
+        var timing = raft.timing
+        let (survey, leader) = (survey(at: now), placement.lastLeader)
         let others = voters.compactMap { peers[$0] }
         let peak = DerivedTiming.majorityPeak(of: others, quorum: raft.membership.quorum, at: now)
-        before.slowestReply = DerivedTiming.slowestReply(of: others, peak: peak, at: now)
-        // A node that starts while a voter is down never learns the whole matrix.
-        if let settings = configuration.timing, before.spread != DerivedTiming.spread {
-            before.electionTimeout = max(
-                configuration.raft.electionTimeout.nanosecondCount,
-                DerivedTiming.electionTimeout(longest: peak, settings)
+        let needed = survey.neededPeers(leader: raft.leader)
+        timing.slowestReply = DerivedTiming.slowestReply(of: needed, peak: peak)
+        timing.leaderTimeout = leader.flatMap { peers[$0]?.vitals?.electionTimeout } ?? .max
+        let order = survey.succession(of: leader).voters.map(\.node)
+        // A leader that hears nobody any more keeps the last one.
+        timing.heir = order.first { $0 != node } ?? timing.heir
+        if let settings = configuration.timing {
+            if roundTrips.isComplete, voters.count > 1, voters.contains(node) {
+                let longest = max(survey.longestRoundTrip(among: needed), peak)
+                if DerivedTiming.follow(longest: longest, settings, in: &timing) {
+                    let timeout = Duration.nanoseconds(Int64(timing.electionTimeout))
+                    output.notices.append(.placement(.electionTimeout(timeout)))
+                }
+            } else if !timing.isStaggered {
+                // A node that starts while a voter is down never learns the whole matrix.
+                timing.electionTimeout = max(
+                    configuration.raft.electionTimeout.nanosecondCount,
+                    DerivedTiming.electionTimeout(longest: peak, settings)
+                )
+            }
+        }
+        if timing.isStaggered {
+            let before = order.prefix(order.firstIndex(of: node) ?? 0)
+            timing.turn = DerivedTiming.turn(
+                after: before.map { survey.majorityRoundTrip(of: $0, besides: leader) }
             )
-        }
-        if before != raft.timing { raft.setTiming(before, at: now) }
-        guard let settings = configuration.timing else { return }
-        let trips = roundTrips
-        guard trips.isComplete, voters.count > 1, let own = voters.firstIndex(of: node) else {
-            return
-        }
-        // What this node measures now counts too: a way that has become slow.
-        let slowest = peers.all.compactMap(\.roundTrip).max() ?? 0
-        let present = voters.indices.filter { place in
-            voters[place] == node || peers[voters[place]]?.isReachable(at: now) == true
-        }
-        var timing = DerivedTiming.timing(
-            trips,
-            own: own,
-            leader: (raft.leader ?? placement.lastLeader).flatMap { voters.firstIndex(of: $0) },
-            present: present,
-            longest: max(trips.longest, slowest, peak),
-            names: voters,
-            settings
-        )
-        timing.slowestReply = before.slowestReply
-        // Small changes are noise.
-        let difference =
-            timing.electionTimeout > before.electionTimeout
-            ? timing.electionTimeout - before.electionTimeout
-            : before.electionTimeout - timing.electionTimeout
-        if difference <= before.electionTimeout / 20, before.spread == DerivedTiming.spread {
-            timing.electionTimeout = before.electionTimeout
-            timing.heartbeat = before.heartbeat
-            timing.transfer = before.transfer
         } else {
-            output.notices.append(
-                .placement(.electionTimeout(.nanoseconds(Int64(timing.electionTimeout))))
-            )
+            timing.turn = isOutranked ? timing.spread : 0
         }
-        if timing != before { raft.setTiming(timing, at: now) }
+        if timing != raft.timing { raft.setTiming(timing, at: now) }
     }
 }
 

@@ -165,8 +165,8 @@ extension ReplicaNode {
 
     private func healthySuccessor(at now: Instant) -> NodeID? {
         let others = peers.voters(at: now)
-        return successor(at: now) { peer, status in
-            status.condition == .healthy && status.isWell && hearsAll(peer, others, at: now)
+        return successors(at: now).best {
+            $0.health == .healthy && hearsAll($0.node, others, at: now)
         }
     }
 }

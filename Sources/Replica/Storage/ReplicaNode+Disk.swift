@@ -241,7 +241,9 @@ extension ReplicaNode {
             diskWatch.hasAskedSuccessor = true
             return
         }
-        if !diskWatch.hasAskedSuccessor, let successor = successor(at: now) {
+        if !diskWatch.hasAskedSuccessor,
+            let successor = successors(at: now).best(where: \.health.isWell)
+        {
             diskWatch.hasAskedSuccessor = true
             if transferLeadership(to: successor, at: now) == nil { return }
         }
@@ -263,12 +265,10 @@ extension ReplicaNode {
     /// another would be no better: the others can commit with it, and answer.
     private mutating func leaveOfficeToBetter(at now: Instant) {
         guard diskWatch.asksSuccessorAt <= now, !raft.isTransferring else { return }
-        var successor = successor(at: now)
-        if successor == nil, diskWatch.isStalled {
-            // One that writes from its reserve leads better than one that applies nothing.
-            successor = self.successor(at: now) {
-                $0.condition.serves && $0.room != .none && !$0.isDiskStalled
-            }
+        // One that writes from its reserve leads better than one that applies nothing.
+        let isStalled = diskWatch.isStalled
+        let successor = successors(at: now).best {
+            $0.health.isWell || isStalled && $0.health == .lowOnSpace
         }
         guard let successor else { return }
         // Proposals wait while it is tried, so it is not tried all the time.
@@ -277,35 +277,6 @@ extension ReplicaNode {
                 * max(configuration.raft.electionTimeout.nanosecondCount, raft.timing.slowestReply)
         )
         _ = transferLeadership(to: successor, at: now)
-    }
-
-    /// The voter with the longest log among those that answer, serve, and whose disks are well; one whose state is
-    /// damaged only if no other is there.
-    func successor(at now: Instant) -> NodeID? {
-        successor(at: now) {
-            $1.condition == .healthy && $1.isWell && peers[$0]?.hasFastDisk == true
-        }
-            ?? successor(at: now) { $0.condition == .healthy && $0.isWell }
-            ?? successor(at: now) { $0.isWell }
-    }
-
-    /// The voter with the longest log among those that answer and are fit.
-    ///
-    /// Who builds its state anew is never fit: it would not take office. Nor is one that needs entries which are not
-    /// here any more: it could not be brought up to date before it takes office.
-    func successor(at now: Instant, isFit: (NodeStatus) -> Bool) -> NodeID? {
-        successor(at: now) { isFit($1) }
-    }
-
-    func successor(at now: Instant, isFit: (NodeID, NodeStatus) -> Bool) -> NodeID? {
-        raft.progress
-            .filter { progress in
-                guard progress.isVoter, let peer = peers[progress.node], let status = peer.status
-                else { return false }
-                return isFit(peer.node, status) && peer.isReachable(at: now)
-                    && !journal.lacks(progress.matchIndex.next)
-            }
-            .max { $0.matchIndex < $1.matchIndex }?.node
     }
 
     /// Tells the peers at once when the disk's state changes, instead of with the next ping.

@@ -382,6 +382,18 @@ struct NoticeLog {
                     "best_mean_us": .count((view.bestMean ?? 0) / 1000),
                 ]
             )
+        case .givesWay(let node, let preference):
+            let reasons = preference.reasons.filter(\.applies).map(\.name).joined(separator: ",")
+            log.info(
+                "placement",
+                "transferring leadership, because this node avoids leading",
+                [
+                    "to": .number(Int64(node.number)),
+                    "reason": .text(
+                        reasons.isEmpty ? "it lacks a carrier or webhook" : reasons
+                    ),
+                ]
+            )
         case .movesToReach(let node, let other):
             log.warning(
                 "placement",

@@ -147,7 +147,9 @@ extension World {
 
     private func deliver(_ message: PeerMessage, _ from: Int, _ to: Int, _ process: Process) {
         trace.note(now, "n\(from + 1) → n\(to + 1)  \(describe(message))")
-        let timer = process.replica.raft.role == .leader ? nil : process.replica.raft.nextDeadline
+        let timer =
+            process.replica.raft.role == .leader || !process.replica.raft.mayCampaign
+            ? nil : process.replica.raft.nextDeadline
         process.replica.received(message, from: hosts[from].id, at: instant)
         if let timer, case .raft(let message) = message, message.isVoteRequest {
             checkTimer(timer, message, process, to)

@@ -9,6 +9,7 @@ extension World {
         case .movesToBest(let node):
             trace.note(now, "\(name) hands over to \(node), the best place")
             moved(host)
+        case .givesWay: moved(host)
         case .movesToReach(let node, let other):
             trace.note(now, "\(name) hands over to \(node), which hears \(other)")
             progress?.transferredForReach()

@@ -1,0 +1,74 @@
+/// A node's own reasons not to lead; the lesser of two values leads better.
+package struct LeaderPreference: Hashable, Comparable, Sendable {
+    /// A node's carriers, or its webhook receivers.
+    package struct Services: Hashable, Sendable {
+        fileprivate static let most = 127
+
+        let reached: Int
+        let configured: Int
+
+        package init(reached: Int, of configured: Int) {
+            self.configured = min(configured, Self.most)
+            self.reached = min(reached, self.configured)
+        }
+
+        package var unreachable: Int { configured - reached }
+        var areAllLost: Bool { reached == 0 && configured > 0 }
+    }
+
+    package var isStopping = false
+    package var carriers = Services(reached: 0, of: 0)
+    package var receivers = Services(reached: 0, of: 0)
+    /// `placement.lead: false`.
+    package var isOptedOut = false
+
+    package init() {}
+
+    /// A node that has a service beats one that lacks it, also while that service is down.
+    ///
+    /// The setting comes last: a drained region still leads if only it can call out.
+    private var key: (Int, Int, Int, Int, Int, Int) {
+        (
+            isStopping ? 1 : 0, -carriers.reached, -carriers.configured, -receivers.reached,
+            -receivers.configured, isOptedOut ? 1 : 0
+        )
+    }
+
+    package static func < (a: Self, b: Self) -> Bool { a.key < b.key }
+
+    /// What this node assumes of a peer whose release reports none: it is worth a try only if no phone rings here.
+    var assumedOfOlderPeer: LeaderPreference {
+        var assumed = LeaderPreference()
+        assumed.carriers = Services(reached: max(1, carriers.reached), of: carriers.configured)
+        assumed.receivers = receivers
+        return assumed
+    }
+
+    /// Each reason by its name in the API.
+    package var reasons: [(name: String, applies: Bool)] {
+        [
+            ("stopping", isStopping), ("carrier_unreachable", carriers.unreachable > 0),
+            ("receiver_unreachable", receivers.unreachable > 0), ("configured", isOptedOut),
+        ]
+    }
+}
+
+/// The wire format: three flags, then four counts of seven bits.
+extension LeaderPreference {
+    var packed: UInt32 {
+        // A report cannot carry zero, so the first flag is always set.
+        let flags: UInt32 = 4 | (isStopping ? 2 : 0) | (isOptedOut ? 1 : 0)
+        let counts = [
+            carriers.reached, carriers.configured, receivers.reached, receivers.configured,
+        ]
+        return counts.reduce(flags) { $0 << 7 | UInt32($1) }
+    }
+
+    init(packed: UInt32) {
+        func field(_ place: Int) -> Int { Int(packed) >> (7 * place) & Services.most }
+        isStopping = field(4) & 2 != 0
+        isOptedOut = field(4) & 1 != 0
+        carriers = Services(reached: field(3), of: field(2))
+        receivers = Services(reached: field(1), of: field(0))
+    }
+}
