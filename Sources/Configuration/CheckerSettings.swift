@@ -34,11 +34,12 @@ package struct CheckerSettings: Equatable, Sendable {
 
 extension FlowSettings {
     /// Reads who judges the digits; the flow's other keys have been read.
-    mutating func readChecker(_ fields: FieldReader, among checkers: [String]) {
+    mutating func readChecker(_ fields: FieldReader, among checkers: [String]?) {
         guard var call else { return }
         call.checker = fields.string("checker", default: "") { [kind] name in
             guard kind == .code else { return "needs a flow of kind code" }
-            return checkers.contains(name) ? nil : "is not the name of an entry in checkers"
+            return checkers?.contains(name) ?? (nameProblem(name) == nil)
+                ? nil : "is not the name of an entry in checkers"
         }
         let shortest = fields.integer("min_digits", 1...digits, default: digits)
         if fields.has("min_digits"), !fields.has("checker") {

@@ -119,6 +119,10 @@ final class FieldReader {
     func count(of name: String) -> Int? {
         if case .array(let items)? = fields[name] { items.count } else { nil }
     }
+    /// Reads `false` in place of another type.
+    func isFalse(_ name: String) -> Bool {
+        if case .bool(false)? = node(name, isRequired: false) { true } else { false }
+    }
     func isObject(_ name: String) -> Bool {
         if case .object? = fields[name] { true } else { false }
     }

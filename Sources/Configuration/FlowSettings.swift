@@ -93,7 +93,7 @@ extension FlowSettings {
         _ flows: FieldReader,
         allowing targets: TargetAllowList,
         guessLimit: GuessLimit,
-        checkers: [String]
+        checkers: [String]?
     ) -> [FlowSettings] {
         flows.names.map { name in
             if !isName(name) {
@@ -118,7 +118,7 @@ extension FlowSettings {
         name: String,
         allowing allowed: TargetAllowList,
         guessLimit: GuessLimit,
-        checkers: [String]
+        checkers: [String]?
     ) -> FlowSettings {
         var flow = FlowSettings(
             name: name,

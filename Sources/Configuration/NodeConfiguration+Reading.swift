@@ -23,18 +23,26 @@ extension NodeConfiguration {
         dataDirectory = file.resolve(fields.string("data", problem: pathProblem))
         secretsFile = file.resolve(fields.string("secrets", problem: pathProblem))
 
+        let placement = fields.object("placement")
+        movesLeader = placement.flag("move_leader", default: true)
+        leaderStableFor = .seconds(placement.integer("stable_seconds", 1...86_400, default: 10))
+        prefersToLead = placement.flag("lead", default: true)
+        placement.close()
+
         let http = fields.listening("http")
         let peerListen = fields.listening("peer")
         if let http, http == peerListen { fields.report("peer", "must differ from http, \(http)") }
         tls = TLSSettings(reading: fields, http: http, peer: peerListen)
         let scheme = tls.http == nil ? "http" : "https"
-        publicOrigins = fields.publicOrigins()
-        peers = NodeConfiguration.readPeers(fields, node: node, region: region)
+        publicOrigins = fields.publicOrigins(isRequired: prefersToLead)
+        var takingNoCalls: [NodeID] = []
+        peers = NodeConfiguration.readPeers(fields, node: node, region: region, &takingNoCalls)
         // Where platforms call this node at its HTTP address, they call the others at theirs.
         if let own = peers.first(where: { [node] in $0.node == node }),
             publicOrigins.contains(where: { $0.text == "\(scheme)://\(own.http)" })
         {
             for at in peers.indices where peers[at].publicOrigin == nil {
+                if takingNoCalls.contains(peers[at].node) { continue }
                 peers[at].publicOrigin = PublicOrigin("\(scheme)://\(peers[at].http)")
             }
         }
@@ -53,7 +61,8 @@ extension NodeConfiguration {
             fields.object("flows"),
             allowing: allowedTargets,
             guessLimit: guessLimit,
-            checkers: checkerSection.names
+            // A tie-breaker has the same flows as the others, but needs no checker.
+            checkers: prefersToLead || fields.has("checkers") ? checkerSection.names : nil
         )
         if !flows.contains(where: { $0.name == FlowSettings.unnamed }) {
             flows.append(FlowSettings(name: FlowSettings.unnamed, kind: .code))
@@ -72,10 +81,6 @@ extension NodeConfiguration {
             journal.integer("reserve_mib", 0...1_048_576, default: 64) * 1024 * 1024
         dataMayMove = journal.flag("may_move", default: false)
         journal.close()
-        let placement = fields.object("placement")
-        movesLeader = placement.flag("move_leader", default: true)
-        leaderStableFor = .seconds(placement.integer("stable_seconds", 1...86_400, default: 10))
-        placement.close()
         let digest = fields.object("digest")
         let seconds = digest.integer("check_seconds", 0...86_400, default: 10)
         digestInterval = seconds == 0 ? nil : .seconds(seconds)
@@ -103,6 +108,8 @@ extension NodeConfiguration {
         self.peerListen = peerListen
         guard case .object(let members) = document.root else { return }
         for member in members { settings[member.name] = member.value.canonical }
+        // A reload applies `placement.lead`.
+        settings["placement"] = "\(movesLeader) \(leaderStableFor)"
         // The canonical form ignores order, which is a preference among carriers.
         if let dialing { settings["dialing"]? += "\(dialing.carriers.map(\.name))" }
     }
@@ -111,7 +118,12 @@ extension NodeConfiguration {
 
     /// Reads the list of all nodes: this one must be in it, and no two may share a number or an
     /// address.
-    private static func readPeers(_ fields: FieldReader, node: NodeID, region: String) -> [Peer] {
+    private static func readPeers(
+        _ fields: FieldReader,
+        node: NodeID,
+        region: String,
+        _ takingNoCalls: inout [NodeID]
+    ) -> [Peer] {
         let document = fields.document
         let items = fields.list("peers", isRequired: true)
         var peers: [Peer] = []
@@ -123,7 +135,9 @@ extension NodeConfiguration {
             let peerRegion = reader.string("region", problem: nameProblem)
             let address = reader.address("peer")
             let http = reader.address("http")
-            let origin = reader.publicOrigin(isRequired: false)
+            let takesCalls = !reader.isFalse("public")
+            if !takesCalls { takingNoCalls.append(number) }
+            let origin = takesCalls ? reader.publicOrigin(isRequired: false) : nil
             reader.close()
 
             if reader.has("node") {
@@ -319,9 +333,9 @@ extension FieldReader {
         return PublicOrigin(text)
     }
     /// One origin, or a short list: a forged request costs an HMAC for each.
-    fileprivate func publicOrigins() -> [PublicOrigin] {
+    fileprivate func publicOrigins(isRequired: Bool) -> [PublicOrigin] {
         guard let count = count(of: "public") else {
-            return publicOrigin(isRequired: true).map { [$0] } ?? []
+            return publicOrigin(isRequired: isRequired).map { [$0] } ?? []
         }
         if !(1...8).contains(count) { report("public", "must be a list of 1…8, has \(count)") }
         return strings("public") {

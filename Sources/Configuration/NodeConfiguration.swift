@@ -114,7 +114,7 @@ package struct NodeConfiguration: Sendable {
     package var secretsFile: String
     /// Where this node listens for HTTP.
     package var http: SocketAddress
-    /// The origins in the URLs that platforms call and sign; at least one.
+    /// The origins in the URLs that platforms call and sign; only a node that avoids leading may have none.
     package var publicOrigins: [PublicOrigin]
     /// Where this node listens for its peers.
     package var peerListen: SocketAddress
@@ -142,6 +142,8 @@ package struct NodeConfiguration: Sendable {
     /// Whether leadership moves to where it is best, after so long.
     package var movesLeader: Bool
     package var leaderStableFor: Duration
+    /// False for a tie-breaker, or a node in a drained region.
+    package var prefersToLead: Bool
     /// Size of one segment of the journal, in bytes.
     package var journalSegmentBytes: Int
     /// Bytes of the file system that the node leaves free when it makes a file.
@@ -163,13 +165,14 @@ package struct NodeConfiguration: Sendable {
 
     private static let callSections = ["flows", "allowed_targets", "dialing", "checkers"]
 
-    /// This configuration with those settings about calls that a reload takes from a newer version of the file.
+    /// This configuration with those settings that a reload takes from a newer version of the file.
     package func applying(_ newer: NodeConfiguration) -> NodeConfiguration {
         var applied = self
         (applied.flows, applied.allowedTargets) = (newer.flows, newer.allowedTargets)
         (applied.dialing, applied.checkers) = (
             newer.dialing, newer.checkers + checkers(missingFrom: newer)
         )
+        applied.prefersToLead = newer.prefersToLead
         return applied
     }
 
@@ -225,12 +228,13 @@ extension NodeConfiguration {
     /// The main settings, one a line, for people.
     package var summary: String {
         let nodes = peers.map { "\($0.node.number) (\($0.region))" }
+        let origins = publicOrigins.map(\.text).joined(separator: ", ")
         let targets = allowedTargets.prefixes.map(\.description)
         return """
             \(source): good
             cluster  \(cluster)
             node     \(node.number) (\(region))
-            http     \(http), called as \(publicOrigins.map(\.text).joined(separator: ", "))
+            http     \(http), \(origins.isEmpty ? "without a public origin" : "called as \(origins)")
             peer     \(peerListen)
             tls      \(scheme); between nodes \(tls.peer?.mode.rawValue ?? "off")
             nodes    \(nodes.joined(separator: ", "))

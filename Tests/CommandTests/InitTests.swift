@@ -55,6 +55,28 @@ final class InitTests {
         )
     }
 
+    @Test("a tie-breaker has no public origin and no checker, and gets no warning for that")
+    func tieBreaker() throws {
+        let words = ["--cluster", "prod"] + nodes.prefix(4) + ["--tie-breaker"]
+        #expect(run("init", words + ["mid=10.0.0.1"]) == .usage)
+        #expect(run("init", words + ["mid=10.0.0.9"]) == .done)
+        let first = try NodeConfiguration.load("\(directory)/node-1/verdict.json5")
+        #expect(
+            first.prefersToLead
+                && first.peers.map { $0.publicOrigin == nil } == [false, false, true]
+        )
+
+        let text = String(decoding: try bytes("node-3/verdict.json5"), as: UTF8.self)
+            .replacing("login: {", with: "login: { checker: 'bank',")
+        let file = ConfigurationFile(
+            path: "\(directory)/node-3/verdict.json5",
+            bytes: Array(text.utf8)
+        )
+        let last = try NodeConfiguration(reading: file)
+        #expect(!last.prefersToLead && last.publicOrigins.isEmpty)
+        #expect(try last.warnings(with: Secrets.load(for: last)) == [])
+    }
+
     @Test("nothing is overwritten, except by the command that renews a certificate")
     func overwriting() throws {
         #expect(run("init", ["--cluster", "prod"] + nodes) == .done)

@@ -21,6 +21,11 @@ package enum InitCommand {
                 help: "a node's region and its IP address or DNS name; once for each node",
                 isRepeatable: true
             ),
+            .init(
+                name: "--tie-breaker",
+                value: "REGION=HOST",
+                help: "one more voter, which avoids leading and takes no calls"
+            ),
             .init(name: "--http-port", value: "PORT", help: "the HTTPS port (default 8443)"),
             .init(
                 name: "--peer-port",
@@ -50,6 +55,7 @@ private struct DeploymentPlan {
         var region: String
         var http: SocketAddress
         var peer: SocketAddress
+        var isTieBreaker: Bool
         var origin: String { WebOrigin("https://\(http)")?.description ?? "" }
     }
 
@@ -70,20 +76,22 @@ private struct DeploymentPlan {
                 "--allow-target must be a URL such as https://bank.example/ivr/, without a query, is \"\(target)\""
             )
         }
-        let given = arguments.all("--node")
-        guard (1...NodeConfiguration.maxNodes).contains(given.count) else {
-            throw arguments.failure("give --node REGION=HOST 1…\(NodeConfiguration.maxNodes) times")
+        let given = arguments.all("--node").map { ("--node", $0) }
+        let tieBreaker = arguments.all("--tie-breaker").map { ("--tie-breaker", $0) }
+        let most = NodeConfiguration.maxNodes - tieBreaker.count
+        guard (1...most).contains(given.count) else {
+            throw arguments.failure("give --node REGION=HOST 1…\(most) times")
         }
-        for text in given {
+        for (option, text) in given + tieBreaker {
             let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
             guard parts.count == 2, isName(parts[0]), let host = parseHost(parts[1]) else {
                 throw arguments.failure(
-                    "--node must be a region and a host without a port, such as eu-west=10.0.2.7, is \"\(text)\""
+                    "\(option) must be a region and a host without a port, such as eu-west=10.0.2.7, is \"\(text)\""
                 )
             }
             guard !nodes.contains(where: { $0.http.host == host }) else {
                 throw arguments.failure(
-                    "--node: \(host) is given twice; each node needs a host of its own"
+                    "\(option): \(host) is given twice; each node needs a host of its own"
                 )
             }
             nodes.append(
@@ -91,7 +99,8 @@ private struct DeploymentPlan {
                     number: nodes.count + 1,
                     region: parts[0],
                     http: SocketAddress(host: host, port: httpPort),
-                    peer: SocketAddress(host: host, port: peerPort)
+                    peer: SocketAddress(host: host, port: peerPort),
+                    isTieBreaker: option == "--tie-breaker"
                 )
             )
         }
@@ -145,8 +154,12 @@ private struct DeploymentPlan {
         }
         let peers = nodes.map {
             "    { node: \($0.number), region: \"\($0.region)\", peer: \"\($0.peer)\", http: \"\($0.http)\", "
-                + "public: \"\($0.origin)\" },"
+                + "public: \($0.isTieBreaker ? "false" : $0.origin.debugDescription) },"
         }
+        let role =
+            node.isTieBreaker
+            ? "placement: { lead: false }, // a tie-breaker needs no public, dialing, checkers or webhooks"
+            : "public: \"\(node.origin)\", // what platforms call and sign"
         // A single node has only its log to repair its state from.
         let log = nodes.count > 1 ? "\n  state: { log_days: 7 }," : ""
         return """
@@ -159,7 +172,7 @@ private struct DeploymentPlan {
               secrets: "secrets.json5",
 
               http: \(listening(node.http))
-              public: "\(node.origin)", // what platforms call and sign
+              \(role)
               // Voice platforms accept only a public CA's certificate, here or on a proxy.
               tls: { certificate: "node.pem", key: "node.key" },
 
@@ -225,6 +238,10 @@ private struct DeploymentPlan {
         if nodes.count.isMultiple(of: 2) {
             text +=
                 "\nNote: \(nodes.count) nodes survive no more failures than \(nodes.count - 1); use an odd number.\n"
+        }
+        if let node = nodes.first(where: \.isTieBreaker) {
+            text +=
+                "\nNote: node \(node.number) is the tie-breaker. Send it no calls, but protect it: it stores every attempt.\n"
         }
         if targets.isEmpty {
             text += "\nNote: calls cannot be redirected until you list URLs in allowed_targets.\n"

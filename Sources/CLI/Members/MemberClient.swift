@@ -207,7 +207,10 @@ final class MemberClient {
             while !hasSeenChange(), ContinuousClock.now < deadline { usleep(20_000) }
             guard hasSeenChange() else { continue }
             var text = try SettingsText(path)
-            try text.set("peers", to: NodeFiles.seeds(list.members))
+            try text.set(
+                "peers",
+                to: NodeFiles.seeds(list.members, replacing: text.file(at: path).text)
+            )
             try [text.file(at: path)].replace()
             if !files.isLocal {
                 Terminal.error("Updated peers in \(path); copy it to node \(member.node)'s host.")

@@ -86,18 +86,22 @@ struct NodeFiles {
     }
 
     /// The value of `peers`.
-    static func seeds(_ members: [MemberList.Member]) -> String {
+    static func seeds(_ members: [MemberList.Member], replacing old: String) -> String {
+        // Older releases refuse `false`, so only a file that has it keeps it.
+        let none = old.contains("public: false") ? ", public: false" : ""
         let lines = members.map {
             "    { node: \($0.node), region: \($0.region.debugDescription), "
                 + "peer: \($0.peer.debugDescription), http: \($0.http.debugDescription)"
-                + ($0.public.map { ", public: \($0.debugDescription)" } ?? "") + " },\n"
+                + ($0.public.map { ", public: \($0.debugDescription)" } ?? none) + " },\n"
         }
         return "[\n\(lines.joined())  ]"
     }
 
     /// Writes a new node's files from those of an existing node; the configuration comes last.
     func create(_ new: MemberList.Member, joining list: MemberList) throws(CommandFailure) {
-        let candidates = list.members.map(\.node) + list.removed.reversed()
+        let all = list.members.map(\.node) + list.removed.reversed()
+        // A tie-breaker's files lack the carriers.
+        let candidates = all.filter { (try? self.settings(of: $0))?.prefersToLead != false } + all
         guard let model = candidates.first(where: { ClusterFile.access(configuration(of: $0)) }),
             let http = SocketAddress(new.http), let peer = SocketAddress(new.peer)
         else {
@@ -171,7 +175,8 @@ struct NodeFiles {
             to: origins.count == 1 ? origins[0] : "[\(origins.joined(separator: ", "))]"
         )
         try text.set("node", to: "\(new.node)")
-        try text.set("peers", to: NodeFiles.seeds(list.members + [new]))
+        let old = text.file(at: configuration(of: model)).text
+        try text.set("peers", to: NodeFiles.seeds(list.members + [new], replacing: old))
         var file = text.file(at: configuration(of: new.node))
         file.text.replace("// Node \(model) of", with: "// Node \(new.node) of", maxReplacements: 1)
         do {
