@@ -2276,6 +2276,12 @@ components:
               disk:
                 description: With reserve there is no space for new attempts; with full, none for any entry.
                 oneOf: [{ type: string, enum: [good, reserve, full, stalled] }, { type: "null" }]
+              avoids_leading:
+                type: array
+                items: { type: string }
+                description: >-
+                  Why it prefers another leader: stopping, carrier_unreachable, receiver_unreachable, or configured for
+                  placement.lead. More reasons may be added. Absent if it reports none.
               slow_sync_ms:
                 type: integer
                 description: How long its latest log syncs took; present only from 200 ms on. disk can still be good.

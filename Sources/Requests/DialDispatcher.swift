@@ -75,7 +75,9 @@ package struct DialDispatcher {
     private var backlog: DialBacklog?
     /// The dials that have left the backlog.
     private var progress: [Key: Progress] = [:]
-    private var inFlight: [UInt64: (order: Order, hasNext: Bool)] = [:]
+    private var inFlight: [UInt64: (order: Order, route: [Int])] = [:]
+    /// The carriers that this node leaves to the next leader.
+    private var deferred: [Int] = []
     private var results: [(Key, DialCommand.Action)] = []
     private var needsRouting = false
     private var lastID: UInt64 = 0
@@ -96,6 +98,23 @@ package struct DialDispatcher {
         paces += more.map { _ in Pace() }
         health += more.map { _ in CarrierHealth() }
         (needsRouting, seenChanges) = (true, nil)
+    }
+
+    /// While another voter is about to take over, a dial waits for it if this node reaches none of its carriers.
+    package mutating func follow(_ carriers: [Reachability], _ replica: borrowing ReplicaNode) {
+        deferred = replica.isOutranked ? carriers.indices.filter { carriers[$0].isUnreachable } : []
+    }
+
+    /// Gives back the claim of a request of which no byte was sent, if the next leader should have the dial.
+    ///
+    /// - Returns: false if the request still needs its `finish`.
+    package mutating func release(_ id: UInt64) -> Bool {
+        guard let (order, route) = inFlight[id], route.allSatisfy(deferred.contains) else {
+            return false
+        }
+        inFlight[id] = nil
+        record(.notSent, of: order, detail: "")
+        return true
     }
 
     /// Whether a claim is still to be used, or a result to come or to be committed.
@@ -268,7 +287,7 @@ package struct DialDispatcher {
         own.claims = []
         lastID += 1
         let order = Order(id: lastID, carrier: carrier, pending: pending)
-        inFlight[order.id] = (order, own.route.count > 1)
+        inFlight[order.id] = (order, own.route)
         return order
     }
 
@@ -300,7 +319,9 @@ package struct DialDispatcher {
                 ? nil
                 : finish(.refused(triesNext: false), "the number is blocked, or has no carrier")
         }
-        guard load[carrier] < Self.maxInFlight else { return nil }
+        guard load[carrier] < Self.maxInFlight, !own.route.allSatisfy(deferred.contains) else {
+            return nil
+        }
         guard now >= paces[carrier].nextClaimAt else {
             deadline = min(deadline, paces[carrier].nextClaimAt)
             return nil
@@ -311,11 +332,11 @@ package struct DialDispatcher {
 
     /// Records how a request has ended; `detail` goes into the log.
     package mutating func finish(_ id: UInt64, _ outcome: Outcome, detail: String) {
-        guard let (order, hasNext) = inFlight.removeValue(forKey: id) else { return }
+        guard let (order, route) = inFlight.removeValue(forKey: id) else { return }
         let result: DialResult =
             switch outcome {
             case .placed(let call): .placed(call: call)
-            case .declined: .refused(triesNext: hasNext)
+            case .declined: .refused(triesNext: route.count > 1)
             case .blocked: .refused(triesNext: false)
             case .unknown: .unknown
             }
@@ -324,6 +345,11 @@ package struct DialDispatcher {
             outcome,
             of: .init(attempt: order.pending.attempt, dial: dial.number)
         )
+        record(result, of: order, detail: detail)
+    }
+
+    private mutating func record(_ result: DialResult, of order: Order, detail: String) {
+        let dial = order.pending.dial
         let action = DialCommand.Action.finish(
             dial: dial.number,
             claim: dial.claim?.request,

@@ -100,8 +100,15 @@ package struct WebhookDispatcher {
 
     /// Call it before each turn of the replica, and a few times a second at least.
     ///
+    /// If the receiver `isUnreachable` and another voter is about to take over, the items keep their tries for that one.
+    ///
     /// - Returns: the requests to send; each needs one `finish`.
-    package mutating func turn(_ replica: inout ReplicaNode, at now: Instant, wall: WallTime)
+    package mutating func turn(
+        _ replica: inout ReplicaNode,
+        at now: Instant,
+        wall: WallTime,
+        isUnreachable: Bool = false
+    )
         -> [Delivery]
     {
         deadline = .distantFuture
@@ -116,7 +123,7 @@ package struct WebhookDispatcher {
         var current = takeSession(in: replica.raft.currentTerm, over: committed, now, time)
         current.clock = (now, time.milliseconds)
         var deliveries: [Delivery] = []
-        if !committed.isPaused, !current.isGone {
+        if !committed.isPaused, !current.isGone, !(isUnreachable && replica.isOutranked) {
             let end = min(committed.cursor + Self.window, replica.machine.feed(stream).count)
             if current.lastWasRetry {
                 sendNew(&current, &replica, now, upTo: end, into: &deliveries)

@@ -277,23 +277,14 @@ extension ClusterTests {
                     }
                 }
                 try cluster.startAll()
-                func lead(_ node: Int) throws {
-                    try eventually("node \(node) leads") {
-                        _ = try cluster.command(
-                            "lead",
-                            "\(node)",
-                            "--cluster",
-                            cluster.clusterFile
-                        )
-                        return try cluster.leader() == node
-                    }
+                try eventually("node 2 is made the leader") {
+                    try cluster.command("lead", "2", "--cluster", cluster.clusterFile).status == 0
                 }
-                try lead(2)
                 #expect(try cluster.dial("va_1").status == 201)
                 // The leader has had a turn with the dial once it has committed a later entry.
                 #expect(try cluster.dial("va_2").status == 201)
-                try lead(1)
                 try cluster.awaitDials(["placed"], [carrier])
+                #expect(try cluster.leader() == 1)
             }
         }
 

@@ -40,6 +40,7 @@ package struct ClusterBody: Hashable, Sendable {
         package var isCaughtUp: Bool?
         /// Set only while its disk is slow.
         package var slowSyncMilliseconds: UInt64?
+        package var reasonsNotToLead: [String] = []
         /// Its release and the highest feature level of that; `nil` for a peer not heard of.
         package var version: String?
         package var supportedLevel: UInt8?
@@ -213,6 +214,12 @@ package struct ClusterBody: Hashable, Sendable {
             json.member("log_missing_entries", orNull: node.missingEntries)
             if let isCaughtUp = node.isCaughtUp { json.member("caught_up", isCaughtUp) }
             if let time = node.slowSyncMilliseconds { json.member("slow_sync_ms", time) }
+            if !node.reasonsNotToLead.isEmpty {
+                json.key("avoids_leading")
+                json.beginArray()
+                for reason in node.reasonsNotToLead { json.string(reason) }
+                json.endArray()
+            }
             json.member("version", orNull: node.version)
             json.member("supported_level", orNull: node.supportedLevel.map { UInt64($0) })
             json.certificates(node.certificates)

@@ -11,7 +11,7 @@ import Verification
 /// Carries the dispatcher's orders to the carriers, each with its own connections, and their results back.
 final class Dialer {
     /// Where the callbacks of a node's dials go; the second is another node's.
-    typealias Origins = (_ node: NodeID) -> (PublicOrigin, fallback: PublicOrigin?)?
+    typealias Origins = (NodeID, borrowing ReplicaNode) -> (PublicOrigin, fallback: PublicOrigin?)?
 
     /// An agent may talk to the caller for a while after the attempt's expiry; carriers allow four hours.
     private static let extraSeconds: UInt64 = 1800
@@ -24,6 +24,14 @@ final class Dialer {
         let tokens: TokenSource?
         /// A replaced version keeps its own, so that no address gets another's credentials.
         var credentials: (carrier: any Carrier, provider: any Provider)?
+
+        var neededTokens: TokenSource? { credentials?.carrier.oauth == nil ? nil : tokens }
+
+        /// A carrier is of no use without its token endpoint.
+        var reachability: Reachability {
+            neededTokens.map(\.reachability).flatMap { $0.isUnreachable ? $0 : nil }
+                ?? client.reachability
+        }
     }
 
     /// Requests that this node has finished, by carrier and status.
@@ -136,10 +144,16 @@ final class Dialer {
         for slot in slots.indices where !sent.isEmpty {
             let client = slots[slot].client
             client.expire(at: now)
+            if client.hasResults { reportEgress(to: &replica, at: now) }
             for (id, result) in client.takeResults() {
                 guard let (carrier, attempt, token) = sent.removeValue(forKey: id) else { continue }
                 if let token, case .response(let response, _) = result, response.status == 401 {
                     slots[slot].tokens?.discard(token)
+                }
+                if case .failed(let failure) = result, !failure.mayHaveBeenSent,
+                    dispatcher.release(id)
+                {
+                    continue
                 }
                 finish(id, Self.read(result, from: carrier), of: attempt, slot: slot, at: now)
             }
@@ -170,6 +184,22 @@ final class Dialer {
         }
     }
 
+    /// Call it a few times a second, in any role.
+    func watchEgress(_ replica: inout ReplicaNode, at now: Instant) {
+        let failures = Egress.carriers.failures(knownTo: replica)
+        for slot in current.map({ slots[$0] }) {
+            slot.client.tls = trust.context(for: slot.settings, at: slot.settings.origin)
+            slot.client.watch(failures: failures, log: log, at: now)
+            slot.neededTokens?.watch(failures: failures, log: log, at: now)
+        }
+        reportEgress(to: &replica, at: now)
+    }
+
+    private func reportEgress(to replica: inout ReplicaNode, at now: Instant) {
+        Egress.carriers.report(current.map { slots[$0].reachability }, to: &replica, at: now)
+        dispatcher.follow(slots.map(\.reachability), replica)
+    }
+
     private func logHealth(of slot: Int) {
         let name = slots[slot].settings.name
         if dispatcher.health[slot].status == .working {
@@ -187,6 +217,7 @@ final class Dialer {
     ///
     /// - Returns: whether another iteration is due at once.
     func send(
+        _ replica: inout ReplicaNode,
         keys: AttemptKeys,
         at now: Instant,
         wall: WallTime,
@@ -204,7 +235,7 @@ final class Dialer {
             }
             guard let (carrier, provider) = slot.credentials,
                 let callee = keys.callee(pending.destination, of: pending.attempt, pending.salt),
-                let (origin, fallback) = origins(NodeID(pending.dial.origin.node))
+                let (origin, fallback) = origins(NodeID(pending.dial.origin.node), replica)
             else {
                 decline("the node lacks the carrier's secrets")
                 continue
@@ -220,7 +251,8 @@ final class Dialer {
                 switch isLate ? .failed("timed out") : source.grant(for: oauth, at: now) {
                 case .token(let granted, _)?: token = granted
                 case .failed(let reason)?:
-                    decline("no OAuth token: \(reason)")
+                    reportEgress(to: &replica, at: now)
+                    if !dispatcher.release(order.id) { decline("no OAuth token: \(reason)") }
                     continue
                 case nil:
                     orders.append((order, since))

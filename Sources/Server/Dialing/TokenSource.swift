@@ -1,7 +1,9 @@
+import API
 import Configuration
 import HTTP
 import Providers
 import Raft
+import Requests
 
 /// Gets and keeps one carrier's OAuth token, with one request at a time and only when a dial asks.
 final class TokenSource {
@@ -26,6 +28,13 @@ final class TokenSource {
         trust: OutboundTrust
     ) {
         (self.carrier, self.endpoint, self.client, self.trust) = (carrier, endpoint, client, trust)
+    }
+
+    var reachability: Reachability { client.reachability }
+
+    func watch(failures: Int, log: Log, at now: Instant) {
+        client.tls = trust.context(for: carrier, at: endpoint.origin)
+        client.watch(failures: failures, log: log, at: now)
     }
 
     /// Call it once in each iteration, before `grant`.

@@ -35,6 +35,7 @@ extension NodeLoop {
 extension ClusterBody.Node {
     mutating func add(_ vitals: NodeVitals) {
         isCaughtUp = vitals.isCaughtUp
+        reasonsNotToLead = vitals.preference?.reasons.filter(\.applies).map(\.name) ?? []
         slowSyncMilliseconds = vitals.isDiskSlow ? vitals.syncTime / 1_000_000 : nil
     }
 

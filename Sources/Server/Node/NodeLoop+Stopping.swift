@@ -32,6 +32,7 @@ extension NodeLoop {
 
     private func beginDraining() {
         shutdown = .draining(until: now.advanced(by: configuration.timers.drain))
+        updateLeaderPreference()
         ServiceManager.notify(.stopping)
         http.endKeepAlive()
         continueStopping()
@@ -52,7 +53,9 @@ extension NodeLoop {
         replica.endHolds(by: now.advanced(by: limit * 4 / 5))
         replica.reportRepeats(at: now)
         http.drain(serve)
-        if replica.raft.role == .leader, replica.raft.membership.voters.count > 1 {
+        if replica.raft.isTransferring {
+            transferIsUnderWay = true
+        } else if replica.raft.role == .leader, replica.raft.membership.voters.count > 1 {
             if let refusal = replica.transferLeadership(to: nil, at: now) {
                 log.warning(
                     "raft",

@@ -154,6 +154,7 @@ final class NodeLoop {
                 "last_index": .number(Int64(replica.raft.lastIndex.number)),
             ]
         )
+        updateLeaderPreference()
         ServiceManager.notify(.ready)
         followMembers()
         while true {
@@ -209,6 +210,7 @@ final class NodeLoop {
         (needsTurn, frontEnd.needsTurn) = (false, false)
         peers.connectDueLinks()
         takePeerEvents()
+        if nextSweepAt <= now { updateLeaderPreference() }
         for step in TurnStep.order(for: replica) { run(step) }
         // The last iteration ends every wait.
         if ending != nil { frontEnd.shutdown = .stopping(by: now) }
@@ -226,8 +228,8 @@ final class NodeLoop {
         if webhooks.send(secrets, itemCount: replica.machine.itemCount, at: now) {
             needsTurn = true
         }
-        let hasDialled = dialer.send(keys: keys, at: now, wall: clusterTime) {
-            frontEnd.calls.origins(forDialOf: $0, replica, at: now)
+        let hasDialled = dialer.send(&replica, keys: keys, at: now, wall: clusterTime) {
+            frontEnd.calls.origins(forDialOf: $0, $1, at: now)
         }
         if hasDialled || dialer.isDue(replica, at: now) { needsTurn = true }
         if nextSweepAt <= now { sweep() }
@@ -409,6 +411,15 @@ final class NodeLoop {
             lastLeader = leader
             metrics.leaderChanges += 1
         }
+    }
+
+    func updateLeaderPreference() {
+        var preference = replica.leaderPreference
+        preference.isStopping = shutdown.isRequested
+        preference.isOptedOut = !configuration.prefersToLead
+        replica.setLeaderPreference(preference, at: now)
+        dialer.watchEgress(&replica, at: now)
+        webhooks.watchEgress(&replica, at: now)
     }
 
     /// Closes what took too long; every 250 ms.

@@ -88,6 +88,12 @@ extension MetricsPage {
             "Current election timeout.",
             Seconds.nanoseconds(replica.raft.timing.electionTimeout)
         )
+        text.gauge(
+            "verdict_avoids_leading",
+            "1 for each reason why this node prefers another leader.",
+            by: "reason",
+            replica.leaderPreference.reasons.map { ($0.name, $0.applies) }
+        )
         text.counter(
             "verdict_raft_placement_moves_total",
             "Automatic leadership transfers from this node to a better-placed node.",

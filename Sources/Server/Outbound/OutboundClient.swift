@@ -1,7 +1,9 @@
+internal import API
 package import Configuration
 internal import HTTP
 package import Raft
 package import Reactor
+internal import Requests
 package import TLS
 
 /// A non-blocking HTTP/1.1 client for one origin, with keep-alive and one request per connection at a time.
@@ -31,7 +33,8 @@ package final class OutboundClient {
 
     private struct Job {
         let id: UInt64
-        let request: OutboundRequest
+        /// Nil for a probe, which has no result.
+        let request: OutboundRequest?
         let deadline: Instant
     }
 
@@ -53,6 +56,8 @@ package final class OutboundClient {
         var mayBeStale = false
         var parser = LenientResponseParser(maxBodyBytes: 0)
 
+        var isProbe: Bool { job != nil && job?.request == nil }
+
         init(_ job: Job, tls: TLSContext?) {
             self.job = job
             self.tls = tls
@@ -62,6 +67,10 @@ package final class OutboundClient {
 
     /// The authorities and the client certificate for an `https` origin; a new value applies to the next request.
     package var tls: TLSContext?
+    private(set) var reachability: Reachability
+    /// Why it last failed to connect.
+    private var connectError = ""
+    private var wasLoggedUnreachable = false
     private let origin: WebOrigin
     private let route: ProxyEnvironment.Route
     private let proxy: Proxy?
@@ -84,6 +93,7 @@ package final class OutboundClient {
         lookUp: @escaping LookUp
     ) {
         self.origin = origin
+        reachability = Reachability(isForwarded: !origin.isSecure)
         self.route = route
         self.limits = limits
         self.poller = poller
@@ -92,7 +102,9 @@ package final class OutboundClient {
         addresses = HostAddresses(HostPort(proxy?.address ?? origin.address), lookUp: lookUp)
     }
 
-    package var canSend: Bool { connections.count { $0.phase != .idle } < limits.connections }
+    package var canSend: Bool {
+        connections.count { $0.phase != .idle && !$0.isProbe } < limits.connections
+    }
     package var hasResults: Bool { !results.isEmpty }
 
     /// Each request has exactly one result, unless it is cancelled.
@@ -108,21 +120,53 @@ package final class OutboundClient {
         at now: Instant,
         until end: Instant? = nil
     ) {
-        func refuse(_ reason: String) { results.append((id, .failed(.init(reason: reason)))) }
+        guard request.isWellFormed else {
+            return results.append((id, .failed(.init(reason: "the request has an invalid head"))))
+        }
+        start(
+            Job(id: id, request: request, deadline: end ?? now.advanced(by: limits.time)),
+            at: now
+        )
+    }
+
+    /// Probes the origin if that is due, and logs a change of its `reachability`.
+    func watch(failures: Int, log: Log, at now: Instant) {
+        expire(at: now)
+        if reachability.takeProbe(failures: failures, at: now),
+            !connections.contains(where: \.isProbe)
+        {
+            start(
+                Job(id: 0, request: nil, deadline: now.advanced(by: Reachability.probeTimeout)),
+                at: now
+            )
+        }
+        guard wasLoggedUnreachable != reachability.isUnreachable else { return }
+        wasLoggedUnreachable.toggle()
+        if wasLoggedUnreachable {
+            log.warning(
+                "egress",
+                "cannot connect",
+                ["destination": .text("\(origin)"), "error": .text(connectError)]
+            )
+        } else {
+            log.info("egress", "connects again", ["destination": .text("\(origin)")])
+        }
+    }
+
+    private func start(_ job: Job, at now: Instant) {
+        func refuse(_ reason: String) { end(job, OutboundFailure(reason: reason), at: now) }
         if case .invalid(let variable) = route {
             return refuse("the proxy in \(variable) must be http://[USER:PASSWORD@]HOST:PORT")
         }
-        guard request.isWellFormed else { return refuse("the request has an invalid head") }
         guard tls != nil || !origin.isSecure else { return refuse("TLS is not set up") }
         let known: [ResolvedAddress]?
         do { known = try addresses.current(at: now) } catch { return refuse("\(error)") }
-        let job = Job(id: id, request: request, deadline: end ?? now.advanced(by: limits.time))
         let idle = connections.filter { $0.phase == .idle }
         let reusable = idle.last {
             limits.reusesConnections && $0.addresses.first == known?.first && $0.tls === tls
                 && now < $0.reusableUntil
         }
-        if let reusable {
+        if let reusable, job.request != nil {
             reusable.job = job
             reusable.mayBeStale = true
             return write(on: reusable, at: now)
@@ -136,7 +180,7 @@ package final class OutboundClient {
     }
 
     package func cancelAll() {
-        for connection in connections { close(connection) }
+        for connection in connections where !connection.isProbe { close(connection) }
         results = []
     }
 
@@ -162,7 +206,7 @@ package final class OutboundClient {
                 connection.addresses = (try addresses.current(at: now) ?? found)[...]
                 connect(connection, at: now)
             } catch {
-                fail(connection, error.operation)
+                fail(connection, error.operation, at: now)
             }
         }
     }
@@ -178,6 +222,7 @@ package final class OutboundClient {
         }
         guard connection.stream === stream else { return }
         if connection.phase == .handshaking, !stream.isHandshaking {
+            reachability.record(.connected, at: now)
             write(on: connection, at: now)
         } else {
             flush(connection, stream, at: now)
@@ -188,7 +233,7 @@ package final class OutboundClient {
 
     private func connect(_ connection: Connection, at now: Instant) {
         guard let address = connection.addresses.first, let job = connection.job else {
-            return fail(connection, "the host has no address")
+            return fail(connection, "the host has no address", at: now)
         }
         // An address that drops packets must leave time for the others.
         let share =
@@ -232,13 +277,18 @@ package final class OutboundClient {
 
     private func write(on connection: Connection, at now: Instant) {
         guard let job = connection.job, let stream = connection.stream else { return }
+        guard let request = job.request else {
+            // The server still waits for the end of the handshake.
+            _ = stream.flush()
+            return close(connection)
+        }
         connection.parser = LenientResponseParser(
             maxBodyBytes: limits.bodyBytes,
-            headOnly: job.request.method == "HEAD"
+            headOnly: request.method == "HEAD"
         )
         connection.phase = .waiting
         connection.deadline = job.deadline
-        let bytes = job.request.bytes(to: origin, forwardedBy: origin.isSecure ? nil : proxy)
+        let bytes = request.bytes(to: origin, forwardedBy: origin.isSecure ? nil : proxy)
         stream.output.bytes.append(contentsOf: bytes)
         flush(connection, stream, at: now)
     }
@@ -288,11 +338,11 @@ package final class OutboundClient {
             }
             if hasEnded { startHandshake(connection, stream) }
         } else if let proxy, !origin.isSecure, status == 407 {
-            fail(connection, proxy.refusal(status: status))
+            fail(connection, proxy.refusal(status: status), at: now)
         } else if status == 408, wasSilent {
             // Some servers announce the end of an idle connection in this way.
             connection.mayBeStale = true
-            fail(connection, "status 408")
+            fail(connection, "status 408", at: now)
         } else if hasEnded {
             respond(on: connection, at: now)
         } else {
@@ -306,6 +356,7 @@ package final class OutboundClient {
         guard let response = connection.parser.response, let job = connection.job.take() else {
             return
         }
+        reachability.record(.answered, at: now)
         results.append((job.id, .response(response, isComplete: connection.parser.isComplete)))
         // Another address may do better, but a rate limit is the whole service's.
         if response.status >= 300, response.status != 429 {
@@ -342,10 +393,15 @@ package final class OutboundClient {
             if !connection.mayBeStale { demote(connection) }
         case .resolving, .idle: break
         }
-        fail(connection, reason, isTimeout: isTimeout)
+        fail(connection, reason, isTimeout: isTimeout, at: now)
     }
 
-    private func fail(_ connection: Connection, _ reason: String, isTimeout: Bool = false) {
+    private func fail(
+        _ connection: Connection,
+        _ reason: String,
+        isTimeout: Bool = false,
+        at now: Instant
+    ) {
         close(connection)
         guard let job = connection.job.take() else { return }
         let failure = OutboundFailure(
@@ -354,10 +410,17 @@ package final class OutboundClient {
             isTimeout: isTimeout,
             isStaleConnection: connection.mayBeStale
         )
-        results.append((job.id, .failed(failure)))
+        end(job, failure, at: now)
         guard connection.mayBeStale else { return }
         // The server has probably closed the others too.
         for other in connections where other.phase == .idle { close(other) }
+    }
+
+    private func end(_ job: Job, _ failure: OutboundFailure, at now: Instant) {
+        if job.request != nil { results.append((job.id, .failed(failure))) }
+        guard !failure.isStaleConnection else { return }
+        reachability.record(failure.mayHaveBeenSent ? .notAnswered : .notConnected, at: now)
+        if !failure.mayHaveBeenSent { connectError = failure.reason }
     }
 
     private func demote(_ connection: Connection) {

@@ -60,6 +60,12 @@ final class WebhookEndpoint {
     }
 
     var deadline: Instant { dispatcher.deadline }
+    var reachability: Reachability { client.reachability }
+
+    func watch(failures: Int, trust: OutboundTrust, at now: Instant) {
+        client.tls = trust.context(for: settings)
+        client.watch(failures: failures, log: log, at: now)
+    }
 
     /// An event beyond the budget is reported again by the next wait.
     func handle(_ event: Poller.Event, at now: Instant) {
@@ -100,7 +106,12 @@ final class WebhookEndpoint {
             record(outcome, at: now)
             dispatcher.finish(id, outcome, at: now)
         }
-        queue += dispatcher.turn(&replica, at: now, wall: wall)
+        queue += dispatcher.turn(
+            &replica,
+            at: now,
+            wall: wall,
+            isUnreachable: reachability.isUnreachable
+        )
         if !queue.isEmpty { feedOrigin = replica.machine.feed.originText(cluster: cluster) }
     }
 

@@ -80,6 +80,13 @@ final class WebhookSender {
         for endpoint in endpoints { endpoint.dispatch(&replica, at: now, wall: wall) }
     }
 
+    /// Call it a few times a second, in any role.
+    func watchEgress(_ replica: inout ReplicaNode, at now: Instant) {
+        let failures = Egress.receivers.failures(knownTo: replica)
+        for endpoint in endpoints { endpoint.watch(failures: failures, trust: trust, at: now) }
+        Egress.receivers.report(endpoints.map(\.reachability), to: &replica, at: now)
+    }
+
     /// Call it after clients and peers have been written to, so that they never wait for a webhook.
     ///
     /// - Returns: whether another iteration is due at once.

@@ -178,8 +178,9 @@ class Check:
     def missing_password(self) -> None:
         self.lead(3)
         self.cancel()
-        error = self.await_status("good", "last_error")
-        assert error.startswith(f"proxy 127.0.0.1:{self.proxy}: status 407") and "node 3" in error, error
+        log = self.directory / "node-3.log"
+        wait_until("node 3 names the cause", lambda: f"proxy 127.0.0.1:{self.proxy}: status 407" in log.read_text())
+        self.await_good()
 
     def verify_attempts(self, numbers: range) -> None:
         headers = {"Authorization": f"Bearer {self.cluster.file['tokens']['ingest']}"}

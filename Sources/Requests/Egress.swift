@@ -1,0 +1,25 @@
+package import Raft
+package import Replica
+
+/// The kinds of service that only the leader calls; it ties their `Reachability` to the choice of that leader.
+package enum Egress: Sendable {
+    case carriers, receivers
+
+    /// Tells the cluster how many of these services this node reaches.
+    package func report(_ all: [Reachability], to replica: inout ReplicaNode, at now: Instant) {
+        var preference = replica.leaderPreference
+        let services = Reachability.count(all, at: now)
+        switch self {
+        case .carriers: preference.carriers = services
+        case .receivers: preference.receivers = services
+        }
+        replica.setLeaderPreference(preference, at: now)
+    }
+
+    /// The unreachable services of this node and of its peers, as last reported.
+    package func failures(knownTo replica: borrowing ReplicaNode) -> Int {
+        let all =
+            replica.peerStates.compactMap { $0.vitals?.preference } + [replica.leaderPreference]
+        return all.reduce(0) { $0 + (self == .carriers ? $1.carriers : $1.receivers).unreachable }
+    }
+}
