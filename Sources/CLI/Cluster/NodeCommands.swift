@@ -12,7 +12,7 @@ package enum NodeCommands {
         details: """
             Asks the current leader to transfer leadership, and returns when node N leads. Does nothing if
             node N already leads. Unless placement.move_leader is false, the cluster may later move
-            leadership to the node with the lowest decision latency.
+            leadership to the node with the lowest decision latency. A node that avoids leading hands it on at once.
             Exits 1 if there is no leader or the leader cannot reach node N.
             """,
         options: [.cluster, .json, .timeout]

@@ -11,8 +11,9 @@ package enum StatusCommand {
             Queries every node. Each row is the node's own report, except "reachable" and "rtt", which are the
             leader's. "disk" is good, slow (a sync takes 200 ms or more), stalled (a write is not completing),
             reserve (no space for new attempts) or full. A learner does not vote. Lines below the table report
-            nodes that are behind, broken links, a change of members, callbacks queued in an intake, clock skew,
-            log gaps, settings that differ between nodes, refused signatures, failing carriers and dead letters.
+            nodes that are behind or avoid leading, broken links, a change of members, callbacks queued in an
+            intake, clock skew, log gaps, settings that differ between nodes, refused signatures, failing carriers
+            and dead letters.
             Exits 0 if there is a leader, 1 if there is none or the token is refused, 3 if no node responds.
             """,
         options: [
@@ -62,6 +63,7 @@ package struct ClusterSummary: Encodable, Sendable {
         /// Set while its disk is slow.
         var slow_sync_ms: UInt64?
         var caught_up: Bool?
+        var avoids_leading: [String]?
         /// What it says of itself: `healthy`, or what keeps it from doing all that it is there for.
         var condition: String?
         /// The data directory that stands for it, as it says itself or else as the leader does.
@@ -112,7 +114,12 @@ package struct ClusterSummary: Encodable, Sendable {
         let judge = answers.first { $0.node == leader } ?? answers.first
         var fingerprints: [Int: [String: String]] = [:]
         for (node, view) in answers { fingerprints[node] = view.configuration }
-        let differences = ConfigurationDrift.differences(fingerprints)
+        let optedOut = answers.filter { node, view in
+            view.nodes.contains {
+                $0.node == node && $0.avoids_leading?.contains("configured") == true
+            }
+        }.map(\.node)
+        let differences = ConfigurationDrift.differences(fingerprints, optedOut: optedOut)
         for member in members {
             var row = Node(node: member.node, region: member.region, answers: false)
             if let answer = answers.first(where: { $0.node == member.node }) {
@@ -124,6 +131,7 @@ package struct ClusterSummary: Encodable, Sendable {
                 row.applied_index = own?.applied_index
                 row.disk = own?.disk
                 row.slow_sync_ms = own?.slow_sync_ms
+                row.avoids_leading = own?.avoids_leading
                 row.caught_up = own?.caught_up
                 row.condition = own?.condition
                 row.directory = own?.directory
@@ -296,6 +304,7 @@ package struct ClusterSummary: Encodable, Sendable {
                 text += "\nnode \(node.node)\(judge): \(refused)"
             }
         }
+        for line in LeaderAvoidance.lines(of: voters.filter(\.answers)) { text += "\n\(line)" }
         for line in faults.lines + (callback_trouble?.lines ?? []) { text += "\n\(line)" }
         return text
     }

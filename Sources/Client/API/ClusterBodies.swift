@@ -17,6 +17,7 @@ package struct ClusterView: Decodable, Sendable {
         package var log_missing_entries: UInt64?
         package var caught_up: Bool?
         package var slow_sync_ms: UInt64?
+        package var avoids_leading: [String]?
         package var version: String?
         package var supported_level: Int?
     }

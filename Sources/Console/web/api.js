@@ -82,6 +82,7 @@
  * @property {string} condition
  * @property {boolean} reachable
  * @property {?string} disk
+ * @property {string[]} [avoids_leading] its reasons, if it has any
  * @property {number} [slow_sync_ms] present while its disk is slow
  * @property {boolean} [caught_up]
  * @property {?string} version

@@ -9,6 +9,7 @@ const restart = "sudo systemctl restart verdict";
 const readLog = "journalctl -u verdict -n 100";
 const certificateWarningDays = 30;
 const laggingEntries = 10000;
+const egressReasons = { carrier_unreachable: "a carrier", receiver_unreachable: "a webhook receiver" };
 
 /**
  * A learner replicates the log, but does not count towards a majority.
@@ -144,6 +145,12 @@ function findingsOf(member, cluster) {
   if (member.slow_sync_ms) {
     const text = `has a slow disk: a sync takes ${duration(member.slow_sync_ms)}.`;
     add("warn", text, "Check whether its volume is throttled, with", "iostat -x 1");
+  }
+  // A service that the leader cannot reach either is probably down, which is no fault of a node.
+  const leader = cluster.nodes.find((other) => other.node === cluster.leader) || member;
+  for (const [reason, service] of Object.entries(egressReasons)) {
+    if (!(member.avoids_leading || []).includes(reason) || (leader.avoids_leading || []).includes(reason)) continue;
+    add("warn", `cannot reach ${service}, so it avoids leading.`, "Check its egress, and on its host read", readLog);
   }
   const behind = lag(member, cluster) || 0;
   if (behind > laggingEntries)

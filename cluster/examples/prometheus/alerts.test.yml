@@ -414,6 +414,8 @@ tests:
     input_series:
       - {series: 'verdict_configuration_hash{job="verdict",instance="a"}', values: 1x20}
       - {series: 'verdict_configuration_hash{job="verdict",instance="b"}', values: 2x17 1x2}
+      - {series: 'verdict_configuration_hash{job="verdict",instance="tie"}', values: 5x20}
+      - {series: 'verdict_avoids_leading{reason="configured",job="verdict",instance="tie"}', values: 1x20}
       - {series: 'verdict_configuration_hash{job="verdict-test",instance="c"}', values: 4x20}
       - {series: 'verdict_configuration_hash{job="verdict-test",instance="d"}', values: 3x10 4x9}
     promql_expr_test:
@@ -624,6 +626,19 @@ tests:
         exp_samples: []
       - {eval_time: 4m, expr: *firing, exp_samples: [{labels: '{}', value: 1}]}
       - {eval_time: 20m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictNodeWithoutEgress: one node counts, and a carrier that is down for all does not"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_avoids_leading{reason="carrier_unreachable",job="verdict",instance="a"}', values: 1x10}
+      - {series: 'verdict_avoids_leading{reason="carrier_unreachable",job="verdict",instance="b"}', values: 0x5 1x4}
+      - {series: 'verdict_avoids_leading{reason="carrier_unreachable",job="verdict",instance="tie"}', values: 0x10}
+      - {series: 'verdict_raft_role{role="leader",job="verdict",instance="b"}', values: 1x10}
+    promql_expr_test:
+      - eval_time: 3m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNodeWithoutEgress", alertstate="firing"})'
+        exp_samples: [{labels: '{instance="a"}', value: 1}]
+      - {eval_time: 9m, expr: *firing, exp_samples: []}
 
   - name: "VerdictCarrierFailing: a large share counts, and a small share or a single refusal does not"
     interval: 1m

@@ -168,6 +168,17 @@ groups:
           runbook_url: docs/operate/troubleshoot-calls.md#calls-are-not-placed
 
       # A few refusals are normal, since people mistype numbers.
+      # If no node reaches a service, the carrier's or the webhook's alert fires instead.
+      - alert: VerdictNodeWithoutEgress
+        expr: |
+          verdict_avoids_leading{reason=~".+_unreachable"} == 1
+          and on (job, reason) (verdict_avoids_leading == 0 and on (job, instance) verdict_raft_role{role="leader"} == 1)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot call out ({{ $labels.reason }}), so it avoids leading."
+          runbook_url: docs/operate/troubleshoot-calls.md#a-node-cannot-call-out
+
       - alert: VerdictCarrierFailing
         expr: |
           sum by (job, carrier) (increase(verdict_dials_total{status=~"refused|unknown"}[15m]))
@@ -344,7 +355,10 @@ groups:
           runbook_url: docs/operate/troubleshoot-calls.md#certificates-and-clients
 
       - alert: VerdictConfigurationDiffers
-        expr: max by (job) (verdict_configuration_hash) != min by (job) (verdict_configuration_hash)
+        # A tie-breaker has no carriers or webhooks.
+        expr: |
+          count by (job) (count_values by (job) ("hash",
+            verdict_configuration_hash unless on (job, instance) verdict_avoids_leading{reason="configured"} == 1)) > 1
         for: 15m
         labels: {severity: warning}
         annotations:
