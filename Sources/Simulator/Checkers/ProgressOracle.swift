@@ -2,19 +2,26 @@
 struct ProgressOracle {
     /// The longest time without a decision, in nanoseconds.
     let bound: UInt64
+    /// The time that this phase's fastest majority needs for one failover.
+    let failover: UInt64
     private let began: UInt64
-    private var lastDecision: UInt64
+    private(set) var lastDecision: UInt64
     private var lateLeaders = 0
     private var transfersForReach = 0
 
+    /// A failover takes five exchanges: pre-vote, own vote, the others' votes, no-op and command.
+    ///
     /// - Parameters:
-    ///   - exchange: the time for a request, two syncs and the reply, between the slowest running nodes.
-    ///   - catchUp: the time to send a returning node the entries that it lacks.
-    ///   - now: the start of the phase.
-    init(exchange: UInt64, catchUp: UInt64, at now: UInt64) {
-        // A failover takes five exchanges: pre-vote, own vote, the others' votes, no-op and command. Terms that
-        // fail while the backoff doubles take as long again. The constant covers the healthy timers.
-        bound = 4 * WorldPlan.second + 2 * (5 * exchange + catchUp)
+    ///   - exchange: the time for a request, two syncs and the reply, between the slowest nodes of a majority.
+    ///   - catchUp: the time to send its returning nodes the entries that they lack.
+    /// - Returns: the time for a failover within that majority.
+    static func failover(exchange: UInt64, catchUp: UInt64) -> UInt64 { 5 * exchange + catchUp }
+
+    /// `allowance` covers the healthy timers; a phase begins with the timers of the `previous` one.
+    init(failover: UInt64, allowance: UInt64, after previous: ProgressOracle?, at now: UInt64) {
+        self.failover = failover
+        // The first failover's time is for noticing the loss, and for a term that fails.
+        bound = allowance + max(failover, previous?.failover ?? 0) + failover
         (began, lastDecision) = (now, now)
     }
 

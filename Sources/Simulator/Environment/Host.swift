@@ -20,6 +20,9 @@ final class Process {
         carriers: DialPlan.carriers.map { .init(name: $0.name, callsPerSecond: $0.callsPerSecond) },
         context: Telephony.context
     )
+    var carriers = DialPlan.carriers.map { _ in Reachability() }
+    /// By endpoint.
+    var receivers: [Reachability] = []
     /// By context; looked up only.
     var blindRequests: [UInt64: BlindRequest] = [:]
     var erasures: [UInt64: ErasureRequest] = [:]
@@ -71,6 +74,8 @@ final class Host {
     var turnAt = UInt64.max
     var isPaused = false
     var slowness = LastingFaultPlan.Slowness()
+    /// The services that it cannot connect to.
+    var lostEgress: [Egress] = []
     /// A starved process still completes a handshake within its time slices.
     var acceptsConnections: Bool { !isPaused || slowness.starvation > 0 }
     /// Turns in a row that were due at once and did nothing.

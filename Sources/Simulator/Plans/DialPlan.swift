@@ -34,6 +34,23 @@ struct DialPlan: Sendable {
 
     init() {}
 
+    /// A dial every few seconds, which no limit refuses.
+    init(steadyAfter others: Int, until end: UInt64) {
+        terms.callsPerNumber = .init(count: 5, seconds: 5)
+        let times = stride(from: 10 * WorldPlan.second, to: end, by: 4_100_000_000)
+        attempts = times.enumerated().map { number, at in
+            Attempt(
+                id: WorkloadPlan.id(others + number, nil),
+                idTime: nil,
+                opensAt: at,
+                number: number % 4,
+                kind: .code,
+                expiresInSeconds: 60,
+                isFromBackup: false
+            )
+        }
+    }
+
     /// `others` is the number of the run's other attempts.
     init(seed: UInt64, others: Int, until end: UInt64, hasTime: Bool) {
         var random = SeededRandom(seed: seed, stream: "dial plan")

@@ -35,11 +35,19 @@ package enum FaultStory: String, CaseIterable, Sendable {
     case thinLink = "thin-link"
     /// Slow disks, slow or thin links and starved nodes stay, in any mix, and minorities are lost.
     case lastingFaults = "lasting-faults"
+    /// Of two regions and a tie-breaker, the leader's region cannot call out, and later dies.
+    case lostEgress = "lost-egress"
+    /// The leader's region is lost beside a tie-breaker, whose election timeout may be long.
+    case lostRegion = "lost-region"
+    /// Leaders are lost beside a congested voter that no majority needs.
+    case congestedVoter = "congested-voter"
 
     /// The size of the cluster when the scenario is asked for.
     var nodes: Int {
         switch self {
-        case .wrongSource, .duplicateVotes, .lostChange, .lastingFaults: 5
+        case .wrongSource, .duplicateVotes, .lostChange, .lastingFaults, .lostEgress, .lostRegion,
+            .congestedVoter:
+            5
         default: 3
         }
     }

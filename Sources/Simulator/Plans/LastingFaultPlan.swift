@@ -24,6 +24,10 @@ struct LastingFaultPlan: Sendable {
     private(set) var slowness: [Slowness]
     /// The nodes that are down in each phase, counted from the leader at its start; the list repeats.
     private(set) var losses: [[Int]]
+    /// For the timers of a healthy cluster.
+    private(set) var allowance = 4 * WorldPlan.second
+    /// Lost nodes close no connection, so the others have only their timeouts.
+    let areLossesSilent: Bool
 
     /// Fails for the other scenarios.
     init?(_ story: FaultStory?, seed: UInt64, nodes: Int) {
@@ -31,6 +35,7 @@ struct LastingFaultPlan: Sendable {
         func milliseconds(_ choices: [UInt64]) -> UInt64 {
             random.pick(choices) * WorldPlan.millisecond
         }
+        areLossesSilent = story == .congestedVoter || story == .lostRegion
         slowness = Array(repeating: Slowness(), count: nodes)
         let minority = (nodes - 1) / 2
         losses = (0..<8).map { _ in
@@ -62,6 +67,11 @@ struct LastingFaultPlan: Sendable {
                     slowness[node].starvation = milliseconds([100, 500, 1200])
                 }
             }
+        case .congestedVoter:
+            slowness[1].latency = milliseconds([1500, 2500])
+            (losses, allowance) = ([[], [0]], 2 * WorldPlan.second)
+        // `RegionPlan` has their faults.
+        case .lostEgress, .lostRegion: allowance = 3 * WorldPlan.second
         default: return nil
         }
     }

@@ -75,6 +75,13 @@ struct OutcomePlan: Sendable {
         endpoints.append(alerts)
     }
 
+    /// With the default schedule, an item that fails twice is minutes late.
+    mutating func useReliableReceivers() {
+        for at in endpoints.indices {
+            (endpoints[at].failingPercent, endpoints[at].schedule) = (0, WebhookDefaults.schedule)
+        }
+    }
+
     func shareSubjects(of attempts: inout [AttemptPlan]) {
         for at in attempts.indices {
             var random = SeededRandom(seed: attempts[at].seed, stream: "subject")

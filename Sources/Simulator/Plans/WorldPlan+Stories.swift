@@ -26,7 +26,11 @@ extension WorldPlan {
         ])
         if story.nodes == nodes, random.chance(percent: 30) { return story }
         guard nodes > 2, random.chance(percent: 25) else { return nil }
-        return random.pick([.slowDisks, .thinLink, .lastingFaults, .lastingFaults, .lastingFaults])
+        let lasting: FaultStory = random.pick([
+            .slowDisks, .thinLink, .lastingFaults, .lastingFaults, .lastingFaults,
+        ])
+        guard nodes == 5, lasting != .lastingFaults else { return lasting }
+        return random.pick([lasting, .lostEgress, .lostRegion, .congestedVoter])
     }
 
     /// In a half of the runs, from a stream of its own.
@@ -43,7 +47,9 @@ extension WorldPlan {
             // Other damage keeps a state from being made to diverge.
             if random.chance(percent: 50) { (faults, faultKinds) = ([], []) }
         case .fullStart: break
-        case .slowCheckpoint, .slowDisks, .thinLink, .lastingFaults: return
+        case .slowCheckpoint, .slowDisks, .thinLink, .lastingFaults, .lostEgress, .lostRegion,
+            .congestedVoter:
+            return
         case .lostChange: return spreadOut(&random)
         case .duplicateVotes:
             spreadOut(&random)
@@ -68,6 +74,7 @@ extension WorldPlan {
             let peer = (node + 1 + random.below(nodes - 1)) % nodes
             switch story {
             case .forming, .longAbsence, .shortTimeout, .lostChange, .slowCheckpoint, .slowDisks,
+                .lostEgress, .lostRegion, .congestedVoter,
                 .thinLink, .lastingFaults:
                 break
             case .duplicateVotes:

@@ -78,6 +78,7 @@ package struct WorldPlan: Sendable {
     package internal(set) var faults: [Fault] = []
     var story: FaultStory?
     private(set) var lasting: LastingFaultPlan?
+    private(set) var regions: RegionPlan?
     private(set) var upgrade = UpgradePlan()
     private(set) var outcomes = OutcomePlan()
     private(set) var dials = DialPlan()
@@ -94,8 +95,12 @@ package struct WorldPlan: Sendable {
 
     /// When nothing has been wrong for so long, requests are answered.
     var patience: UInt64 {
-        // A node that is to avoid office waits for ten time-outs whether somebody else can win.
-        10 * WorldPlan.second + (story == .lastLog ? 16 : 6) * electionTimeout
+        let usual = 10 * WorldPlan.second + 6 * electionTimeout
+        guard story == .lastLog else { return usual }
+        // A rebuilding node waits ten reply times whether another can win. A reordered message is up to two timeouts
+        // late each way, and a reply time allows for about twice that, up to 5 s.
+        let reply = reordering > 0 ? min(8 * electionTimeout, 5 * WorldPlan.second) : 0
+        return usual + 10 * max(electionTimeout, reply)
     }
 
     package var faultCount: Int { faults.count }
@@ -198,6 +203,9 @@ package struct WorldPlan: Sendable {
         drawStateSettings(options.seed)
         lasting = LastingFaultPlan(story, seed: seed, nodes: nodes)
         if lasting != nil { useProductionSettings() }
+        regions = RegionPlan(story, seed: seed, nodes: nodes)
+        // A leap of log time would expire dials that must ring.
+        if let regions { (delays, clockOffsets) = (regions.delays, clockOffsets.map { _ in 0 }) }
         restAttempts = attempts.count
         attempts += WorkloadPlan.drawRest(
             options,
@@ -213,6 +221,10 @@ package struct WorldPlan: Sendable {
         // Some come after the healing has begun.
         let end = min(chaosEnds + chaosEnds / 8, restEnds)
         dials = DialPlan(seed: seed, others: attempts.count, until: end, hasTime: forgets)
+        if regions != nil {
+            dials = DialPlan(steadyAfter: attempts.count, until: chaosEnds)
+            self.outcomes.useReliableReceivers()
+        }
         let others = attempts.count + dials.attempts.count
         pins = PINPlan(seed: seed, others: others, until: end, hasTime: forgets)
         // Its segments of a few seconds would add syncs to nearly every write.

@@ -60,6 +60,7 @@ enum Event {
     indirect case dialPost(node: Int, AttemptID, DialPost)
     /// A carrier's response reaches the process that sent the request, or that times out.
     indirect case dialEnded(node: Int, run: Int, id: UInt64, DialDispatcher.Outcome)
+    indirect case connectEnded(node: Int, run: Int, Connect)
     indirect case pinPost(node: Int, PINPost)
     /// The checker's result or a timer, for a post that waits.
     indirect case pinEvent(node: Int, context: UInt64, RequestHandler.Event)
@@ -70,7 +71,8 @@ enum Event {
         case .turn(let node, _), .linkUp(let node, _, _), .linkDown(let node, _, _, _),
             .diskRead(let node, _, _), .batchDone(let node, _, _, _, _),
             .webhookEnded(let node, _, _), .dialPost(let node, _, _), .dialEnded(let node, _, _, _),
-            .pinPost(let node, _), .pinEvent(let node, _, _), .probe(let node):
+            .pinPost(let node, _), .pinEvent(let node, _, _), .probe(let node),
+            .connectEnded(let node, _, _):
             node
         case .arrive(let parcel): parcel.to
         default: nil

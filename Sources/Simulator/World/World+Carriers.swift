@@ -22,6 +22,7 @@ extension World {
     private func mayDial(_ host: Host, _ process: Process) -> Bool {
         // A diverged replica may have lost a claim, and nobody could tell before it is quarantined.
         !plan.dials.attempts.isEmpty && !host.isCorrupt && process.replica.isServing
+            && !isTieBreaker(host)
     }
 
     func areDialsDue(_ host: Host, _ process: Process) -> Bool {
@@ -46,9 +47,19 @@ extension World {
 
     private func receive(_ order: DialDispatcher.Order, from host: Host) {
         let (id, dial) = (order.pending.attempt, order.pending.dial.number)
+        guard !host.lostEgress.contains(.carriers) else {
+            return connect(
+                .carriers,
+                order.carrier,
+                for: .dial(order),
+                host,
+                timeout: DialDispatcher.requestTimeout
+            )
+        }
+        calls.rang(id)
         let call = "CD-\(id)-\(dial)"
         let outcome: DialDispatcher.Outcome =
-            switch telephony.random.below(100) {
+            switch telephony.random.below(plan.regions == nil ? 100 : 40) {
             case ..<30: .placed(call: call)
             case ..<40: .placed(call: nil)
             case ..<65: .declined

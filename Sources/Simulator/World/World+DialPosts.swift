@@ -16,6 +16,7 @@ extension World {
         for attempt in plan.dials.attempts {
             let (id, start) = (attempt.id, attempt.opensAt)
             schedule(.open(attempt), of: id, at: start)
+            guard plan.regions == nil else { continue }
             var at = start
             for key in 0..<telephony.random.below(4) {
                 // Some come after a silent call is presumed to have ended.

@@ -7,6 +7,10 @@ internal import Verification
 extension World {
     /// Every fault ends: now the cluster has to recover, completely and in bounded time.
     func heal() {
+        // Lasting faults end only after a decision, so that even a short run can miss its bound.
+        if let progress, progress.lastDecision < plan.chaosEnds {
+            return queue.schedule(.heal, at: now + WorldPlan.second / 2)
+        }
         isHealing = true
         calmSince = now
         activeFaults = 0
@@ -20,6 +24,7 @@ extension World {
             host.disk.clearFaults()
             host.slowFactor = 1
             host.slowness = .init()
+            host.lostEgress = []
             host.secret = secret
             resume(host)
             unhang(host)

@@ -9,17 +9,24 @@ extension World {
         guard let lasting = plan.lasting, !isHealing else { return }
         let leader = hosts.firstIndex { $0.process?.replica.raft.role == .leader } ?? 0
         if phase == 0 { slowDown(lasting.slowness, from: leader) }
-        let lost = lasting.losses[phase % lasting.losses.count].map { ($0 + leader) % hosts.count }
+        let lost =
+            plan.regions.map { beginOutage($0, phase: phase, leader: leader) }
+            ?? lasting.losses[phase % lasting.losses.count].map { ($0 + leader) % hosts.count }
         for host in hosts {
             if !lost.contains(host.number) {
                 restart(host.number, run: host.run)
-            } else if host.random.chance(percent: 50) {
+            } else if !lasting.areLossesSilent, host.random.chance(percent: 50) {
                 kill(host.number)
             } else {
                 cutPower(host.number)
             }
         }
-        let oracle = makeProgressOracle()
+        let oracle = ProgressOracle(
+            failover: fastestFailover(),
+            allowance: lasting.allowance,
+            after: progress,
+            at: now
+        )
         progress = oracle
         trace.note(now, "PHASE \(phase): decisions are due every \(oracle.bound / 1_000_000) ms")
         queue.schedule(.lastingPhase(phase + 1), at: now + 2 * oracle.bound + 45 * WorldPlan.second)
@@ -36,8 +43,16 @@ extension World {
         queue.schedule(.probeProgress, at: now)
     }
 
-    private func makeProgressOracle() -> ProgressOracle {
+    /// Tries every majority of the running nodes.
+    private func fastestFailover() -> UInt64 {
         let running = hosts.filter { $0.process != nil }
+        let subsets = (0..<1 << running.count).filter { $0.nonzeroBitCount == hosts.count / 2 + 1 }
+        return subsets.map { bits in
+            failover(among: running.indices.filter { bits >> $0 & 1 == 1 }.map { running[$0] })
+        }.min() ?? 0
+    }
+
+    private func failover(among running: [Host]) -> UInt64 {
         let shortestLog = running.compactMap { $0.process?.replica.raft.lastIndex.number }.min()
         let backlog = 300 * max(0, checker.committed.count - Int(shortestLog ?? 0))
         var (exchange, catchUp): (UInt64, UInt64) = (0, 0)
@@ -53,7 +68,7 @@ extension World {
                 )
             }
         }
-        return ProgressOracle(exchange: exchange, catchUp: catchUp, at: now)
+        return ProgressOracle.failover(exchange: exchange, catchUp: catchUp)
     }
 
     /// Ends a starved process's time slice, or begins its next one.
@@ -75,6 +90,7 @@ extension World {
         if let (invariant, detail) = progress.violation(at: now) {
             return checker.fail(invariant, detail, at: now)
         }
+        checkCalls()
         for host in hosts { happen(.probe(node: host.number)) }
         queue.schedule(.probeProgress, at: now + WorldPlan.second / 2)
     }

@@ -52,6 +52,10 @@ extension World {
         replica.intake.bytes = plan.requestHold / WorldPlan.second % 3 == 0 ? 2048 : 256 * 1024
         replica.placement = plan.placement
         replica.timing = plan.timing
+        if isTieBreaker(host), let timeout = plan.regions?.tieBreakerTimeout {
+            replica.raft.electionTimeout = timeout
+            replica.timing?.fixedElectionTimeout = timeout
+        }
         replica.identity = IdentityConfiguration(
             fresh: DirectoryID(high: host.directories.next(), low: host.directories.next()),
             place: host.disk.place
@@ -90,7 +94,8 @@ extension World {
         if plan.outcomes.hasEvidence {
             process.replica.useEvidenceKeys(EvidenceKeys(simulated: host.id))
         }
-        process.dispatchers = makeDispatchers()
+        process.dispatchers = isTieBreaker(host) ? [] : makeDispatchers()
+        setUpEgress(host, process)
         host.process = process
         if process.replica.condition != .rebuilding { host.rebuildBegan = nil }
         host.isPaused = false
@@ -251,6 +256,7 @@ extension World {
             case .dispatchWebhooks:
                 // Less often than in the server, which keeps runs fast.
                 if now >= process.dispatchedAt + 100 * WorldPlan.millisecond {
+                    watchEgress(host, process)
                     dispatch(host, process)
                 }
             case .dispatchDials: dispatchDials(host, process)
@@ -326,7 +332,10 @@ extension World {
             guard host.process === process else { return }
         }
         for completion in output.completions {
-            if case .applied = completion.result { progress?.decided(at: now) }
+            // What a congested node learns seconds late would hide a gap.
+            if case .applied = completion.result, host.slowness.latency < WorldPlan.second {
+                progress?.decided(at: now)
+            }
             resume(completion.context, .completed(completion.result), process)
         }
         for read in output.reads where !checkOperatorRead(read, process) {

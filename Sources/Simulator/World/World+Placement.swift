@@ -9,7 +9,16 @@ extension World {
         case .movesToBest(let node):
             trace.note(now, "\(name) hands over to \(node), the best place")
             moved(host)
-        case .givesWay: moved(host)
+        case .givesWay(let node, let preference):
+            trace.note(now, "\(name) gives way to \(node): \(preference)")
+            if case .carriers? = plan.regions?.outage, !isTieBreaker(host) {
+                checker.fail(
+                    "leadership settles",
+                    "\(name) gives way, but all nodes fail alike",
+                    at: now
+                )
+            }
+            moved(host)
         case .movesToReach(let node, let other):
             trace.note(now, "\(name) hands over to \(node), which hears \(other)")
             progress?.transferredForReach()
@@ -60,7 +69,7 @@ extension World {
         // By trying all, rather than by asking the code under test for the best.
         let means = hosts.indices.map { trips.meanDecision(leader: $0, infers: infers) ?? 0 }
         let mean = means[leader.number]
-        let bestMean = means.min() ?? 0
+        let bestMean = hosts.filter { !isTieBreaker($0) }.map { means[$0.number] }.min() ?? 0
         // What jitter and turns add to what is measured is a part of what is compared.
         let noise = 4 * (plan.jitter + plan.turnDelay) + 6 * WorldPlan.millisecond
         guard mean > bestMean + mean / 8 + noise else { return }

@@ -75,8 +75,7 @@ extension World {
     /// Commands may wait for each other when there are many; a read waits only where a narrow window
     /// lets a follower lag.
     func checkAvailability(_ request: Request, isRead: Bool = false) {
-        measureLastResortDelay()
-        let patience = plan.patience + lastResortDelay
+        let patience = plan.patience
         // A message that is overtaken may come two election time-outs late, and a request needs four:
         // that is no calm for one that is held shorter.
         let limit =
@@ -106,17 +105,6 @@ extension World {
             """,
             at: now
         )
-    }
-
-    /// A rebuilding node waits ten reply times before it campaigns, but the plan knows only the configured timeout.
-    private func measureLastResortDelay() {
-        guard plan.story == .lastLog else { return }
-        let running = hosts.compactMap(\.process)
-        guard running.allSatisfy({ $0.replica.raft.role != .leader }) else { return }
-        for process in running where process.replica.condition == .rebuilding {
-            let reply = max(process.replica.raft.timing.replyTimeout, plan.electionTimeout)
-            lastResortDelay = max(lastResortDelay, 10 * (reply - plan.electionTimeout))
-        }
     }
 
     /// Whether about one message a round trip is all that a node gets of the log.

@@ -51,7 +51,8 @@ extension World {
             let deliveries = process.dispatchers[endpoint].turn(
                 &process.replica,
                 at: instant,
-                wall: wall
+                wall: wall,
+                isUnreachable: process.receivers[endpoint].isUnreachable
             )
             for delivery in deliveries { receive(delivery, at: endpoint, host, process) }
         }
@@ -73,6 +74,15 @@ extension World {
         }
         if !planned.states.contains(item.state) {
             checker.fail("webhooks", "\(planned.name) is sent a state that it leaves out", at: now)
+        }
+        guard !host.lostEgress.contains(.receivers) else {
+            return connect(
+                .receivers,
+                endpoint,
+                for: .delivery(delivery.id),
+                host,
+                timeout: .seconds(15)
+            )
         }
         var result = WebhookResult(endpoint: endpoint, id: delivery.id, outcome: .delivered)
         let slowest: UInt64 = receivers.random.pick([20, 200, 2000])
@@ -110,6 +120,7 @@ extension World {
 
     /// An operator pauses, resumes, replays or rewinds an endpoint; after the healing, only resumes.
     func operateWebhooks() {
+        guard plan.regions == nil else { return }
         let pause: UInt64 = receivers.random.between(1, isHealing ? 5 : 12) * WorldPlan.second
         queue.schedule(.operateWebhooks, at: now + pause)
         let host = receivers.random.pick(hosts)

@@ -28,6 +28,7 @@ package final class World {
     var healingDeadline = HealingDeadline()
     /// Set while faults last.
     var progress: ProgressOracle?
+    var calls = CallOracle()
     /// When the last look found nothing wrong.
     var lastSoundAt: UInt64 = 0
     var isDone = false
@@ -43,8 +44,6 @@ package final class World {
     var calmSince: UInt64 = 0
     /// When an entry was last committed anywhere.
     var lastCommitAt: UInt64 = 0
-    /// The most that slow replies have added to a rebuilding node's wait before it campaigns.
-    var lastResortDelay: UInt64 = 0
     /// When a node last began to lead.
     var leaderSince: UInt64 = 0
     /// How often leadership moved by itself since all is well.
@@ -233,6 +232,8 @@ package final class World {
         case .dialPost(let node, let attempt, let post): serve(post, of: attempt, at: node)
         case .dialEnded(let node, let run, let id, let outcome):
             dialEnded(node, run: run, id: id, outcome)
+        case .connectEnded(let node, let run, let connect):
+            connectEnded(connect, hosts[node], run: run)
         case .pinPost(let node, let post): serve(post, at: node)
         case .pinEvent(let node, let context, let event):
             if let process = hosts[node].process { resumeBlindPost(context, event, process) }
