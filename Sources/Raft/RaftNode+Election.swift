@@ -2,10 +2,9 @@ extension RaftNode {
     /// Draws the next election time-out: the minimum, this node's turn, and some chance (§3.4).
     mutating func resetElectionDeadline(at now: Instant) {
         // Without a leader, the node waits for votes or for the winner, and both take a round trip.
-        let (extra, spread) = leader == nil ? (campaignExtension, campaignSpread) : (0, 0)
+        let timeout = leader == nil ? timing.replyTimeout : electionNanoseconds
         electionDeadline = now.advanced(
-            nanoseconds: electionNanoseconds + extra + timing.turn
-                + random.below(timing.spread + spread)
+            nanoseconds: timeout + timing.turn + random.below(timing.spread)
         )
     }
 
@@ -14,13 +13,6 @@ extension RaftNode {
 
     /// A candidate that nobody has refused can still win its term.
     var awaitsVotes: Bool { role == .candidate && refused.isEmpty }
-
-    /// Starts the wait for the result of an election, once this node's vote is durable.
-    mutating func awaitElection(at now: Instant) {
-        // Added to the usual wait, which keeps the stagger between the voters.
-        let extra = backoff.lengthen(timing.replyTimeout, from: now) - timing.replyTimeout
-        resetElectionDeadline(at: now.advanced(nanoseconds: extra))
-    }
 
     /// This node leads, or heard from a leader within the minimum election time-out: an election
     /// now could only disturb (§4.2.3, §6.4.1).
@@ -33,7 +25,7 @@ extension RaftNode {
     mutating func loseLeader(at now: Instant) {
         leader = nil
         guard mayCampaign else { return }
-        let jitter = random.below(configuration.lostLeaderJitter.wholeNanoseconds + campaignSpread)
+        let jitter = random.below(configuration.lostLeaderJitter.wholeNanoseconds)
         electionDeadline = min(
             electionDeadline,
             now.advanced(nanoseconds: timing.turn + jitter)
@@ -49,7 +41,7 @@ extension RaftNode {
     ) {
         if term > currentTerm {
             adopt(term)
-            backoff.termBegan(at: now)
+            mayYield = true
         }
         if role == .leader { leaveOffice(at: now, into: &actions) }
         role = restingRole
@@ -149,7 +141,8 @@ extension RaftNode {
     /// Two nodes that grant each other's pre-votes would both campaign, and split the vote again.
     private mutating func yieldElection(to rival: NodeID, _ request: VoteRequest, at now: Instant) {
         let winsTie = role == .preCandidate && request.lastEntry == log.lastID && id < rival
-        guard mayCampaign, !winsTie, backoff.takeYield() else { return }
+        guard mayCampaign, !winsTie, mayYield else { return }
+        mayYield = false
         if role == .preCandidate { role = restingRole }
         let previous = electionDeadline
         resetElectionDeadline(at: now)
@@ -242,10 +235,9 @@ extension RaftNode {
             // way off is waited for: it may be just the vote that is missing, where a member close by
             // that catches up refuses each one.
             guard willing.isEmpty else { return }
-            let spread = backoff.lengthen(electionNanoseconds, from: now) / 4 + campaignSpread
             electionDeadline = min(
                 electionDeadline,
-                now.advanced(nanoseconds: timing.turn + random.below(spread))
+                now.advanced(nanoseconds: timing.turn + random.below(electionNanoseconds / 4))
             )
         }
     }

@@ -142,9 +142,8 @@ extension RaftNode {
         let quorum = membership.quorum
         var counted = 1
         var active = 1
-        let timeout = backoff.lengthen(timing.replyTimeout, from: officeSince)
         for peer in peers where peer.isVoter {
-            guard now.nanoseconds(since: peer.lastReply) < timeout else { continue }
+            guard now.nanoseconds(since: peer.lastReply) < timing.replyTimeout else { continue }
             active += 1
             if peer.counts { counted += 1 }
         }

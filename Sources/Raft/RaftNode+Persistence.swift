@@ -31,7 +31,7 @@ extension RaftNode {
     ) {
         let wasWritingVote = isWritingVote
         guard writes.persisted(number) else { return }
-        if wasWritingVote, !isWritingVote { awaitElection(at: now) }
+        if wasWritingVote, !isWritingVote { resetElectionDeadline(at: now) }
         evict()
         let free = held.prefix { $0.gate <= number }
         for (_, message) in free { actions.append(.send(message)) }

@@ -62,12 +62,6 @@ package struct ElectionTiming: Hashable, Sendable {
 
 extension RaftNode {
     var electionNanoseconds: UInt64 { timing.electionTimeout }
-    /// Added to the election timeout while there is no leader.
-    var campaignExtension: UInt64 { timing.replyTimeout - timing.electionTimeout }
-    /// Widens the random waits where no stagger keeps distant candidates from splitting the vote.
-    var campaignSpread: UInt64 {
-        timing.isStaggered ? 0 : min(3 * campaignExtension, 1_000_000_000)
-    }
     var heartbeatNanoseconds: UInt64 { timing.heartbeat }
 
     /// Changes the pace from here on; a time-out that is drawn already stays.

@@ -59,7 +59,8 @@ package struct RaftNode: ~Copyable {
     // Elections.
     package internal(set) var timing: ElectionTiming
     var electionDeadline: Instant
-    var backoff = ElectionBackoff()
+    /// Once per term without a commit, since the rival may be unable to hear.
+    var mayYield = false
     /// When the leader was last heard from, or this node left that office.
     var leaderHeard: Instant
     /// Votes, or pre-votes, of the campaign under way.
@@ -268,8 +269,8 @@ package struct RaftNode: ~Copyable {
             } else if awaitsVotes {
                 // A new term would void the votes that slow disks are still writing.
                 requestVotes(isTransfer: false, at: now, into: &actions)
-                // The gaps must grow: each request resets the timer of a voter of release 0.4.0.
-                awaitElection(at: now)
+                // Each request resets the timer of a voter of release 0.4.0, which must still run out.
+                resetElectionDeadline(at: now.advanced(nanoseconds: 2 * timing.replyTimeout))
             } else if isDiskStuck {
                 // It could not win: let somebody else try.
                 becomeFollower(term: currentTerm, leader: nil, at: now, into: &actions)
@@ -385,7 +386,7 @@ package struct RaftNode: ~Copyable {
             }
         }
         commitIndex = index
-        backoff.committed()
+        mayYield = false
         noteCommitIndex()
     }
 }

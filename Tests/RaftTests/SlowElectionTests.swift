@@ -25,12 +25,14 @@ struct SlowElectionTests {
         #expect(role == .leader && term == Term(1))
     }
 
-    @Test("a candidate that hears nobody asks ever less often, but at once over a new link")
+    @Test(
+        "a candidate that hears nobody lets its voters time out, but asks at once over a new link"
+    )
     func deafCandidate() {
         let node = candidate()
         node.persist()
         for _ in 0..<6 { node.waitForDeadline() }
-        node.wait(milliseconds: 9000)
+        node.wait(milliseconds: 2500)
         #expect(node.sent.isEmpty)
         node.connect(n2)
         node.wait(milliseconds: 0)
@@ -51,25 +53,6 @@ struct SlowElectionTests {
         node.receive(.requestVote(request), term: 1)
         let after = node.raft.nextDeadline
         #expect(node.granted == [n2] && after == before)
-    }
-
-    @Test("a voter's wait grows with each fruitless term up to a limit, until a commit")
-    func backoff() {
-        let node = Solo()
-        func secondsAfterVote(in term: UInt64) -> UInt64 {
-            let last = EntryID(term: Term(term - 1), index: LogIndex(term - 1))
-            node.receive(.requestVote(VoteRequest(lastEntry: last, isTransfer: true)), term: term)
-            node.persist()
-            defer { node.waitForDeadline() }
-            return node.raft.nextDeadline.nanoseconds(since: node.now) / 1_000_000_000
-        }
-        let waits = (1...7).map(secondsAfterVote)
-        #expect(
-            waits == waits.sorted() && waits[0] == 1 && waits.suffix(2) == [10, 10],
-            "\(waits)"
-        )
-        node.append(after: .zero, [7], commit: 1, term: 7)
-        #expect(secondsAfterVote(in: 8) == 1)
     }
 
     /// Node 2, after a term that has elected nobody.
@@ -107,19 +90,6 @@ struct SlowElectionTests {
         node.receive(.preVoteReply(VoteReply(granted: true)), from: n3, to: n2, term: 2)
         let role = node.raft.role
         #expect(role == .candidate)
-    }
-
-    @Test("a new leader waits for its first replies as long as its election took")
-    func firstQuorumCheck() {
-        let node = candidate()
-        node.wait(milliseconds: 5000)
-        node.persist()
-        node.receive(.requestVoteReply(VoteReply(granted: true)), term: 1)
-        let roles = [4800, 300].map { milliseconds in
-            node.wait(milliseconds: milliseconds)
-            return node.raft.role
-        }
-        #expect(roles == [.leader, .follower])
     }
 
     @Test("a large batch is sent in contiguous parts, each of which asks for a reply")
