@@ -226,10 +226,12 @@ extension ReplicaNode {
             raft.term(at: raft.commitIndex) == raft.currentTerm
         else { return false }
         let own = ownRank
-        let target = successors(at: now).best {
+        let better = successors(at: now).voters.filter {
             $0.isPreferred(to: own) && hearsMajority($0.node, at: now)
         }
-        guard let target else { return false }
+        // A node of an older release may share this one's fault, and would never give way.
+        let reporting = better.first { peers[$0.node]?.vitals?.preference != nil }
+        guard let target = (reporting ?? better.first)?.node else { return false }
         placement.preference.transferred(at: now)
         handOver(to: target, .givesWay(target, own.preference), at: now)
         return true
