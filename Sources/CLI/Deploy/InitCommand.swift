@@ -241,7 +241,7 @@ private struct DeploymentPlan {
         }
         if let node = nodes.first(where: \.isTieBreaker) {
             text +=
-                "\nNote: node \(node.number) is the tie-breaker. Send it no calls, but protect it: it stores every attempt.\n"
+                "\nNote: node \(node.number) is the tie-breaker. It needs no platform's secret. Send it no opens or calls,\nbut protect it: it stores every attempt.\n"
         }
         if targets.isEmpty {
             text += "\nNote: calls cannot be redirected until you list URLs in allowed_targets.\n"
