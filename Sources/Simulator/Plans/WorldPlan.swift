@@ -97,8 +97,8 @@ package struct WorldPlan: Sendable {
     var patience: UInt64 {
         let usual = 10 * WorldPlan.second + 6 * electionTimeout
         guard story == .lastLog else { return usual }
-        // A rebuilding node waits ten reply times whether another can win. A reordered message or a duplicate is up to
-        // two timeouts late each way, and a reply time allows for about twice that, up to 5 s.
+        // A rebuilding node waits ten reply times whether another can win. Reordered messages and duplicates come
+        // several timeouts late, which lengthens a reply time up to its limit of 5 s.
         let isLate = reordering > 0 || duplication > 0
         let reply = isLate ? min(8 * electionTimeout, 5 * WorldPlan.second) : 0
         return usual + 10 * max(electionTimeout, reply)
