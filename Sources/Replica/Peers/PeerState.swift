@@ -51,6 +51,11 @@ package struct PeerState: Hashable, Sendable {
 
     var hasFastDisk: Bool { status?.isDiskStalled != true && vitals?.isDiskSlow != true }
 
+    /// Orders voters by how soon they answer a new leader: slow disks come last, and then their syncs count too.
+    func replyOrder(roundTrip: UInt64) -> (Int, UInt64) {
+        hasFastDisk ? (0, roundTrip) : (1, roundTrip + (vitals?.syncTime ?? 0))
+    }
+
     /// Whether its disk is fast, and its replies are not regularly late by `nanoseconds`.
     func isPrompt(within nanoseconds: UInt64) -> Bool {
         hasFastDisk && delays.jitter < nanoseconds

@@ -40,11 +40,11 @@ package struct DerivedTiming: Hashable, Sendable {
     /// Voters with slow disks count last. They answer pings at once, but a new leader only once its term is durable.
     static func majorityPeak(of voters: [PeerState], quorum: Int, at now: Instant) -> UInt64 {
         voters.filter { $0.isReachable(at: now) }
-            .map { voter -> (rank: Int, peak: UInt64) in
+            .map { voter -> (order: (Int, UInt64), peak: UInt64) in
                 let peak = (voter.meter.least ?? 0) + voter.delays.jitter / 2 * 3
-                return (voter.hasFastDisk ? 0 : 1, peak)
+                return (voter.replyOrder(roundTrip: peak), peak)
             }
-            .sorted { $0 < $1 }.prefix(quorum - 1).map(\.peak).max() ?? 0
+            .sorted { $0.order < $1.order }.prefix(quorum - 1).map(\.peak).max() ?? 0
     }
 
     /// Needs neither settings nor all round trips, so it also holds with fixed timers or while a voter is down.

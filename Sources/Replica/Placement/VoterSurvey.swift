@@ -66,8 +66,10 @@ struct VoterSurvey {
     /// While all voters are up, one more counts, so that the timers already fit when one is lost.
     func neededPeers(leader: NodeID?) -> [PeerState] {
         func key(_ peer: PeerState) -> (Int, UInt64) {
-            let votesAtOnce = peer.hasFastDisk && peer.status?.role != .repairing
-            return (votesAtOnce ? 0 : 1, peer.roundTrip ?? .max)
+            guard peer.status?.role != .repairing, let roundTrip = peer.roundTrip else {
+                return (2, 0)
+            }
+            return peer.replyOrder(roundTrip: roundTrip)
         }
         let count = membership.quorum - (peers.count + 1 < membership.voters.count ? 1 : 0)
         let sorted = peers.sorted { key($0) < key($1) }
