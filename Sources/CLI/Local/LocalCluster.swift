@@ -211,6 +211,8 @@ package struct LocalCluster {
     }
 
     /// Writes a node's configuration file; `settings` are its last lines and define the flows.
+    ///
+    /// A node with an empty `public` takes no calls.
     package func configure(
         _ node: ClusterFile.Node,
         of nodes: [ClusterFile.Node],
@@ -220,9 +222,14 @@ package struct LocalCluster {
         target: String? = nil
     ) throws(CommandFailure) {
         let peers = nodes.map { peer in
-            "    { node: \(peer.node), region: \"\(peer.region)\", peer: \"\(peer.peer)\", "
-                + "http: \"\(peer.host)\" },"
+            let origin = peer.public.isEmpty ? "false" : "\"\(peer.public)\""
+            return
+                "    { node: \(peer.node), region: \"\(peer.region)\", peer: \"\(peer.peer)\", "
+                + "http: \"\(peer.host)\"\(peer.public == peer.http ? "" : ", public: \(origin)") },"
         }
+        let origin =
+            node.public.isEmpty
+            ? "" : "\n  public: \"\(node.public)\", // what platforms call and sign"
         let keyPair = #"certificate: "node-\#(node.node).pem", key: "node-\#(node.node).key""#
         let https = node.origin?.isSecure == true ? "\n  tls: { \(keyPair) }," : ""
         // A single node has only its log to repair its state from.
@@ -237,8 +244,7 @@ package struct LocalCluster {
               data: "\(node.data)", // relative to this file
               secrets: "secrets.json5",
 
-              http: "\(node.host)",\(https)
-              public: "\(node.public)", // what platforms call and sign
+              http: "\(node.host)",\(https)\(origin)
               peer: "\(node.peer)",
               peer_tls: { mode: "require", ca: "ca.pem", \(keyPair) },
               peers: [

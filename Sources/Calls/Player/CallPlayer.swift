@@ -1,6 +1,6 @@
 package import Client
 import HTTP
-import Providers
+package import Providers
 import Reactor
 package import Verification
 
@@ -101,8 +101,10 @@ package struct CallPlayer {
     }
 
     /// Sends the call's last status callback.
-    package func report(_ end: EndStatus) throws(CommandFailure) {
-        _ = try send(event(.status(.ended(end))), to: nil)
+    package func report(_ end: EndStatus) throws(CommandFailure) { try report(status: .ended(end)) }
+
+    package func report(status: CallStatus) throws(CommandFailure) {
+        _ = try send(event(.status(status)), to: nil)
     }
 
     /// Returns when the call has ended; a target is requested only if `backend` serves it.

@@ -15,6 +15,8 @@ package final class CallTransport {
         var rounds = 3
         /// For a real caller: goes on after a round without any response, and past a node that lacks the secret.
         var isPersistent = false
+        /// As Twilio by default: a failed request goes once to its fallback URL, and nowhere else.
+        package var onlyFallsBack = false
 
         package init(retries: Bool = false, alternates: Bool = false) {
             (self.retries, self.alternates) = (retries, alternates)
@@ -127,6 +129,20 @@ package final class CallTransport {
         return others.first { $0.region != node.region } ?? others.first ?? node
     }
 
+    private func order(from start: ClusterFile.Node, then fallbackOrigin: String?)
+        -> [ClusterFile.Node]
+    {
+        guard !options.onlyFallsBack else {
+            return [start] + file.nodes.filter { $0.public == fallbackOrigin }.prefix(1)
+        }
+        let others = file.nodes.filter { $0.node != start.node }
+        let nodes =
+            [start] + others.filter { $0.public == fallbackOrigin }
+            + others.filter { $0.public != fallbackOrigin }
+        return nodes.filter { !failing.contains($0.node) }
+            + nodes.filter { failing.contains($0.node) }
+    }
+
     /// Asks one node after another until one serves the request.
     private func deliver(
         from who: String,
@@ -138,14 +154,9 @@ package final class CallTransport {
         var failures: [String] = []
         for round in 0..<options.rounds {
             if round > 0 { sleep(1) }
-            let others = file.nodes.filter { $0.node != start.node }
-            let nodes =
-                [start] + others.filter { $0.public == fallbackOrigin }
-                + others.filter { $0.public != fallbackOrigin }
-            let healthy = nodes.filter { !failing.contains($0.node) }
             var hasResponse = false
             failures = []
-            let order = healthy + nodes.filter { failing.contains($0.node) }
+            let order = order(from: start, then: fallbackOrigin)
             for node in order {
                 guard let request = build(node, failed) else { return nil }
                 let reason: String
@@ -177,7 +188,7 @@ package final class CallTransport {
                 failures.append("node \(node.node) at \(node.http): \(reason)")
                 note(line(.failure, who, nil, node, reason))
             }
-            guard hasResponse || options.isPersistent else { break }
+            guard hasResponse || options.isPersistent, !options.onlyFallsBack else { break }
         }
         throw CommandFailure(.unreachable, failures.joined(separator: "\n         "))
     }

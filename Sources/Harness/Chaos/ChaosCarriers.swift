@@ -11,6 +11,7 @@ final class ChaosCarriers {
         let attempt: String
         /// For its first document and for its status.
         let url: CallURL
+        let fallback: CallURL?
     }
 
     private static let names = ["main", "spare"]
@@ -18,10 +19,11 @@ final class ChaosCarriers {
     private static let tooLateMilliseconds = 11_000
 
     private let loop: HarnessLoop
-    private let servers: [LoopbackServer]
+    let servers: [LoopbackServer]
     private var random: ChaosRandom
     private(set) var requests: [CarrierRequest] = []
     private(set) var problems: [String] = []
+    var isFlaky = true
     var placed: (Call) -> Void = { _ in }
 
     init(_ loop: HarnessLoop, seed: UInt64) throws(SystemError) {
@@ -63,7 +65,7 @@ final class ChaosCarriers {
         isSpare: Bool,
         _ reply: @escaping (LoopbackServer.Reply) -> Void
     ) {
-        guard let (url, dial) = Self.dial(in: request),
+        guard let (url, dial) = Self.dial("Url", in: request),
             let attempt = url.path.split(separator: "/").last.map(String.init)
         else {
             problems.append("a carrier got a request without a dial's URL: \(request.target)")
@@ -76,7 +78,7 @@ final class ChaosCarriers {
             json: #"{"sid":"\#(id)","status":"queued"}"#
         )
         let (handling, response, delay): (CarrierRequest.Handling, LoopbackServer.Reply, Int) =
-            switch isSpare ? 100 : random.below(100) {
+            switch isSpare || !isFlaky ? 100 : random.below(100) {
             case ..<20: (.refused, .respond(status: "429 Too Many Requests"), 0)
             case ..<28: (.unknown(rang: true), .respond(status: "500 Internal Server Error"), 0)
             case ..<36: (.unknown(rang: random.chance(percent: 50)), .reset, 0)
@@ -87,12 +89,13 @@ final class ChaosCarriers {
             }
         let seen = CarrierRequest(attempt: attempt, dial: dial, handling)
         requests.append(seen)
-        if seen.rang { placed(Call(id: id, attempt: attempt, url: url)) }
+        let fallback = Self.dial("FallbackUrl", in: request)?.url
+        if seen.rang { placed(Call(id: id, attempt: attempt, url: url, fallback: fallback)) }
         loop.after(milliseconds: delay) { reply(response) }
     }
 
-    private static func dial(in request: Request) -> (url: CallURL, number: Int)? {
-        guard let bytes = (try? Form(request.body))?.first("Url") else { return nil }
+    private static func dial(_ field: String, in request: Request) -> (url: CallURL, number: Int)? {
+        guard let bytes = (try? Form(request.body))?.first(field) else { return nil }
         let text = String(decoding: bytes, as: UTF8.self)
         guard let path = text.firstRange(of: "/v1/"),
             let mark = text.firstRange(of: "verdict_dial="),

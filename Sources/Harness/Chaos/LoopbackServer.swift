@@ -36,7 +36,8 @@ final class LoopbackServer: HarnessWatcher {
         _ = loop.watch(listener.descriptor, .read, self)
     }
 
-    var origin: String { "http://127.0.0.1:\(listener.port)" }
+    var port: Int { Int(listener.port) }
+    var origin: String { "http://127.0.0.1:\(port)" }
 
     func isReady(_ event: Poller.Event) {
         while case .connection(let accepted) = listener.accept() {

@@ -16,7 +16,7 @@ final class WebhookReceiver {
     private static let maxFailures = 3
     private static let retrySchedule = Array(repeating: 1, count: 16)
 
-    private let server: LoopbackServer
+    let server: LoopbackServer
     private let secret = SecureRandom.bytes(32)
     private var random: ChaosRandom
     private var failures: [String: Int] = [:]

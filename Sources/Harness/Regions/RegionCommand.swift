@@ -5,12 +5,17 @@ import Client
 package enum RegionCommand {
     package static let command = Command(
         name: "regions",
-        summary: "measure decision latency across emulated regions",
+        summary: "measure latency, or count lost calls, across emulated regions",
         details: """
             Starts its own cluster with one node per region. Relays between the nodes add half the round-trip
             time in each direction. Clients in each region post to the local node. Prints each region's
             latency for fresh decisions and repeats, next to the theoretical lower bound and plain forwarding
             (commit inference off). Exits 1 if a response was wrong or a target was missed.
+
+            With --calls it keeps dialled calls going in every region instead, a third of them with a checker,
+            and loses the leader's region in each way. The platform has one timeout, one fallback URL and no
+            other retry. Exits 1 if an answered call is not verified, an outcome is wrong or not delivered,
+            a phone rings twice, or a dial does not ring that was asked for 10 s or more after the loss.
 
             Built-in matrices: \(RegionMatrix.known.map(\.name).joined(separator: ", ")). A file is
             JSON5: {regions: ["a", "b", "c"], round_trip_ms: [[0, 80, 150], [80, 0, 220], [150, 220, 0]]}.
@@ -18,6 +23,10 @@ package enum RegionCommand {
             Ctrl-C or SIGTERM stops the run and removes its processes and files.
             """,
         options: [
+            .init(
+                name: "--calls",
+                help: "play whole calls through each of --losses (default: all)"
+            ),
             .init(name: "--nodes", value: "N", help: "3 or 5 (default 3)"),
             .init(
                 name: "--matrix",
@@ -25,12 +34,16 @@ package enum RegionCommand {
                 help:
                     "round-trip matrix name or file (default \(standard(3)); \(standard(5)) for 5 nodes)"
             ),
-            .init(name: "--seconds", value: "S", help: "measurement time (default 10)"),
-            .init(name: "--warmup", value: "S", help: "warm-up time (default 2)"),
+            .init(
+                name: "--seconds",
+                value: "S",
+                help: "measurement time (default 10; 15 for --calls)"
+            ),
+            .init(name: "--warmup", value: "S", help: "warm-up time (default 2; 5 for --calls)"),
             .init(
                 name: "--rate",
                 value: "R",
-                help: "attempts per second in each region (default 20)"
+                help: "attempts per second in each region (default 20; 3 for --calls)"
             ),
             .init(
                 name: "--leader",
@@ -64,6 +77,12 @@ package enum RegionCommand {
         let run = try RegionRun(settings)
         defer { run.tearDown() }
         do {
+            if arguments.has("--calls") {
+                let report = try CallTrial(run).report()
+                Terminal.print(arguments.has("--json") ? try JSON.text(report) : report.text)
+                if let path = arguments.value("--report") { try save(report.page, to: path) }
+                return report.lost == 0 ? .done : .no
+            }
             let report = try run.result()
             run.tearDown()
             if let path = arguments.value("--report") { try save(report.page, to: path) }
@@ -83,9 +102,13 @@ package enum RegionCommand {
     ) throws(CommandFailure) -> RegionRun.Settings {
         let matrix = try matrix(arguments)
         var settings = RegionRun.Settings(matrix: matrix)
+        let playsCalls = arguments.has("--calls")
+        if playsCalls { (settings.seconds, settings.warmup, settings.rate) = (15, 5, 3) }
         settings.seconds = try arguments.integer("--seconds", 1...3600) ?? settings.seconds
         settings.warmup = try arguments.integer("--warmup", 0...600) ?? settings.warmup
-        settings.rate = try arguments.integer("--rate", 1...500) ?? settings.rate
+        // Each call takes two threads.
+        settings.rate =
+            try arguments.integer("--rate", 1...(playsCalls ? 20 : 500)) ?? settings.rate
         switch arguments.value("--leader") {
         case nil, "best": settings.leader = .best
         case "worst": settings.leader = .worst
@@ -94,11 +117,21 @@ package enum RegionCommand {
                 let names = matrix.regions.joined(separator: ", ")
                 throw arguments.failure("--leader: \"\(name)\" is not one of best, worst, \(names)")
             }
+            guard place + 1 != matrix.tieBreaker else {
+                throw arguments.failure("--leader: the tie-breaker does not stay leader")
+            }
             settings.leader = .node(place + 1)
         }
         settings.losses =
             try arguments.cases("--losses")
-            ?? (arguments.has("--failover") ? RegionLoss.allCases : [])
+            ?? (playsCalls
+                ? RegionLoss.allCases : arguments.has("--failover") ? RegionLoss.ofCommits : [])
+        guard playsCalls || !settings.losses.contains(.noEgress) else {
+            throw arguments.failure("--losses no-egress needs --calls")
+        }
+        guard !playsCalls || arguments.value("--rounds") == nil else {
+            throw arguments.failure("--rounds cannot be combined with --calls")
+        }
         settings.rounds = try arguments.integer("--rounds", 1...100_000) ?? 0
         settings.isPlainMeasured = !arguments.has("--no-plain")
         if let binary = arguments.value("--binary") { settings.binary = binary }
@@ -108,7 +141,9 @@ package enum RegionCommand {
         ] {
             if let value = arguments.value(name) { command += " \(name) \(value)" }
         }
-        for name in ["--no-plain", "--failover"] where arguments.has(name) { command += " \(name)" }
+        for name in ["--calls", "--no-plain", "--failover"] where arguments.has(name) {
+            command += " \(name)"
+        }
         if let losses = arguments.value("--losses") { command += " --losses \(losses)" }
         settings.command = command
         return settings

@@ -1,36 +1,6 @@
 import Client
 import CLI
 
-/// How the leader's region is lost.
-package enum RegionLoss: String, CaseIterable, Sendable {
-    /// Its node's process is killed: its system resets the connections.
-    case killed
-    /// Its node's process is stopped: connections stay, nothing answers.
-    case paused
-    /// Nothing passes to or from it, and nobody is told.
-    case cut
-    /// The others hear from it, it does not hear from them.
-    case deaf
-    /// It hears from the others, they do not hear from it.
-    case mute
-    /// Nothing passes between it and one other region.
-    case cutFromOne = "cut-from-one"
-
-    package var words: String {
-        switch self {
-        case .killed: "killed"
-        case .paused: "paused"
-        case .cut: "cut off"
-        case .deaf: "cut off one way: hears nothing"
-        case .mute: "cut off one way: is not heard"
-        case .cutFromOne: "cut off from one region"
-        }
-    }
-
-    /// Whether the node of the lost region still runs and takes requests.
-    var runs: Bool { self != .killed && self != .paused }
-}
-
 /// What the loss of the leader's region cost the others.
 package struct RegionFailover: Sendable {
     package struct Survivor: Sendable {

@@ -41,7 +41,7 @@ final class RegionLoad {
     private(set) var wrong: [String] = []
     /// Attempts that were decided, and their answers; those of a region that is lost are repeated there.
     private var decided: [[(attempt: Int, body: [UInt8])]]
-    private var lost: Int?
+    private var lost: [Int] = []
     /// Requests without an answer yet.
     private(set) var underWay = 0
 
@@ -128,7 +128,7 @@ final class RegionLoad {
             let other = (region + 1) % self.clients.count
             self.loop.after(milliseconds: self.settling) { [weak self] in
                 // A region that is lost may not have heard of it.
-                guard self?.lost != other else { return }
+                guard self?.lost.contains(other) != true else { return }
                 self?.again(attempt, in: other, as: response.body)
             }
             return nil
@@ -138,7 +138,7 @@ final class RegionLoad {
     /// A region is lost from now on: what was decided there before is repeated there, as by platforms
     /// that still reach its node, in turn and again: often enough for a hundredth of them to be several.
     func lose(_ region: Int) {
-        lost = region
+        lost.append(region)
         let known = decided[region]
         guard !known.isEmpty else { return }
         repeatNext(0, of: known, in: region, at: loop.now)

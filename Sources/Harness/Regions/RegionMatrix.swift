@@ -7,11 +7,26 @@ package import Replica
 /// Regions and the round trips between them.
 package struct RegionMatrix: Hashable, Sendable {
     package var name: String
+    /// Of each node.
     package var regions: [String]
     /// Milliseconds, both ways together; symmetric, zero with oneself.
     package var milliseconds: [[Double]]
 
+    /// The node that avoids leading and takes no calls.
+    var tieBreaker: Int?
+
     package var count: Int { regions.count }
+    var servingNodes: [Int] { (1...count).filter { $0 != tieBreaker } }
+
+    func nodes(inRegionOf node: Int) -> [Int] {
+        (1...count).filter { regions[$0 - 1] == regions[node - 1] }
+    }
+
+    /// Delays a link by half of its round trip.
+    func delay(_ relay: Relay) {
+        let roundTrip = milliseconds[relay.from - 1][relay.to - 1]
+        relay.setDelay(nanoseconds: UInt64((roundTrip * 500_000).rounded()))
+    }
 
     package var roundTrips: RoundTrips {
         var trips = RoundTrips(count: count)
@@ -24,7 +39,8 @@ package struct RegionMatrix: Hashable, Sendable {
     }
 
     /// From the sides above the diagonal, row by row.
-    private init(_ name: String, _ regions: [String], _ sides: [Double]) {
+    private init(_ name: String, _ regions: [String], _ sides: [Double], tieBreaker: Int? = nil) {
+        self.tieBreaker = tieBreaker
         self.name = name
         self.regions = regions
         milliseconds = regions.map { _ in Array(repeating: 0, count: regions.count) }
@@ -63,6 +79,12 @@ package struct RegionMatrix: Hashable, Sendable {
             "five-continents",
             ["virginia", "ireland", "singapore", "oregon", "frankfurt"],
             [81, 217, 88, 89, 175, 137, 20, 165, 162, 158]
+        ),
+        RegionMatrix(
+            "2+2+1",
+            ["east", "east", "west", "west", "tie-breaker"],
+            [1, 60, 60, 24, 60, 60, 24, 1, 44, 44],
+            tieBreaker: 5
         ),
     ]
 

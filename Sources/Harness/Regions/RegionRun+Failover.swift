@@ -1,6 +1,5 @@
 import CLI
 import Client
-import Glibc
 import Replica
 
 extension RegionRun {
@@ -24,17 +23,17 @@ extension RegionRun {
         Terminal.error("\(settings.matrix.regions[leader - 1]) leads, and is \(kind.words)")
         cluster.load.begin()
         try run(seconds: RegionRun.before) { false }
-        lostNode = leader
+        lostNodes = settings.matrix.nodes(inRegionOf: leader)
         let lostAt = loop.now
-        cluster.load.lose(leader - 1)
-        lose(leader, kind, cluster.nodes)
+        for node in lostNodes { cluster.load.lose(node - 1) }
+        try kind.begin(at: leader, in: settings.matrix, cluster.nodes)
         try run(seconds: RegionRun.after) { false }
-        defer { lostNode = nil }
+        defer { lostNodes = [] }
         let samples = cluster.load.samples
         let wrong = cluster.load.wrong
         end(cluster)
         if let first = wrong.first { throw CommandFailure(.no, "wrong response: \(first)") }
-        let survivors = settings.matrix.regions.indices.filter { $0 != leader - 1 }
+        let survivors = settings.matrix.regions.indices.filter { !lostNodes.contains($0 + 1) }
         var longest: UInt64 = 0
         for a in survivors {
             for b in survivors { longest = max(longest, trips.between(a, b) ?? 0) }
@@ -62,31 +61,5 @@ extension RegionRun {
                 )
             }
         )
-    }
-
-    private func lose(_ leader: Int, _ kind: RegionLoss, _ nodes: RelayedCluster) {
-        switch kind {
-        case .killed: nodes.process(of: leader)?.send(SIGKILL)
-        case .paused: nodes.process(of: leader)?.send(SIGSTOP)
-        case .cut, .deaf, .mute, .cutFromOne:
-            for relay in relays(of: leader, kind, nodes) { relay.cut() }
-        }
-    }
-
-    /// What has to be cut for a region to be lost in this way; nothing where its node itself is lost.
-    func relays(of node: Int, _ kind: RegionLoss, _ nodes: RelayedCluster) -> [Relay] {
-        switch kind {
-        case .killed, .paused: return []
-        case .cut: return nodes.relays(of: node)
-        case .deaf: return nodes.relays(of: node, outgoing: false)
-        case .mute: return nodes.relays(of: node, incoming: false)
-        case .cutFromOne:
-            // The farthest one.
-            let trips = settings.matrix.roundTrips
-            let other = (1...nodes.count).filter { $0 != node }.max {
-                (trips.between(node - 1, $0 - 1) ?? 0) < (trips.between(node - 1, $1 - 1) ?? 0)
-            }
-            return other.map { nodes.relays(between: node, and: $0) } ?? []
-        }
     }
 }

@@ -50,9 +50,9 @@ extension RegionRun {
         guard let opened = try ask(client, node, requests.bytes(open, node: node)),
             opened.status == 201
         else { throw CommandFailure(.no, "\(attempt) cannot be opened at node \(node + 1)") }
-        let ways = RegionLoss.allCases.filter(\.runs)
+        let ways = RegionLoss.ofCommits.filter(\.runs)
         let way = ways[(round - 1) / settings.matrix.count % ways.count]
-        let relays = relays(of: node + 1, way, cluster.nodes)
+        let relays = way.links(of: node + 1, in: settings.matrix, cluster.nodes)
         for relay in relays { relay.cut() }
         var calls = (1...RegionRun.callsPerRound).map { call in
             let digits = String(round * 100 + call)

@@ -31,8 +31,8 @@ final class RegionRun: HarnessRun {
     let loop: HarnessLoop
     private var current: RelayedCluster?
     private var failure: (any Error)?
-    /// The node whose end is part of the run.
-    var lostNode: Int?
+    /// The nodes whose end is part of the run.
+    var lostNodes: [Int] = []
 
     init(_ settings: Settings) throws(CommandFailure) {
         self.settings = settings
@@ -75,29 +75,34 @@ final class RegionRun: HarnessRun {
         var load: RegionLoad
     }
 
-    /// Starts a cluster with its leader where it is to be.
-    func start(_ name: String, infers: Bool) throws -> Cluster {
-        let matrix = settings.matrix
+    /// Starts the nodes with their leader in place; with `services` they can dial, check and deliver.
+    func startNodes(_ name: String, infers: Bool = true, services: RegionServices? = nil) throws
+        -> (RelayedCluster, ClusterMonitor)
+    {
+        let (matrix, moves) = (settings.matrix, settings.leader == .best)
         tearDown()
         let nodes = try RelayedCluster(
             loop,
             directory: "\(settings.directory)/\(name)",
             count: matrix.count,
-            binary: settings.binary
+            binary: settings.binary,
+            secretLines: services?.secrets ?? []
         )
         current = nodes
-        for relay in nodes.relays {
-            // Half of the round trip each way.
-            let milliseconds = matrix.milliseconds[relay.from - 1][relay.to - 1]
-            relay.setDelay(nanoseconds: UInt64((milliseconds * 500_000).rounded()))
+        if services != nil { try nodes.relayProbes(loop) }
+        (nodes.relays + nodes.probeRelays).forEach(matrix.delay)
+        try nodes.configure { node in
+            let role = node == matrix.tieBreaker ? ", lead: false" : ""
+            // To the best place leadership moves by itself; it need not take its time.
+            return """
+                  \(services?.settings(of: node) ?? RegionLoad.flows)
+                  timers: { commit_inference: \(infers) },
+                  placement: { move_leader: \(moves), stable_seconds: 2\(role) },
+                """
+        } adjust: {
+            $0.region = matrix.regions[$0.node - 1]
+            if services != nil, $0.node == matrix.tieBreaker { $0.public = "" }
         }
-        // To the best place leadership moves by itself; it need not take its time.
-        let lines = """
-              \(RegionLoad.flows)
-              timers: { commit_inference: \(infers) },
-              placement: { move_leader: \(settings.leader == .best), stable_seconds: 2 },
-            """
-        try nodes.configure(settings: lines) { $0.region = matrix.regions[$0.node - 1] }
         for node in 1...nodes.count { try nodes.start(node) }
         let requests = try HarnessRequests(nodes.file)
         let monitor = ClusterMonitor(loop, requests, addresses: nodes.addresses)
@@ -105,6 +110,13 @@ final class RegionRun: HarnessRun {
             throw CommandFailure(.no, "the nodes are not ready:\n\(nodes.lastLines)")
         }
         try place(nodes, monitor, infers: infers)
+        return (nodes, monitor)
+    }
+
+    /// Starts a cluster for a measurement of latency.
+    func start(_ name: String, infers: Bool) throws -> Cluster {
+        let matrix = settings.matrix
+        let (nodes, monitor) = try startNodes(name, infers: infers)
         let longest = matrix.milliseconds.flatMap { $0 }.max() ?? 0
         let load = try RegionLoad(
             loop,
@@ -119,15 +131,16 @@ final class RegionRun: HarnessRun {
     }
 
     private func wantedLeader(infers: Bool) -> Int? {
-        let trips = settings.matrix.roundTrips
+        let (trips, candidates) = (settings.matrix.roundTrips, settings.matrix.servingNodes)
+        func mean(_ node: Int) -> UInt64 {
+            trips.meanDecision(leader: node - 1, infers: infers) ?? 0
+        }
         switch settings.leader {
         case .node(let number): return number
-        case .best: return trips.bestLeader(infers: infers).map { $0 + 1 }
-        case .worst:
-            return (0..<trips.count).max {
-                (trips.meanDecision(leader: $0, infers: infers) ?? 0)
-                    < (trips.meanDecision(leader: $1, infers: infers) ?? 0)
-            }.map { $0 + 1 }
+        case .best:
+            let best = trips.bestLeader(infers: infers)
+            return candidates.first { $0 - 1 == best } ?? candidates.min { mean($0) < mean($1) }
+        case .worst: return candidates.max { mean($0) < mean($1) }
         }
     }
 
@@ -230,7 +243,7 @@ final class RegionRun: HarnessRun {
     /// The failure for a node that should be running and has exited.
     private var unexpectedEnd: CommandFailure? {
         guard let current else { return nil }
-        for node in 1...current.count where node != lostNode {
+        for node in 1...current.count where !lostNodes.contains(node) {
             guard let process = current.process(of: node), !process.isRunning else { continue }
             let log = current.lastLines(of: node)
             return CommandFailure(

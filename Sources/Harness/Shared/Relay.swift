@@ -1,3 +1,4 @@
+import Glibc
 import Reactor
 
 /// Stands in front of a node's peer port for one other node, so that this one direction between the
@@ -20,6 +21,8 @@ final class Relay: HarnessWatcher {
     private var isRefusing = false
     /// Nanoseconds that bytes take on the way.
     private(set) var delay: UInt64 = 0
+    /// Fills the listener's queue during `dropConnections`.
+    private var filler: FileDescriptorBox?
     /// Of each connection; `nil` is unlimited.
     var bytesPerSecond: Int?
 
@@ -44,10 +47,18 @@ final class Relay: HarnessWatcher {
         for connection in connections.values { connection.suspend() }
     }
 
+    /// Makes a cut drop new connections too, as a dead route does; otherwise the kernel still accepts them.
+    func dropConnections() throws(SystemError) {
+        _ = listen(listener.descriptor.number, 0)
+        let own = try ResolvedAddress.find(HostPort(host: "127.0.0.1", port: port))
+        filler = FileDescriptorBox(try Socket.connect(to: own))
+    }
+
     /// - Parameter breaks: whether connections are broken now, rather than go on where they were.
     func heal(breaks: Bool) {
         cuts -= 1
         guard cuts == 0 else { return }
+        if filler.take() != nil { _ = listen(listener.descriptor.number, SOMAXCONN) }
         token = loop.watch(listener.descriptor, .read, self)
         if breaks { breakAll() } else { for one in connections.values { one.resume() } }
     }

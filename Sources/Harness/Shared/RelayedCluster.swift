@@ -17,10 +17,13 @@ final class RelayedCluster {
     /// The nodes' HTTP addresses, in node order.
     let addresses: [ResolvedAddress]
     private(set) var relays: [Relay] = []
+    /// In front of the HTTP ports, for the nodes' probes of each other; see `relayProbes`.
+    private(set) var probeRelays: [Relay] = []
     private let local: LocalCluster
     private let name: String
     private let binary: String
-    private var settings = ""
+    /// By slot.
+    private var settings: (Int) -> String = { _ in "" }
     private var processes: [Int: SupervisedProcess] = [:]
 
     /// Writes the cluster's files and opens the relays; starts no node.
@@ -82,12 +85,27 @@ final class RelayedCluster {
         relays(of: one).filter { $0.from == other || $0.to == other }
     }
 
+    /// Lets a partition cut the nodes' probes too; call it before `configure`.
+    func relayProbes(_ loop: HarnessLoop) throws(SystemError) {
+        for link in relays {
+            let port = loopback(Int(members[link.to - 1].origin?.port ?? 0))
+            probeRelays.append(try Relay(loop: loop, from: link.from, to: link.to, target: port))
+        }
+    }
+
     /// Configures each node to reach its peers through the relays.
     ///
     /// `settings` are extra configuration lines. `adjust` may change a node's region or data directory.
     func configure(settings: String, adjust: (inout ClusterFile.Node) -> Void)
         throws(CommandFailure)
     {
+        try configure(bySlot: { _ in settings }, adjust: adjust)
+    }
+
+    func configure(
+        bySlot settings: @escaping (Int) -> String,
+        adjust: (inout ClusterFile.Node) -> Void
+    ) throws(CommandFailure) {
         self.settings = settings
         for index in members.indices { adjust(&members[index]) }
         for slot in 1...count { try configure(slot: slot) }
@@ -99,12 +117,15 @@ final class RelayedCluster {
         for relay in relays(of: slot, incoming: false) {
             nodes[relay.to - 1].peer = "127.0.0.1:\(relay.port)"
         }
+        for relay in probeRelays where relay.from == slot {
+            nodes[relay.to - 1].http = "http://127.0.0.1:\(relay.port)"
+        }
         try local.configure(
             nodes[slot - 1],
             of: nodes,
             cluster: name,
             writer: "a harness",
-            settings: settings
+            settings: settings(slot)
         )
     }
 
@@ -179,7 +200,7 @@ final class RelayedCluster {
             of: peers + [node],
             cluster: name,
             writer: "a harness",
-            settings: settings
+            settings: settings(number)
         )
         try start(number)
         return node
@@ -221,6 +242,6 @@ final class RelayedCluster {
     /// Kills all processes and closes the relays; safe to call twice.
     func tearDown() {
         for process in processes.values { process.end() }
-        for relay in relays { relay.close() }
+        for relay in relays + probeRelays { relay.close() }
     }
 }

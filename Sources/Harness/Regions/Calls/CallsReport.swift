@@ -1,0 +1,99 @@
+import Chaos
+import Client
+
+/// The result of `verdict regions --calls`; its members are those of `--json`.
+struct CallsReport: Encodable {
+    struct Row: Encodable {
+        let loss, region: String
+        let asked, rung, verified, delivered, asked_again, longest_wait_ms, lost: Int
+        /// One sentence for each lost call.
+        let faults: [String]
+
+        init(_ loss: RegionLoss, of region: String, _ stories: [CallStory]) {
+            (self.loss, self.region, asked) = (loss.rawValue, region, stories.count)
+            rung = stories.count { $0.rings > 0 }
+            verified = stories.count(where: \.hasPassed)
+            delivered = stories.count { $0.outcome != nil }
+            let ends = stories.compactMap(\.end)
+            asked_again = ends.count { $0.entries > 1 }
+            longest_wait_ms = Int((ends.map(\.longestWait).max() ?? .zero) / .milliseconds(1))
+            faults = stories.compactMap { story in
+                let seconds = Int((story.askedAt / .seconds(1)).rounded())
+                let time = "\(abs(seconds)) s \(seconds < 0 ? "before" : "after") the loss"
+                return story.fault.map { "\(story.attempt), asked for \(time), \($0)" }
+            }
+            lost = faults.count
+        }
+
+        fileprivate var cells: [String] {
+            [loss, region] + [asked, rung, verified, delivered, asked_again].map(String.init)
+                + ["\(longest_wait_ms / 1000).\(longest_wait_ms % 1000 / 100) s", "\(lost)"]
+        }
+    }
+
+    private static let headings = [
+        "loss", "region", "asked", "rung", "verified", "delivered", "asked again", "longest wait",
+        "lost",
+    ]
+    private static let legend = [
+        "asked again: callers who had to enter the code more than once",
+        "longest wait: from picking up or entering the code, until the next prompt or the target",
+    ]
+    private static let maxFaultsShown = 5
+
+    let matrix: String
+    let command: String
+    let losses: [Row]
+
+    var lost: Int { losses.reduce(0) { $0 + $1.lost } }
+
+    private var result: String {
+        let asked = losses.reduce(0) { $0 + $1.asked }
+        return lost == 0 ? "None of \(asked) calls was lost." : "Lost \(lost) of \(asked) calls."
+    }
+
+    private var examples: [String] {
+        losses.flatMap { row in
+            row.faults.prefix(Self.maxFaultsShown).map { "\(row.loss): \($0)" }
+        }
+    }
+
+    var text: String {
+        let table = Terminal.table(
+            Self.headings,
+            losses.map(\.cells),
+            right: Set(2..<Self.headings.count)
+        )
+        let title = "\(matrix): dialled calls while the leader's region is lost\n"
+        return [[title, table], Self.legend, [""], examples, [result]].joined()
+            .joined(separator: "\n")
+    }
+
+    var page: String {
+        func row(_ cells: [String], tag: String) -> String {
+            let cells = cells.enumerated().map {
+                "<\(tag)\($0 < 2 ? "" : " class=\"n\"")>\(ChaosReport.escaped($1))</\(tag)>"
+            }
+            return "<tr>\(cells.joined())</tr>\n"
+        }
+        let rows = row(Self.headings, tag: "th") + losses.map { row($0.cells, tag: "td") }.joined()
+        let name = ChaosReport.escaped(matrix)
+        return """
+            <!doctype html>
+            <html lang="en"><head><meta charset="utf-8">
+            <meta name="viewport" content="width=device-width, initial-scale=1">
+            <title>Verdict's calls across regions: \(name)</title>
+            <style>\(RegionReport.style)</style></head>
+            <body>
+            <header><h1>\(name)</h1><span class="badge \(lost == 0 ? "good" : "bad")">\(result)</span>
+            <p>Dialled calls in every region while the leader's region is lost. The platform has one timeout,
+            one fallback URL and no other retry.</p></header>
+            <table>\(rows)</table>
+            <p class="legend">\(Self.legend.joined(separator: "<br>"))</p>
+            \(examples.map { "<p class=\"no\">\(ChaosReport.escaped($0))</p>" }.joined())
+            <footer>Run it again: <code>\(ChaosReport.escaped(command))</code></footer>
+            </body></html>
+
+            """
+    }
+}
