@@ -216,7 +216,9 @@ extension NodeConfiguration {
                 "flows.\(flow.name).on_machine: the carrier \($0.name) detects no machines, so a mailbox hears the prompt"
             }
         }
-        return warnings.map(\.description) + (voices + undetected).map { "\(source): \($0)" }
+        let layout = RegionLayout(voters: peers.map(\.region)).warnings.map { "peers: \($0)" }
+        let own: [String] = voices + undetected + layout + OriginWarnings.of(self)
+        return warnings.map(\.description) + own.map { "\(source): \($0)" }
             + (clients + evidence).map { "\(secretsFile): \($0)" }
             + CarrierWarnings.of(self, secrets)
             + unsigned.map {

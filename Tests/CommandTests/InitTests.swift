@@ -46,6 +46,7 @@ final class InitTests {
             )
             #expect(configuration.peers.map(\.publicOrigin?.text).first == "https://10.0.0.1:8443")
             #expect(configuration.allowedTargets.refusal(of: "https://bank.example/ivr/ok") == nil)
+            #expect(configuration.timers.drain > .seconds(10), "a cloud's two health checks")
             #expect(!FileManager.default.fileExists(atPath: "\(copy)/ca.key"))
         }
         #expect(

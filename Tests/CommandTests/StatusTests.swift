@@ -20,6 +20,19 @@ struct StatusTests {
         try JSONDecoder().decode(ClusterView.self, from: Data(text.utf8))
     }
 
+    @Test("a region with most of the voters is named, and the exit status stays")
+    func criticalRegion() throws {
+        let leader = try view(
+            """
+            {"leader": 1, "term": 4, "nodes": [{"node": 1, "region": "east"}, {"node": 2, "region": "east"},
+              {"node": 3, "region": "west"}, {"node": 4, "region": "west", "role": "learner"}]}
+            """
+        )
+        let summary = ClusterSummary(members, answers: [(1, leader)], failures: [:])
+        #expect(summary.table.contains("region east would stop decisions: it has 2 of 3 voters"))
+        #expect(!summary.table.contains("region west") && summary.status == .done)
+    }
+
     @Test("a row is what its node says of itself, reachability what the leader says")
     func rows() throws {
         let leader = try view(

@@ -1,4 +1,5 @@
 import Client
+import Configuration
 
 /// What `verdict status` shows of faults that leave every node reachable and healthy.
 struct MaskedFaults: Encodable, Sendable {
@@ -9,10 +10,15 @@ struct MaskedFaults: Encodable, Sendable {
 
     /// Pairs of nodes that both respond, but of which one does not hear the other.
     private var broken_links: [[Int]] = []
+    private let critical_regions: RegionLayout
     private var failing_carriers: [CarrierList.Carrier] = []
     private var failing_webhooks: [Webhook] = []
 
     init(_ answers: [(node: Int, view: ClusterView)]) {
+        let members = answers.map(\.view).max { $0.term < $1.term }?.nodes ?? []
+        critical_regions = RegionLayout(
+            voters: members.filter { $0.role != "learner" }.compactMap(\.region)
+        )
         // A node that is not admitted has a line of its own.
         let admitted = answers.filter { node, view in
             !["forming", "excluded"].contains(view.nodes.first { $0.node == node }?.condition)
@@ -50,6 +56,6 @@ struct MaskedFaults: Encodable, Sendable {
             fix its receiver, then run verdict webhook replay \($0.name)
             """
         }
-        return links + carriers + webhooks
+        return critical_regions.warnings + links + carriers + webhooks
     }
 }

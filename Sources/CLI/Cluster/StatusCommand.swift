@@ -12,8 +12,8 @@ package enum StatusCommand {
             leader's. "disk" is good, slow (a sync takes 200 ms or more), stalled (a write is not completing),
             reserve (no space for new attempts) or full. A learner does not vote. Lines below the table report
             nodes that are behind or avoid leading, broken links, a change of members, callbacks queued in an
-            intake, clock skew, log gaps, settings that differ between nodes, refused signatures, failing carriers
-            and dead letters.
+            intake, clock skew, log gaps, settings that differ between nodes, refused signatures, failing carriers,
+            dead letters, and regions whose loss would stop decisions.
             Exits 0 if there is a leader, 1 if there is none or the token is refused, 3 if no node responds.
             """,
         options: [

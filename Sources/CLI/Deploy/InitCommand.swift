@@ -159,7 +159,7 @@ private struct DeploymentPlan {
         let role =
             node.isTieBreaker
             ? "placement: { lead: false }, // a tie-breaker needs no public, dialing, checkers or webhooks"
-            : "public: \"\(node.origin)\", // what platforms call and sign"
+            : "public: \"\(node.origin)\", // what platforms call and sign; behind a balancer, replace it here and in peers"
         // A single node has only its log to repair its state from.
         let log = nodes.count > 1 ? "\n  state: { log_days: 7 }," : ""
         return """
@@ -182,8 +182,8 @@ private struct DeploymentPlan {
             \(peers.joined(separator: "\n"))
               ],
 
-              // Time for a load balancer to notice that this node is stopping.
-              timers: { drain_ms: 3000 },\(log)
+              // Time for a load balancer to notice that this node is stopping: two checks, 5 s apart.
+              timers: { drain_ms: 12000 },\(log)
 
               // Keep the rest equal on all nodes.
               allowed_targets: [\(targets.map(\.debugDescription).joined(separator: ", "))],
@@ -238,6 +238,9 @@ private struct DeploymentPlan {
         if nodes.count.isMultiple(of: 2) {
             text +=
                 "\nNote: \(nodes.count) nodes survive no more failures than \(nodes.count - 1); use an odd number.\n"
+        }
+        for warning in RegionLayout(voters: nodes.map(\.region)).warnings {
+            text += "\nWarning: \(warning).\n"
         }
         if let node = nodes.first(where: \.isTieBreaker) {
             text +=

@@ -2,6 +2,7 @@
 package struct ClusterView: Decodable, Sendable {
     package struct Node: Decodable, Sendable {
         package var node: Int
+        package var region: String?
         package var role: String?
         package var commit_index: UInt64?
         package var applied_index: UInt64?
