@@ -58,12 +58,20 @@ package final class FrontEnd {
 
     package func reload(_ configuration: NodeConfiguration, _ secrets: Secrets) {
         access.use(secrets)
-        calls.use(configuration)
+        calls.checkers.use(configuration)
         reader = OperationReader(configuration, secrets, metrics, host.log, random: host.random)
         renderer = ResponseRenderer(configuration, secrets, metrics)
     }
 
-    package var health: Health { Health(shutdown: shutdown, clocks: clocks) }
+    /// Call it a few times a second, and before `checked`.
+    package func noteUnreachable(checkers names: [String], _ replica: inout ReplicaNode) {
+        calls.checkers.update(unreachable: names, &replica, at: now)
+        reader.usableCheckers = calls.checkers.usable
+    }
+
+    package var health: Health {
+        Health(shutdown: shutdown, clocks: clocks, lacksChecker: calls.checkers.isImpaired)
+    }
     package var refusedCallbacks: RefusedCallbacks { access.refusedCallbacks }
     package var tokenUses: [Authorizer.TokenUse] { access.authorizer.uses }
     package var queuedReads: Int { bulkReads.count }
@@ -140,7 +148,7 @@ package final class FrontEnd {
             at: clocks
         )
         let isLastResort = received.isLastResort
-        exchange.platform = calls.accept(received, from: provider, at: now)
+        exchange.platform = calls.accept(received, from: provider, replica, at: now)
         exchange.apology = isLastResort ? renderer.apology(exchange, &replica) : nil
     }
 

@@ -19,6 +19,8 @@ package enum Shutdown {
 package struct Health {
     let shutdown: Shutdown
     let clocks: Clocks
+    /// This node cannot connect to a checker, and another one can.
+    let lacksChecker: Bool
 
     /// Why no request should be sent here, with or without a quorum.
     private func outOfService(_ replica: borrowing ReplicaNode) -> Problem? {
@@ -44,7 +46,10 @@ package struct Health {
     package func readiness(_ replica: borrowing ReplicaNode) -> Response {
         if let problem = outOfService(replica) { return problem.response }
         let depth = replica.intakeDepth(wall: clocks.wall)
-        let intakeLine = depth.records > 0 ? depth.words + "\n" : ""
+        // Balancers match the second line, so its words must stay.
+        let notes =
+            (depth.records > 0 ? depth.words + "\n" : "")
+            + (lacksChecker ? "cannot reach a checker\n" : "")
         guard replica.canCommit else {
             var problem = Problem.noQuorum(retryAfter: 1, leader: replica.raft.leader?.number)
             if depth.records > 0 { problem.detail += "; \(depth.words)" }
@@ -64,12 +69,12 @@ package struct Health {
         switch room {
         case .none: return Problem(.diskFull, replica).response
         case .reserve:
-            return .plain("ready, but there is no room for new attempts\n" + intakeLine)
+            return .plain("ready, but there is no room for new attempts\n" + notes)
         case .enough: break
         }
         return .plain(
             (replica.diskRoom == .enough ? "ready\n" : "ready, but this node's disk is full\n")
-                + intakeLine
+                + notes
         )
     }
 }

@@ -48,9 +48,11 @@ package struct NormalizedCallback: Sendable {
     package var hold: HoldHistory?
     /// Names the key that signed the request, without revealing it.
     package var signer: String?
-    /// The origin that the platform has called, if the response needs absolute URLs.
+    /// The origin that a live call's platform has called.
+    package var calledOrigin: PublicOrigin?
+    /// The same, if the response needs absolute URLs.
     package var publicOrigin: PublicOrigin?
-    /// Another node's origin, if the response can name a fallback.
+    /// Set if the response can name a fallback.
     package var fallbackOrigin: PublicOrigin?
     /// The dial whose URL was called.
     package var dial: UInt8?
@@ -123,8 +125,10 @@ package struct NormalizedCallback: Sendable {
     }
 
     /// Both origins as the log records them; the first is empty for relative URLs.
-    var origins: String? {
-        fallbackOrigin.map { "\(publicOrigin?.text ?? "") \($0.text)" } ?? publicOrigin?.text
+    var origins: String? { origins(at: publicOrigin) }
+
+    func origins(at first: PublicOrigin?) -> String? {
+        fallbackOrigin.map { "\(first?.text ?? "") \($0.text)" } ?? first?.text
     }
 }
 

@@ -43,7 +43,7 @@ package struct OutboundCall: Sendable {
     package let attempt: AttemptID
     /// Where the call asks for its first document, and reports its progress.
     package let url: String
-    /// The same at another node; `nil` if there is none.
+    /// The same at the fallback origin.
     package let fallbackURL: String?
     /// As in `Callee`.
     package var `extension`: String?

@@ -220,7 +220,7 @@ package struct Dialogue {
         }
         let links = Links(
             attempt: callback?.attempt,
-            origins: destination?.text ?? received.origins
+            origins: received.origins(at: destination ?? received.publicOrigin)
         )
         var verbs = before % 2 == 0 ? say(.hold) : []
         if destination == nil { verbs.append(.pause(seconds: Self.holdSeconds)) }

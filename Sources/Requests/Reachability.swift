@@ -1,7 +1,7 @@
 package import Raft
 package import Replica
 
-/// Whether this node can connect to one carrier or webhook receiver, and when to probe it.
+/// Whether this node can connect to one carrier, webhook receiver or checker, and when to probe it.
 ///
 /// A probe only connects, so it can ring no phone. Nothing is probed until a request has failed somewhere.
 package struct Reachability: Sendable {

@@ -62,6 +62,6 @@ package enum Unavailability: Hashable, Sendable {
     case diskStalled
     case diskFull
     case intakeFull
-    /// This node's configuration lacks the attempt's checker.
+    /// This node lacks the attempt's checker, or cannot reach it while another node can.
     case noChecker
 }

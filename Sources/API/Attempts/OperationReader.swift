@@ -10,7 +10,7 @@ package import Verification
 struct OperationReader {
     private let configuration: NodeConfiguration
     private let bodies: BodyReader
-    private let checkers: [String]
+    var usableCheckers: [String]
     private let signingKey: String?
     private let metrics: RequestMetrics
     private let log: Log
@@ -26,7 +26,7 @@ struct OperationReader {
         (self.configuration, self.metrics, self.log, salts) = (
             configuration, metrics, log, SaltSource(random)
         )
-        checkers = configuration.checkers.map(\.name)
+        usableCheckers = configuration.checkers.map(\.name)
         signingKey =
             ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys).currentKey
         let named = (configuration.flows + [CarrierTestFlow.settings]).map {
@@ -74,9 +74,9 @@ struct OperationReader {
         var incoming = platform.incoming(
             for: attempt,
             origin: configuration.origin(at: wall),
-            hasChecker: !checkers.isEmpty
+            hasChecker: !configuration.checkers.isEmpty
         )
-        incoming.checkers = checkers
+        incoming.checkers = usableCheckers
         return incoming
     }
 
@@ -193,9 +193,9 @@ struct OperationReader {
             callback.shape = nil
             unterminated?.shape = nil
         }
-        let hint: IncomingCallback.PINHint = checkers.isEmpty ? .none : .hasChecker
+        let hint: IncomingCallback.PINHint = configuration.checkers.isEmpty ? .none : .hasChecker
         var incoming = IncomingCallback(callback, digits: digits?.bytes, hint: hint)
-        (incoming.requiredOpener, incoming.checkers) = (opener, checkers)
+        (incoming.requiredOpener, incoming.checkers) = (opener, usableCheckers)
         incoming.unterminated = unterminated
         return .callback(incoming)
     }

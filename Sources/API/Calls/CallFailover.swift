@@ -76,34 +76,13 @@ struct CallFailover {
         }
     }
 
-    /// The public origin of the next member after `node` that has another one than `origin`.
-    func standby(
-        after node: NodeID,
-        besides origin: PublicOrigin?,
-        isUp: (NodeID) -> Bool = { _ in true }
-    ) -> PublicOrigin? {
-        let others = peers.map(\.settings).filter {
-            $0.publicOrigin != nil && $0.publicOrigin != origin && isUp($0.node)
-        }
-        return (others.first { $0.node.number > node.number } ?? others.first)?.publicOrigin
-    }
-
-    /// Where a dial's callbacks go: to the node that received it if that is up, else to this one; and to a second node.
-    func origins(
-        forDialOf receiver: NodeID,
-        own: (node: NodeID, origin: PublicOrigin?),
-        isUp: (NodeID) -> Bool
-    ) -> (PublicOrigin, fallback: PublicOrigin?)? {
-        let others = peers.map(\.settings).filter { isUp($0.node) }
-        let all =
-            (others.filter { $0.node == receiver }.map(\.publicOrigin) + [own.origin]
-            + others.map(\.publicOrigin)).compactMap(\.self)
-        return all.first.map { first in (first, all.first { $0 != first }) }
-    }
-
-    var destination: Destination {
+    /// Prefers another origin than the one that was `called`, whose balancer may send the call straight back.
+    func destination(from called: PublicOrigin? = nil) -> Destination {
         let ready = peers.filter { $0.health == .ready }
-        if let origin = ready.compactMap(\.settings.publicOrigin).first { return .node(origin) }
+        let origins = ready.compactMap(\.settings.publicOrigin)
+        if let origin = origins.first(where: { $0 != called }) ?? origins.first {
+            return .node(origin)
+        }
         let unreachable = peers.count {
             $0.health == .unreachable && !learners.contains($0.settings.node)
         }

@@ -25,37 +25,32 @@ package struct LiveCalls {
     private static let maxHoldsForChecker: UInt32 = 30
 
     private let node: NodeID
-    private let origin: PublicOrigin?
     private let timers: NodeConfiguration.Timers
     private let keys: AttemptKeys
     private let metrics: RequestMetrics
-    private var checkers: [String]
+    var checkers: CheckerAccess
+    private var origins: CallOrigins
     private var polls = HeldPolls()
     private var failover = CallFailover()
 
     init(_ configuration: NodeConfiguration, _ secrets: Secrets, _ metrics: RequestMetrics) {
-        (node, origin, timers) = (
-            configuration.node, configuration.publicOrigins.first, configuration.timers
-        )
-        (keys, self.metrics, checkers) = (
-            AttemptKeys(secrets.digestKey), metrics, configuration.checkers.map(\.name)
-        )
-    }
-
-    mutating func use(_ configuration: NodeConfiguration) {
-        checkers = configuration.checkers.map(\.name)
+        (node, timers) = (configuration.node, configuration.timers)
+        (keys, self.metrics) = (AttemptKeys(secrets.digestKey), metrics)
+        (checkers, origins) = (CheckerAccess(configuration), CallOrigins(configuration))
     }
 
     /// Notes that this node has a call, and gives it a fallback node if its platform takes one.
     mutating func accept(
         _ received: consuming NormalizedCallback,
         from provider: any Provider,
+        _ replica: borrowing ReplicaNode,
         at now: Instant
     ) -> PlatformCallback {
         if received.wantsDocument {
-            if provider.traits.takesFallbackURLs, received.level.rules.helpsPlatformsRecover {
-                let called = received.publicOrigin ?? origin
-                received.fallbackOrigin = failover.standby(after: node, besides: called)
+            if provider.traits.takesFallbackURLs, received.level.rules.helpsPlatformsRecover,
+                let called = received.calledOrigin
+            {
+                received.fallbackOrigin = origins.fallback(for: called, replica, at: now)
             }
             if received.isAuthentic { failover.noteCall(at: now) }
         }
@@ -72,6 +67,8 @@ package struct LiveCalls {
         guard let platform = exchange.platform else { return nil }
         return switch reply {
         case .polled(let step): poll(step, platform, exchange, replica, clocks)
+        case .decided(let decision) where checkers.isImpaired:
+            moveBeforeEntry(decision, platform, replica)
         case .queued(nil) where platform.acknowledgement == nil:
             hold(platform, .undecided, replica, clocks)
         case .unavailable(let reason, mayHold: true): hold(platform, reason, replica, clocks)
@@ -93,7 +90,7 @@ package struct LiveCalls {
         let flow = replica.machine.flow(step.flow)
         // A held caller is asked for the PIN again only where it can be checked.
         if case .gather = step.next, platform.received.hold != nil, let checker = flow?.checker,
-            !checkers.contains(checker)
+            !checkers.usable.contains(checker)
         {
             return hold(platform, .noChecker, replica, clocks)
         }
@@ -116,12 +113,13 @@ package struct LiveCalls {
         // A stopping node waits a moment for its probes, so that its calls can move.
         var isLeaving =
             shutdown.deadline.map { $0 <= now.advanced(by: timers.shutdown / 2) } ?? false
-        if case .node = failover.destination { isLeaving = true }
+        if case .node = failover.destination() { isLeaving = true }
         return polls.take(dueBy: isLeaving ? .distantFuture : now)
     }
 
     func endWait(_ step: Answer, _ exchange: Exchange, at now: Instant) -> Action {
-        if case .node(let origin) = failover.destination {
+        let called = exchange.platform?.received.calledOrigin
+        if case .node(let origin) = failover.destination(from: called) {
             return .hold(movingTo: origin, else: .undecided)
         }
         return .proceed(step, hasWaited: exchange.startedAt.advanced(by: .seconds(1)) <= now)
@@ -138,10 +136,11 @@ package struct LiveCalls {
         }
         let isCutOff = replica.isWithoutQuorum(at: clocks.now)
         guard isCutOff || replica.lag(at: clocks.now) == .behind else { return false }
-        return switch failover.destination {
+        let called = platform.received.calledOrigin
+        return switch failover.destination(from: called) {
         case .here: false
         // A shared load balancer may send the call straight back, and a node that is only behind can serve it.
-        case .node(let other): isCutOff || other != origin
+        case .node(let other): isCutOff || other != called
         case .fallbackURL: isDueForFallback(platform, at: clocks.wall)
         }
     }
@@ -152,11 +151,13 @@ package struct LiveCalls {
         _ replica: borrowing ReplicaNode,
         _ clocks: Clocks
     ) -> Action {
-        guard reason != .noChecker else {
-            return findChecker(holds: platform.received.hold?.count ?? 0, replica, clocks.now)
-        }
-        switch failover.destination {
-        case .node(let other): return .hold(movingTo: other, else: reason)
+        let received = platform.received
+        guard reason != .noChecker else { return findChecker(received, replica, clocks.now) }
+        switch failover.destination(from: received.calledOrigin) {
+        case .node(let other):
+            // A call that its balancer has sent back pauses before the next try.
+            let isBack = other == received.calledOrigin && received.hold != nil
+            return .hold(movingTo: isBack ? nil : other, else: reason)
         case .fallbackURL where isDueForFallback(platform, at: clocks.wall):
             metrics.movedCalls += 1
             return .refuse(reason)
@@ -164,24 +165,13 @@ package struct LiveCalls {
         }
     }
 
-    /// Nodes do not know each other's checkers, so the call tries them in turn, with a pause after each two moves.
-    private func findChecker(holds: UInt32, _ replica: borrowing ReplicaNode, _ now: Instant)
-        -> Action
-    {
-        guard holds < Self.maxHoldsForChecker else { return .apologize }
-        let next = failover.standby(
-            after: node,
-            besides: origin,
-            isUp: reachable(replica, now).contains
-        )
-        return .hold(movingTo: holds % 3 == 2 ? nil : next, else: .noChecker)
-    }
-
     /// Only a request that was held before may fail: its URL has the digits' digest, and the platform passes that URL on.
+    ///
+    /// Behind one shared origin the call may have no fallback URL, and a hold passes the same balancer anyway.
     private func isDueForFallback(_ platform: PlatformCallback, at wall: WallTime) -> Bool {
         let (provider, received) = (platform.provider, platform.received)
         guard provider.traits.hasFallbackURL, let hold = received.hold, !hold.hasUsedFallback,
-            !received.isLastResort
+            !received.isLastResort, !origins.isShared(received.calledOrigin)
         else {
             return false
         }
@@ -189,9 +179,44 @@ package struct LiveCalls {
         return waited >= Self.fallbackAfterMilliseconds
     }
 
+    // MARK: Checkers
+
+    /// Spares the caller an entry that this node could not check; a retry still gets the recorded response.
+    private func moveBeforeEntry(
+        _ decision: Decision,
+        _ platform: PlatformCallback,
+        _ replica: borrowing ReplicaNode
+    ) -> Action? {
+        let (answer, received) = (decision.answer, platform.received)
+        guard case .gather = answer.next, received.wantsDocument, decision.disposition == .accepted,
+            received.event == .answered || answer.prompt == .unchecked,
+            let checker = replica.machine.flow(answer.flow)?.checker,
+            !checkers.usable.contains(checker),
+            let next = origins.next(among: checkers.betterPeers, besides: received.calledOrigin)
+        else { return nil }
+        return .hold(movingTo: next, else: .noChecker)
+    }
+
+    /// Nodes know only how many checkers the others reach, so the call tries them in turn and pauses after two moves.
+    private func findChecker(
+        _ received: NormalizedCallback,
+        _ replica: borrowing ReplicaNode,
+        _ now: Instant
+    ) -> Action {
+        let holds = received.hold?.count ?? 0
+        guard holds < Self.maxHoldsForChecker else { return .apologize }
+        let reachable = replica.peerStates.filter { replica.isReachable($0, at: now) }.map(\.node)
+        let next = origins.next(
+            among: checkers.betterPeers.isEmpty ? reachable : checkers.betterPeers,
+            besides: received.calledOrigin
+        )
+        return .hold(movingTo: holds % 3 == 2 ? nil : next, else: .noChecker)
+    }
+
     // MARK: Other nodes
 
     package mutating func follow(_ membership: Membership) {
+        origins.follow(membership.peers)
         failover.follow(
             membership.peers.filter { $0.node != node },
             quorum: membership.quorum,
@@ -221,15 +246,7 @@ package struct LiveCalls {
         forDialOf receiver: NodeID,
         _ replica: borrowing ReplicaNode,
         at now: Instant
-    ) -> (PublicOrigin, fallback: PublicOrigin?)? {
-        failover.origins(
-            forDialOf: receiver,
-            own: (node, origin),
-            isUp: reachable(replica, now).contains
-        )
-    }
-
-    private func reachable(_ replica: borrowing ReplicaNode, _ now: Instant) -> [NodeID] {
-        replica.peerStates.filter { replica.isReachable($0, at: now) }.map(\.node)
+    ) -> (PublicOrigin, fallback: PublicOrigin)? {
+        origins.forDial(of: receiver, replica, at: now)
     }
 }

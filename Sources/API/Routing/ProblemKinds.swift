@@ -275,7 +275,7 @@ extension Problem {
     static var noChecker: Problem {
         busy(
             .undecidedInTime,
-            "this node's configuration lacks the flow's checker; send the digits to another node",
+            "this node lacks the flow's checker, or cannot reach it; send the digits to another node",
             1,
             leader: nil
         )

@@ -23,9 +23,8 @@ extension Provider {
         callback.dial = reader.dial
         callback.level = context.level
         if context.rules.recordsCallDetails { callback.answeredBy = report.answeredBy }
-        if traits.needsAbsoluteURLs, callback.wantsDocument {
-            callback.publicOrigin = reader.origin
-        }
+        if callback.wantsDocument { callback.calledOrigin = reader.origin }
+        if traits.needsAbsoluteURLs { callback.publicOrigin = callback.calledOrigin }
         return callback
     }
 }

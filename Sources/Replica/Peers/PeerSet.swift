@@ -16,6 +16,8 @@ struct PeerSet {
     private var nextPingAt: Instant
     /// This node's condition as of the last round of pings.
     private var toldCondition: NodeCondition?
+    /// What each round of pings says of this node's checkers.
+    var ownCheckers: LeaderPreference.Services?
 
     init(_ raft: borrowing RaftNode, at now: Instant) {
         nextPingAt = now

@@ -25,8 +25,13 @@ extension ReplicaNode {
             syncTime: diskWatch.syncs.syncTime,
             isCaughtUp: lag(at: now) == .caughtUp,
             preference: leaderPreference,
-            electionTimeout: raft.timing.electionTimeout
+            electionTimeout: raft.timing.electionTimeout,
+            checkers: peers.ownCheckers
         )
+    }
+
+    package mutating func share(checkers: LeaderPreference.Services) {
+        peers.ownCheckers = checkers.configured > 0 ? checkers : nil
     }
 
     /// Whether a peer has been heard from lately.

@@ -1,10 +1,10 @@
 /// A node's own reasons not to lead; the lesser of two values leads better.
 package struct LeaderPreference: Hashable, Comparable, Sendable {
-    /// A node's carriers, or its webhook receivers.
+    /// A node's carriers, its webhook receivers or its checkers.
     package struct Services: Hashable, Sendable {
-        fileprivate static let most = 127
+        private static let most = 127
 
-        let reached: Int
+        package let reached: Int
         let configured: Int
 
         package init(reached: Int, of configured: Int) {
@@ -12,6 +12,12 @@ package struct LeaderPreference: Hashable, Comparable, Sendable {
             self.reached = min(reached, self.configured)
         }
 
+        /// Reads the low 14 bits.
+        init(packed: UInt32) {
+            self.init(reached: Int(packed) >> 7 & Self.most, of: Int(packed) & Self.most)
+        }
+
+        var packed: UInt32 { UInt32(reached << 7 | configured) }
         package var unreachable: Int { configured - reached }
         var areAllLost: Bool { reached == 0 && configured > 0 }
     }
@@ -58,17 +64,13 @@ extension LeaderPreference {
     var packed: UInt32 {
         // A report cannot carry zero, so the first flag is always set.
         let flags: UInt32 = 4 | (isStopping ? 2 : 0) | (isOptedOut ? 1 : 0)
-        let counts = [
-            carriers.reached, carriers.configured, receivers.reached, receivers.configured,
-        ]
-        return counts.reduce(flags) { $0 << 7 | UInt32($1) }
+        return flags << 28 | carriers.packed << 14 | receivers.packed
     }
 
     init(packed: UInt32) {
-        func field(_ place: Int) -> Int { Int(packed) >> (7 * place) & Services.most }
-        isStopping = field(4) & 2 != 0
-        isOptedOut = field(4) & 1 != 0
-        carriers = Services(reached: field(3), of: field(2))
-        receivers = Services(reached: field(1), of: field(0))
+        isStopping = packed >> 28 & 2 != 0
+        isOptedOut = packed >> 28 & 1 != 0
+        carriers = Services(packed: packed >> 14)
+        receivers = Services(packed: packed)
     }
 }

@@ -98,6 +98,16 @@ final class Checkers {
         clients[slot].resolved(answer, at: now)
     }
 
+    /// Probes the checkers after a failed connection anywhere in the cluster, and returns the unreachable ones.
+    func watchEgress(_ replica: borrowing ReplicaNode, at now: Instant) -> [String] {
+        let failures = replica.peerStates.reduce(0) { $0 + ($1.vitals?.checkers?.unreachable ?? 0) }
+        return current.compactMap(settings.firstIndex).compactMap { slot in
+            clients[slot].tls = trust.context(for: settings[slot])
+            clients[slot].watch(failures: failures, log: log, at: now)
+            return clients[slot].reachability.isUnreachable ? settings[slot].name : nil
+        }
+    }
+
     /// Each order has one result in a later `takeFinished`.
     func send(
         _ order: CheckOrder,

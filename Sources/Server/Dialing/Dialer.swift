@@ -10,8 +10,8 @@ import Verification
 
 /// Carries the dispatcher's orders to the carriers, each with its own connections, and their results back.
 final class Dialer {
-    /// Where the callbacks of a node's dials go; the second is another node's.
-    typealias Origins = (NodeID, borrowing ReplicaNode) -> (PublicOrigin, fallback: PublicOrigin?)?
+    /// Where the callbacks of a node's dials go.
+    typealias Origins = (NodeID, borrowing ReplicaNode) -> (PublicOrigin, fallback: PublicOrigin)?
 
     /// An agent may talk to the caller for a while after the attempt's expiry; carriers allow four hours.
     private static let extraSeconds: UInt64 = 1800

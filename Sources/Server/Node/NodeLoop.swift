@@ -256,9 +256,11 @@ final class NodeLoop {
             let nanoseconds = time { replica.applyCommitted(at: now) }
             metrics.applyTime.observe(nanoseconds: nanoseconds)
         case .resumeChecks:
-            for done in checkers.takeFinished(at: now) {
-                frontEnd.checked(done.callback, on: done.context, &replica)
+            let finished = checkers.takeFinished(at: now)
+            if !finished.isEmpty || nextSweepAt <= now {
+                frontEnd.noteUnreachable(checkers: checkers.watchEgress(replica, at: now), &replica)
             }
+            for done in finished { frontEnd.checked(done.callback, on: done.context, &replica) }
             frontEnd.resumeRetriesOfChecks(&replica)
         case .changeMembers: driveMemberChange()
         case .dispatchWebhooks: webhooks.dispatch(&replica, at: now, wall: wall)

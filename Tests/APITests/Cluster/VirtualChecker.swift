@@ -14,6 +14,7 @@ final class VirtualChecker {
 
         func answer(right: Bool) { finish(right ? .right : .wrong) }
         func fail() { finish(.failed) }
+        func refuse() { finish(.notSent) }
     }
 
     private unowned let cluster: VirtualCluster

@@ -17,6 +17,8 @@ final class VirtualCluster: TestCluster {
     let replicas: Cluster
     private(set) lazy var checker = VirtualChecker(self)
     private(set) var nodes: [Int: VirtualNode] = [:]
+    /// A dead process refuses probes; a dead host is `unreachable`.
+    var healthOfDeadNodes = PeerHealth.notReady
     private let started = Started()
     private var files: [String: String] = [:]
     private var logs: [Int: String] = [:]

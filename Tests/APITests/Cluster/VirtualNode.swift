@@ -12,6 +12,8 @@ final class VirtualNode {
     let frontEnd: FrontEnd
     let process: Cluster.Process
     let sockets = VirtualSockets()
+    /// What its connections to the checkers have found.
+    var unreachableCheckers: [String] = []
     private unowned let cluster: VirtualCluster
     private let index: Int
     private var nextSweepAt: Instant
@@ -73,7 +75,9 @@ final class VirtualNode {
             case .replicate: process.replica.replicate(at: now, wall: wall)
             case .driveIndex: hasMore = process.replica.driveIndex(at: now)
             case .apply: hasMore = process.replica.applyCommitted(at: now)
-            case .resumeChecks: frontEnd.resumeRetriesOfChecks(&process.replica)
+            case .resumeChecks:
+                frontEnd.noteUnreachable(checkers: unreachableCheckers, &process.replica)
+                frontEnd.resumeRetriesOfChecks(&process.replica)
             case .changeMembers, .dispatchWebhooks, .dispatchDials: break
             case .runReplica: hasMore = process.replica.turn(at: now, wall: wall)
             case .carryOut: carryOut()
@@ -94,7 +98,7 @@ final class VirtualNode {
                 let status = cluster.nodes[Int(peer.node.number)]?.readiness.status
                 frontEnd.calls.probed(
                     peer.node,
-                    status == 200 ? .ready : .notReady,
+                    status == 200 ? .ready : status == nil ? cluster.healthOfDeadNodes : .notReady,
                     at: now
                 )
             }
