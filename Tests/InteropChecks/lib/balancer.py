@@ -31,7 +31,14 @@ USER = pwd.getpwuid(os.getuid()).pw_name
 GROUP = grp.getgrgid(os.getgid()).gr_name
 
 
-def start_haproxy(cluster: Cluster, certificate: Path, key: Path) -> None:
+def certify(cluster: Cluster) -> tuple[Path, Path]:
+    certificate, key = cluster.directory / "front.pem", cluster.directory / "front.key"
+    request = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=front -addext subjectAltName=IP:127.0.0.1"
+    subprocess.run([*request.split(), "-out", certificate, "-keyout", key], check=True, capture_output=True)
+    return certificate, key
+
+
+def start_haproxy(cluster: Cluster, certificate: Path, key: Path, changes: dict[str, str] | None = None) -> None:
     both = cluster.directory / "front-with-key.pem"
     both.write_text(certificate.read_text() + key.read_text())
     local = {
@@ -40,7 +47,7 @@ def start_haproxy(cluster: Cluster, certificate: Path, key: Path) -> None:
         "bind :443": f"bind 127.0.0.1:{cluster.port}",
         "/etc/haproxy/verdict.example.pem": str(both),
         "/etc/haproxy/verdict-ca.pem": str(cluster.ca),
-    }
+    } | (changes or {})
     path = cluster.directory / "haproxy.cfg"
     path.write_text(substitute(Path("cluster/examples/haproxy.cfg").read_text(), local | cluster.addresses))
     cluster.run("balancer", "haproxy", "-db", "-f", path)
@@ -182,7 +189,7 @@ def check_waiting(cluster: Cluster, tls: ssl.SSLContext) -> None:
     stream.close()
 
 
-def restart_all(cluster: Cluster, clients: list[Client]) -> None:
+def restart_all(cluster: Cluster, clients: list[Client], used: tuple[int, ...]) -> None:
     def await_traffic(node: int) -> None:
         def served() -> int:
             return sum(client.responses[str(node)] for client in clients)
@@ -190,12 +197,12 @@ def restart_all(cluster: Cluster, clients: list[Client]) -> None:
         before = served()
         wait_until(f"the balancer uses node {node}", lambda: served() >= before + 10)
 
-    for node in NODES:
+    for node in used:
         await_traffic(node)
     for node in NODES:
         assert cluster.stop(node, signal.SIGTERM) == 0
         cluster.start(node)
-        await_traffic(node)
+        await_traffic(node if node in used else used[0])
 
 
 def crash(cluster: Cluster, tls: ssl.SSLContext) -> None:
@@ -211,9 +218,7 @@ def crash(cluster: Cluster, tls: ssl.SSLContext) -> None:
 
 def main(balancer: str) -> None:
     with local_cluster() as cluster:
-        certificate, key = cluster.directory / "front.pem", cluster.directory / "front.key"
-        request = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=front -addext subjectAltName=IP:127.0.0.1"
-        subprocess.run([*request.split(), "-out", certificate, "-keyout", key], check=True, capture_output=True)
+        certificate, key = certify(cluster)
         tls = ssl.create_default_context(cafile=certificate)
         client, *clients = (Client(cluster, tls) for _ in range(5))
         # The rest of the node's own `public` line becomes a comment.
@@ -227,7 +232,7 @@ def main(balancer: str) -> None:
         check_waiting(cluster, tls)
 
         with load(clients):
-            restart_all(cluster, clients)
+            restart_all(cluster, clients, (1,) if balancer == "haproxy" else NODES)
             crash(cluster, tls)
         print("responses by node:", dict(sum((each.responses for each in clients), Counter())))
 

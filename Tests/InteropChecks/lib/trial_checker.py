@@ -25,8 +25,8 @@ class Handler(BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def checker(cluster: Cluster) -> Iterator[None]:
-    """Serves the checker `bank`, and adds its flow `standing`. The digits choose the response."""
+def checker(cluster: Cluster) -> Iterator[int]:
+    """Serves the checker `bank` on the yielded port, and adds its flow `standing`. The digits choose the response."""
     server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     section = f'checkers: {{bank: {{url: "http://127.0.0.1:{server.server_port}/", timeout_ms: 10000}}}}'
     cluster.configure({"flows: {": f'{section}, flows: {{standing: {{kind: "code", checker: "bank"}},'})
@@ -36,6 +36,6 @@ def checker(cluster: Cluster) -> Iterator[None]:
     with server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
-            yield
+            yield server.server_port
         finally:
             server.shutdown()
