@@ -65,7 +65,7 @@ package final class FrontEnd {
 
     /// Call it a few times a second, and before `checked`.
     package func noteUnreachable(checkers names: [String], _ replica: inout ReplicaNode) {
-        calls.checkers.update(unreachable: names, &replica, at: now)
+        calls.noteUnreachable(names, &replica, at: now)
         reader.usableCheckers = calls.checkers.usable
     }
 

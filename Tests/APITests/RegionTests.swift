@@ -70,8 +70,12 @@ struct RegionTests {
             stopping.isStopping = true
             cluster.nodes[3]?.deliver { $1.setLeaderPreference(stopping, at: $0.clocks.now) }
             #expect(try cluster.origins(of: 3, at: 1) == "4 1")
-            cluster.kill(4)
+            var drained = LeaderPreference()
+            drained.isOptedOut = true
+            cluster.nodes[4]?.deliver { $1.setLeaderPreference(drained, at: $0.clocks.now) }
             #expect(try cluster.origins(of: 2, at: 1) == "2 1")
+            cluster.kill(4)
+            #expect(try cluster.origins(of: 4, at: 1) == "1 2")
         }
     }
 
@@ -135,11 +139,14 @@ struct RegionTests {
         }
     }
 
-    @Test("if the checker itself is down, the call stays and ends after its failed checks")
+    @Test("if no node that takes calls reaches the checker, the call ends after its failed checks")
     func checkerDown() throws {
         try withCluster(starts: false) { cluster in
+            try cluster.edit(cluster.configuration(of: 1)) {
+                $0.replacing("{ node: 3,", with: "{ node: 3, public: false,")
+            }
             let phone = try cluster.askForPIN()
-            cluster.cutChecker(at: [1, 2, 3])
+            cluster.cutChecker(at: [1, 2])
             for _ in 1...4 { try phone.press("482913") { try cluster.checker.next().refuse() } }
             #expect(phone.document.text.contains("<Hangup/>"))
         }

@@ -9,6 +9,7 @@ struct CallOrigins {
         let node: NodeID
         let region: String
         let origin: PublicOrigin
+        var isDrained = false
     }
 
     private let node: NodeID
@@ -36,8 +37,13 @@ struct CallOrigins {
         !others.isEmpty && others.allSatisfy { $0.origin == origin }
     }
 
+    /// The other nodes that a call may be sent to, the best first.
+    func servingPeers(_ replica: borrowing ReplicaNode, at now: Instant) -> [NodeID] {
+        serving(replica, now).map(\.node).filter { $0 != node }
+    }
+
     func next(among nodes: [NodeID], besides origin: PublicOrigin?) -> PublicOrigin? {
-        others.first { nodes.contains($0.node) && $0.origin != origin }?.origin
+        nodes.compactMap { node in others.first { $0.node == node }?.origin }.first { $0 != origin }
     }
 
     /// A dial's callbacks go to the node that received it, or else to the nearest one that serves.
@@ -66,7 +72,8 @@ struct CallOrigins {
         -> PublicOrigin
     {
         let elsewhere = sites.filter { $0.origin != origin }
-        return (elsewhere.first { $0.region != region } ?? elsewhere.first)?.origin ?? origin
+        let abroad = elsewhere.first { $0.region != region && !$0.isDrained }
+        return (abroad ?? elsewhere.first)?.origin ?? origin
     }
 
     /// The nodes that are up and not stopping; those of a drained region come last.
@@ -75,11 +82,14 @@ struct CallOrigins {
         for peer in replica.peerStates where replica.isReachable(peer, at: now) {
             preferences[peer.node] = peer.vitals?.preference ?? LeaderPreference()
         }
-        let up = ((own.map { [$0] } ?? []) + others).filter {
-            preferences[$0.node]?.isStopping == false
+        let up = ((own.map { [$0] } ?? []) + others).compactMap { site -> Site? in
+            guard let preference = preferences[site.node], !preference.isStopping else {
+                return nil
+            }
+            var site = site
+            site.isDrained = preference.isOptedOut
+            return site
         }
-        return [false, true].flatMap { isDrained in
-            up.filter { preferences[$0.node]?.isOptedOut == isDrained }
-        }
+        return up.filter { !$0.isDrained } + up.filter(\.isDrained)
     }
 }

@@ -9,7 +9,7 @@ import Replica
 struct CheckerAccess {
     private var configured: [String]
     private var unreachable: [String] = []
-    /// The reachable peers that connect to more checkers than this node.
+    /// The peers that take calls and connect to more checkers than this node.
     private(set) var betterPeers: [NodeID] = []
 
     init(_ configuration: NodeConfiguration) { configured = configuration.checkers.map(\.name) }
@@ -24,12 +24,11 @@ struct CheckerAccess {
         isImpaired ? configured.filter { !unreachable.contains($0) } : configured
     }
 
-    mutating func update(unreachable: [String], _ replica: inout ReplicaNode, at now: Instant) {
+    mutating func update(unreachable: [String], peers: [NodeID], _ replica: inout ReplicaNode) {
         self.unreachable = unreachable
         let reached = configured.count { !unreachable.contains($0) }
         replica.share(checkers: .init(reached: reached, of: configured.count))
-        betterPeers = replica.peerStates.filter {
-            replica.isReachable($0, at: now) && $0.vitals?.checkers?.reached ?? 0 > reached
-        }.map(\.node)
+        let better = replica.peerStates.filter { $0.vitals?.checkers?.reached ?? 0 > reached }
+        betterPeers = peers.filter(better.map(\.node).contains)
     }
 }

@@ -181,6 +181,11 @@ package struct LiveCalls {
 
     // MARK: Checkers
 
+    mutating func noteUnreachable(_ names: [String], _ replica: inout ReplicaNode, at now: Instant)
+    {
+        checkers.update(unreachable: names, peers: origins.servingPeers(replica, at: now), &replica)
+    }
+
     /// Spares the caller an entry that this node could not check; a retry still gets the recorded response.
     private func moveBeforeEntry(
         _ decision: Decision,
@@ -205,9 +210,9 @@ package struct LiveCalls {
     ) -> Action {
         let holds = received.hold?.count ?? 0
         guard holds < Self.maxHoldsForChecker else { return .apologize }
-        let reachable = replica.peerStates.filter { replica.isReachable($0, at: now) }.map(\.node)
         let next = origins.next(
-            among: checkers.betterPeers.isEmpty ? reachable : checkers.betterPeers,
+            among: checkers.betterPeers.isEmpty
+                ? origins.servingPeers(replica, at: now) : checkers.betterPeers,
             besides: received.calledOrigin
         )
         return .hold(movingTo: holds % 3 == 2 ? nil : next, else: .noChecker)

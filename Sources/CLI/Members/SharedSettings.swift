@@ -17,7 +17,11 @@ struct SharedSettings {
     func origins(with own: String) -> [String] {
         let shared = sharedOrigins
         let all = model.publicOrigins.map { shared.contains($0.text) ? $0.text : own }
-        return (all + shared + [own]).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
+        // Dials name the first, so a regional origin that all nodes list still comes first in its region.
+        let first = shared.filter { $0 == own }
+        return [first, all, shared, [own]].joined().reduce(into: []) {
+            if !$0.contains($1) { $0.append($1) }
+        }
     }
 
     /// The hosts that the new node's certificate needs besides its own, such as a load balancer's.
