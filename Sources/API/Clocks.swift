@@ -9,8 +9,13 @@ package struct Clocks {
     package let wall: WallTime
     /// Corrected by the peers' clocks, for what the node signs or compares with a sender's timestamp.
     package let cluster: WallTime
+    /// The log time that has this date.
+    package let log: LogTime
 
     package init(now: Instant, wall: WallTime, _ replica: borrowing ReplicaNode) {
         (self.now, self.wall, cluster) = (now, wall, replica.corrected(wall))
+        log = LogTime(milliseconds: cluster.milliseconds).advanced(
+            byMilliseconds: replica.machine.calendar.lead
+        )
     }
 }

@@ -36,17 +36,18 @@ package struct APIClient: Sendable {
 
     /// Findings that do not keep a node from starting, as `FIELD: PROBLEM`.
     package func warnings(flows configured: [String], at now: WallTime) -> [String] {
-        var warnings = (flows ?? []).subtracting(configured).sorted().map {
+        let unknown = (flows ?? []).subtracting(configured).sorted().map {
             "clients.\(name).flows: \($0) is not a configured flow"
         }
-        if let end = expiresAt?.milliseconds, end <= now.milliseconds + APIClient.expiryWarning {
-            let time = RFC3339.string(milliseconds: end)
-            warnings.append(
-                end <= now.milliseconds
-                    ? "clients.\(name).expires_at: expired at \(time); its requests get 401"
-                    : "clients.\(name).expires_at: expires soon, at \(time); renew the client"
-            )
-        }
-        return warnings
+        return unknown + [expiryWarning(at: now)].compactMap(\.self)
+    }
+
+    package func expiryWarning(at now: WallTime) -> String? {
+        guard let end = expiresAt?.milliseconds, end <= now.milliseconds + APIClient.expiryWarning
+        else { return nil }
+        let time = RFC3339.string(milliseconds: end)
+        return end <= now.milliseconds
+            ? "clients.\(name).expires_at: expired at \(time); its requests get 401"
+            : "clients.\(name).expires_at: expires soon, at \(time); renew the client"
     }
 }

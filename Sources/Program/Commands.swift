@@ -24,7 +24,7 @@ package enum Commands {
         + CertificateCommands.all + WebhookCommands.all
         + AttemptCommands.all + SearchCommands.all + [SummaryCommand.command] + EraseCommands.all
         + NodeCommands.all
-        + UpgradeCommands.all
+        + UpgradeCommands.all + ClockCommands.all
         + MembershipCommands.all + EvidenceCommands.all + LocalCommands.all
 
     package static func run(_ words: [String]) -> ExitStatus {

@@ -28,15 +28,13 @@ extension RaftNode {
             index = index.next
             uncommittedBytes += log.cost(at: index)
         }
-        clock = LogClock(after: log.lastTime, at: now)
         // No wall clock takes part: the entry is as old as the one before it.
         appendAsLeader(kind: .noop, payload: [], time: log.lastTime, at: now)
     }
 
     /// Takes payloads into the log, all or none.
     ///
-    /// The entries get the time `wall`, this node's clock, or what has passed since the last
-    /// entry's time if that is later.
+    /// The entries get the time `wall`, or the last entry's if that is later.
     ///
     /// - Returns: why they were not taken; nil when they were.
     package mutating func propose(
@@ -50,8 +48,7 @@ extension RaftNode {
         let bytes = payloads.reduce(0) { $0 + Entry.storedBytes(of: $1.count) }
         guard bytes <= room else { return .noRoom }
         room -= bytes
-        let time = clock.stamp(wall: wall, at: now)
-        invariant(time >= log.lastTime, "time \(time) after \(log.lastTime)")
+        let time = max(wall, log.lastTime)
         writes.reserve(payloads.count)
         for payload in payloads {
             appendAsLeader(kind: kind, payload: payload, time: time, at: now)
@@ -60,10 +57,7 @@ extension RaftNode {
         return nil
     }
 
-    /// The time that entries would get if this node, the leader, proposed them now.
-    package func logTime(wall: Timestamp, at now: Instant) -> Timestamp {
-        clock.reading(wall: wall, at: now)
-    }
+    package var lastTime: Timestamp { log.lastTime }
 
     /// Why a proposal would be refused now; nil if it would be taken.
     @inline(__always)

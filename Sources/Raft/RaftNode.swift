@@ -98,7 +98,6 @@ package struct RaftNode: ~Copyable {
     var hasAllowedInference = false
     var heartbeatDeadline: Instant
     var officeSince: Instant
-    var clock: LogClock
     /// Cost of the entries after the commit index.
     var uncommittedBytes = 0
     var readRound: UInt64 = 0
@@ -161,7 +160,6 @@ package struct RaftNode: ~Copyable {
         leaderHeard = now
         heartbeatDeadline = now
         officeSince = now
-        clock = LogClock(after: .zero, at: now)
         electionDeadline = now
         membershipChanged(at: now)
         for entry in recovered.tail where entry.kind == .configuration {

@@ -78,8 +78,12 @@ package struct DataDirectory: ~Copyable {
     }
 
     /// The files in it; `reserve` as `FileDisk` has it.
-    package borrowing func disk(reserve: Int = 0) throws(SystemError) -> FileDisk {
-        try FileDisk(directory: path, reserve: reserve)
+    package borrowing func disk(reserve: Int = 0, exemptBelow: Int = 0) throws(SystemError)
+        -> FileDisk
+    {
+        var disk = try FileDisk(directory: path, reserve: reserve)
+        disk.exemptBelow = exemptBelow
+        return disk
     }
 
     private static func place(of file: Int32) -> UInt64 {

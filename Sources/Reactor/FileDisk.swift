@@ -21,6 +21,8 @@ package struct FileDisk: Disk, Sendable {
     private let directory: FileDescriptorBox
     /// Bytes of the file system that stay free when a file is made.
     package var reserve: Int
+    /// Files that start smaller than this may use the reserve.
+    package var exemptBelow = 0
     /// Open files by name.
     private var files: [String: FileDescriptorBox] = [:]
     /// How far each file that was made here has been written; it reads as zeroes after that.
@@ -202,7 +204,7 @@ package struct FileDisk: Disk, Sendable {
 
     private mutating func create(_ file: String, size: Int) throws(DiskError) {
         let what = "create \(file) of \(size) bytes"
-        if reserve > 0, try free() < size + reserve {
+        if reserve > 0, size >= exemptBelow, try free() < size + reserve {
             throw DiskError(operation: "\(what) and keep \(reserve) free", code: ENOSPC)
         }
         let opened = try open(file, flags: O_CREAT | O_EXCL)

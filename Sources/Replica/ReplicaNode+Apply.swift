@@ -70,7 +70,8 @@ extension ReplicaNode {
         if let level = entry.activatedLevel, level > machine.level {
             output.notices.append(.levelActivated(level, at: entry.index))
         }
-        let kept = machine.retention.settings
+        let (kept, mark) = (machine.retention.settings, machine.retention.detailsMark)
+        let lead = machine.calendar.lead
         let command: Command
         var result: Applied
         do {
@@ -85,6 +86,14 @@ extension ReplicaNode {
                 output.notices.append(
                     .retentionChanged(settings, before: kept, at: entry.index)
                 )
+            }
+        case .clock:
+            if machine.calendar.lead > lead {
+                output.notices.append(.datesSetBack(milliseconds: machine.calendar.lead - lead))
+            }
+            // The daily checkpoint came while retention was still waiting.
+            if machine.retention.detailsMark > mark.advanced(bySeconds: 4 * 3600) {
+                checkpointer.request()
             }
         case .repeats(let batch): proposer.reportApplied(batch.request)
         case .readmit(let readmission):

@@ -97,8 +97,7 @@ package struct ReplicaNode: ~Copyable {
     private(set) var lastWall = WallTime(milliseconds: 0)
     /// When the periodic tasks are next due.
     var nextHousekeepingAt: Instant
-    /// This node's wall clock is far from the majority's.
-    var isClockDoubted = false
+    var clock: LogClock
 
     /// Forces passing by address; see `RaftNode.place`.
     private let place: (any Sendable)? = nil
@@ -155,6 +154,7 @@ package struct ReplicaNode: ~Copyable {
         self.configuration = configuration
         startedAt = now
         leaderSince = now
+        clock = LogClock(at: now)
         self.registry = registry
         self.raft = RaftNode(
             configuration: configuration.raft,
@@ -229,6 +229,7 @@ package struct ReplicaNode: ~Copyable {
     package mutating func turn(at now: Instant, wall: WallTime) -> Bool {
         lastWall = wall
         lastTurnAt = now
+        noteRunning(at: now)
         if raft.nextDeadline <= now {
             raft.deadlineReached(at: now, into: &actions)
             settle(at: now)
@@ -241,7 +242,6 @@ package struct ReplicaNode: ~Copyable {
         activation.complete(isActive: isFullyUpgraded, at: now, into: &output)
         proposer.applied(through: appliedIndex)
         proposeTickIfDue(at: now, wall: wall)
-        proposeSettingsIfDue()
         proposeFeedSetupIfDue()
         driveNotary(at: now, wall: wall)
         drainIntake(at: now)
@@ -417,7 +417,10 @@ package struct ReplicaNode: ~Copyable {
 
     private mutating func roleChanged(_ change: RoleChange, at now: Instant) {
         counters.roleChanges += 1
-        if change.role == .leader { leaderSince = now }
+        if change.role == .leader {
+            leaderSince = now
+            clock.startTerm()
+        }
         output.notices.append(.roleChanged(change))
         proposer.roleChanged(&counters, into: &output)
         reads.requeueAll()
@@ -443,7 +446,7 @@ package struct ReplicaNode: ~Copyable {
         askAgain(at: now)
         watchDisk(at: now)
         watchIntake(at: now)
-        watchClock()
+        keepTime(at: now)
         watchGaps()
         driveDeparture(at: now)
         endFoundingDelay(at: now)

@@ -165,6 +165,7 @@ package enum Notice: Hashable, Sendable {
     /// it stamps follows them.
     case clockDoubted(correction: Int64)
     case clockAgrees
+    case datesSetBack(milliseconds: UInt64)
     /// A checkpoint is durable.
     case checkpointDone(LogIndex, records: Int, runs: Int)
     /// Nobody has asked for a piece of a backup for a while: its files are not kept any more.

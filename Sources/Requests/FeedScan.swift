@@ -22,8 +22,9 @@ struct FeedScan {
             let mayBeForgotten =
                 request.after == nil && !request.isDescending && !machine.retention.keepsAll
             if request.since != nil || mayBeForgotten || hasMissedStart {
-                var search =
-                    self.search ?? FeedSearch(request.stream, for: request.since, in: machine)
+                let calendar = machine.calendar
+                let since = request.since.map(calendar.time(of:))
+                var search = self.search ?? FeedSearch(request.stream, for: since, in: machine)
                 defer { self.search = search }
                 if let key = search.run(machine) { return .needs(key) }
                 if hasMissedStart, request.after != nil {

@@ -53,7 +53,7 @@ package struct QueryHandler {
         switch query {
         // Log time never goes back, so a period that has ended needs no quorum.
         case .summary(let summary)
-        where summary.period.upperBound <= replica.machine.time.milliseconds: break
+        where summary.times(replica.machine.calendar).upperBound <= replica.machine.time: break
         case .attempts, .subject, .summary:
             guard isCurrent else { return mayRead ? read(&replica, now) : .unavailable(.undecided) }
         case .evidence(.checkpoint) where mayRead && !replica.isWithoutQuorum(at: now):

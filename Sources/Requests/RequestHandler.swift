@@ -137,7 +137,11 @@ package struct RequestHandler {
                     return .reply(.opened(view, isNew: false))
                 }
                 // The log would refuse it too, but keep its subject and variables.
-                if replica.isErased(attempt) { return .reply(.notFound(.detailsRemoved)) }
+                if replica.machine.attempt(attempt)?.isCompact == true {
+                    return .reply(.notFound(.detailsRemoved))
+                }
+            } else if replica.machine.retention.refuses(attempt) {
+                return .reply(.notFound(.tooOld))
             }
             guard replica.clusterRoom(at: now) == .enough else {
                 return .reply(.unavailable(.diskFull))

@@ -16,7 +16,7 @@ final class SummaryScan {
                 self.search
                 ?? FeedSearch(
                     .outcomes,
-                    for: LogTime(milliseconds: summary.period.lowerBound),
+                    for: summary.times(machine.calendar).lowerBound,
                     in: machine
                 )
             defer { self.search = search }

@@ -140,7 +140,11 @@ private func run(
             mailbox.post(.disk($0))
         },
         state: try DiskThread(
-            disk: try directory.disk(reserve: configuration.journalReserveBytes),
+            // Only checkpoints and compactions can free a full disk.
+            disk: try directory.disk(
+                reserve: configuration.journalReserveBytes,
+                exemptBelow: 1 << 20
+            ),
             endsAtFailure: false
         ) {
             mailbox.post(.state($0))

@@ -20,6 +20,13 @@ package struct Run: Hashable, Sendable {
     package var hasDetails: Bool
     /// The time of the checkpoint whose state its records have, in milliseconds; 0 below level 3.
     package var writtenAt: UInt64 = 0
+    /// Its records are less than 2 to this power milliseconds older than `newestDecision`; 0 below level 6.
+    var spanBits: UInt8 = 0
+
+    /// No record in it is older.
+    var oldestDecision: LogTime {
+        newestDecision.back(byMilliseconds: (1..<64).contains(spanBits) ? 1 << spanBits : .max)
+    }
 
     package init(
         sequence: UInt64,
@@ -47,7 +54,7 @@ package struct Run: Hashable, Sendable {
     func encode(into bytes: inout [UInt8]) {
         bytes.append(littleEndian: sequence)
         bytes.append(littleEndian: UInt64(self.bytes))
-        bytes.append(littleEndian: UInt64(footerOffset))
+        bytes.append(littleEndian: UInt64(spanBits) << 56 | UInt64(footerOffset))
         bytes.append(littleEndian: UInt32(records))
         bytes.append(littleEndian: footerChecksum)
         bytes.append(littleEndian: newestDecision.milliseconds)
@@ -57,7 +64,7 @@ package struct Run: Hashable, Sendable {
     /// - Returns: `nil` if its size is none.
     init?(_ encoded: [UInt8], at start: Int) {
         guard let size = Int(exactly: encoded.uint64(at: start + 8)),
-            let footer = Int(exactly: encoded.uint64(at: start + 16))
+            let footer = Int(exactly: encoded.uint64(at: start + 16) & (1 << 56 - 1))
         else { return nil }
         self.init(
             sequence: encoded.uint64(at: start),
@@ -69,6 +76,7 @@ package struct Run: Hashable, Sendable {
             hasDetails: encoded.uint64(at: start + 40) & 1 == 1
         )
         writtenAt = encoded.uint64(at: start + 40) >> 1
+        spanBits = encoded[start + 23]
     }
 
     /// Gives a piece of a copy of another node's run the number that it has here, which is in header and trailer.

@@ -24,8 +24,9 @@ struct RunWriter {
     /// Stands for the decision of attempts that are open.
     private let time: LogTime
     private var hasDetails = false
-    /// Only from level 3 on, since a node that is rolled back would drop the stamp from its manifest.
-    private let isStamped: Bool
+    private var oldestDecision = LogTime(milliseconds: .max)
+    /// The state's; a node that is rolled back could not read or keep newer fields in its manifest.
+    private let level: FeatureLevel
     private var footerOffset = 0
     private var footerWritten = 0
     private var isCreated = false
@@ -34,8 +35,9 @@ struct RunWriter {
     /// All operations have been handed out.
     private(set) var isDone = false
 
-    init(sequence: UInt64, time: LogTime, records: Int, pieceSize: Int, isStamped: Bool = false) {
-        self.isStamped = isStamped
+    init(sequence: UInt64, time: LogTime, records: Int, pieceSize: Int, level: FeatureLevel = .one)
+    {
+        self.level = level
         self.sequence = sequence
         self.time = time
         self.pieceSize = max(pieceSize, 512)
@@ -64,6 +66,7 @@ struct RunWriter {
         // Never later than the checkpoint that the run is of: an attempt that is open here is decided later than that, and
         // once that decision is forgotten, this run goes before the one with the decision.
         newestDecision = max(newestDecision, min(label.decidedAt ?? time, time))
+        oldestDecision = min(oldestDecision, label.decidedAt ?? time)
         if !label.isCompact { hasDetails = true }
         let start = footer.count
         entry.encode(into: &footer)
@@ -92,7 +95,9 @@ struct RunWriter {
             newestDecision: newestDecision,
             hasDetails: hasDetails
         )
-        run.writtenAt = isStamped ? time.milliseconds : 0
+        run.writtenAt = level >= .three ? time.milliseconds : 0
+        let span = newestDecision.milliseconds(since: oldestDecision)
+        if level >= .six { run.spanBits = UInt8(max(1, 64 - span.leadingZeroBitCount)) }
         return run
     }
 

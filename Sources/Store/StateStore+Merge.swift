@@ -11,7 +11,7 @@ package struct MergePolicy: Hashable, Sendable {
     package var maxSmallRuns = 16
     /// Superseded bytes below which nothing is merged for their sake.
     package var minDeadBytes = 16 * 1024 * 1024
-    /// A run that may hold erased bytes is rewritten at this age; however many erasures come, none is rewritten more often.
+    /// A run that may hold erased or expired bytes is rewritten at this age, and no more often.
     package var erasureSeconds: UInt64 = 21 * 86_400
     package init() {}
 }
@@ -26,7 +26,11 @@ extension StateStore {
     ///
     /// Where such a run has to stay though all in it would be forgotten, nothing behind it is merged: older versions in
     /// it, of attempts that were open then, would count again once their decisions are dropped.
-    package func mergeCandidates(_ policy: MergePolicy, _ retention: Retention) -> [Int] {
+    package func mergeCandidates(
+        _ policy: MergePolicy,
+        _ retention: Retention,
+        needsSpace: Bool = false
+    ) -> [Int] {
         var runs = order.compactMap { handle in held[handle].map { (handle: handle, held: $0) } }
         if let stays = runs.firstIndex(where: {
             $0.held.mending == .keep && $0.held.run.newestDecision < retention.forgetMark
@@ -60,6 +64,15 @@ extension StateStore {
         if let first = aged.first { return fitting([first]) }
         let now = LogTime(milliseconds: checkpointTime?.milliseconds ?? 0)
         let dueAt = now.back(bySeconds: policy.erasureSeconds).milliseconds
+        // A quiet cluster's file spans months, so its oldest records must not wait for its newest.
+        let partlyExpired = runs.first { _, held in
+            let mark = held.run.hasDetails ? retention.detailsMark : retention.forgetMark
+            return held.run.oldestDecision < mark
+                && held.run.writtenAt < (needsSpace ? now.milliseconds : dueAt)
+        }
+        if let partlyExpired, manifest?.head.first ?? 0 >= FeatureLevel.six.number {
+            return [partlyExpired.handle]
+        }
         if let erasure = retention.lastErasure,
             let first = runs.first(where: {
                 $0.held.run.writtenAt <= erasure.milliseconds && $0.held.run.writtenAt < dueAt

@@ -232,7 +232,7 @@ package struct StateStore: Sendable {
             records: job?.records ?? 0,
             pieceSize: pieceSize,
             // The state's head begins with its level.
-            isStamped: job?.manifest.head.first ?? 0 >= FeatureLevel.three.number
+            level: FeatureLevel(job?.manifest.head.first ?? 1)
         )
         nextRun += 1
         let run = Run(sequence: writer.sequence)

@@ -17,7 +17,9 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     package static let four = FeatureLevel(4)
     /// Release 0.5: the payer hears the right amount, and need not wait for silence.
     package static let five = FeatureLevel(5)
-    package static let newest = five
+    /// Release 0.6: a wrong clock does no lasting harm.
+    package static let six = FeatureLevel(6)
+    package static let newest = six
 
     package static func < (a: FeatureLevel, b: FeatureLevel) -> Bool { a.number < b.number }
     package var description: String { "\(number)" }

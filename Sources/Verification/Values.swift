@@ -1,7 +1,7 @@
 /// Milliseconds since the Unix epoch as the log has it: the leader's clock, stamped on each entry,
 /// never running backwards.
 ///
-/// Deadlines compare with this and nothing else.
+/// Deadlines compare with this and nothing else. `ClusterCalendar` gives its date, which users see instead.
 public struct LogTime: Hashable, Comparable, Sendable {
     /// Since the Unix epoch.
     public var milliseconds: UInt64
@@ -13,8 +13,20 @@ public struct LogTime: Hashable, Comparable, Sendable {
     }
     /// Stops at the end of time rather than trap: a time in the log is what a peer wrote.
     @inlinable public func advanced(bySeconds seconds: UInt32) -> LogTime {
-        let (sum, overflows) = milliseconds.addingReportingOverflow(UInt64(seconds) * 1000)
+        advanced(byMilliseconds: UInt64(seconds) * 1000)
+    }
+    /// The same for a span in milliseconds.
+    @inlinable public func advanced(byMilliseconds span: UInt64) -> LogTime {
+        let (sum, overflows) = milliseconds.addingReportingOverflow(span)
         return LogTime(milliseconds: overflows ? .max : sum)
+    }
+    /// Stops at the beginning of time.
+    @inlinable public func back(byMilliseconds span: UInt64) -> LogTime {
+        LogTime(milliseconds: milliseconds - min(milliseconds, span))
+    }
+    /// Zero unless the other time is earlier.
+    @inlinable public func milliseconds(since other: LogTime) -> UInt64 {
+        back(byMilliseconds: other.milliseconds).milliseconds
     }
 }
 

@@ -41,7 +41,7 @@ extension LocalCluster {
     /// Sets the clock to a day after the start, and waits for the checkpoint that no request causes.
     fileprivate func advance(_ clock: WrongClock, toDay day: Int64) throws {
         let index = try commitIndex(at: leader())
-        try clock.advance(hours: day * 24)
+        try clock.advance(hours: day * 24, in: self)
         for node in numbers { try awaitCheckpoint(beyond: index, at: node) }
     }
 
@@ -186,6 +186,7 @@ extension ClusterTests {
                     cluster.kill(1)
                     try clock.advance(hours: hour)
                     try cluster.start(on: clock)
+                    try clock.advance(hours: hour, in: cluster)
                 }
                 for (attempt, subject) in [("a", "other"), ("b", "late"), ("c", "late")] {
                     try cluster.begin(attempt, #""subject":"\#(subject)","#)
@@ -215,6 +216,28 @@ extension ClusterTests {
                 try ada.pay(cluster).hangUp()
                 for day: Int64 in [2, 4, 12] { try cluster.advance(clock, toDay: day) }
                 try cluster.awaitNoFile(holding: [ada.subject, ada.payee])
+            }
+        }
+
+        @Test("a shorter retention period frees a full disk at once, and status has warned of it")
+        func fullDisk() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.configure(state: "retention_days: 30")
+                let clock = try WrongClock(in: cluster.directory)
+                try cluster.start(on: clock)
+                try ada.pay(cluster).hangUp()
+                for day: Int64 in [2, 4, 12] { try cluster.advance(clock, toDay: day) }
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacing("retention_days: 30", with: "retention_days: 1")
+                        .replacing(
+                            /journal: \{[^}]*\}/,
+                            with: "journal: { segment_mib: 1, reserve_mib: 1048576 }"
+                        )
+                }
+                try cluster.start(on: clock)
+                try cluster.awaitNoFile(holding: [ada.subject, ada.payee])
+                let status = try cluster.command("status", "--cluster", cluster.clusterFile)
+                #expect(status.output.contains("node 1: its disk has only"), "\(status)")
             }
         }
 

@@ -165,7 +165,7 @@ extension ClusterTests {
                 try cluster.addOutcomes(0..<2)
                 expect(try cluster.audit(), 0)
                 try cluster.addOutcomes(2..<4)
-                try clock.advance(hours: 96)
+                try clock.advance(hours: 96, in: cluster)
                 var count = 4
                 try eventually("the first items are forgotten") {
                     try cluster.addOutcomes(count..<count + 1)

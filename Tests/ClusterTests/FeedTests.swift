@@ -53,7 +53,7 @@ extension ClusterTests {
                 try cluster.start(1, variables: clock.variables)
                 try cluster.awaitReady()
                 try cluster.addOutcomes(0..<3)
-                try clock.advance(hours: 96)
+                try clock.advance(hours: 96, in: cluster)
                 var count = 3
                 let gone: Response = try eventually("the first items are forgotten") {
                     try cluster.addOutcomes(count..<count + 1)

@@ -173,7 +173,7 @@ extension ClusterTests {
                 // The log is kept for 7 days, and its first segment goes only with the second.
                 for day: Int64 in [10, 20, 30] {
                     let index = try cluster.commitIndex(at: cluster.leader())
-                    try clock.advance(hours: day * 24)
+                    try clock.advance(hours: day * 24, in: cluster)
                     for node in [1, 2] { try cluster.awaitCheckpoint(beyond: index, at: node) }
                 }
                 for node in [1, 2] {

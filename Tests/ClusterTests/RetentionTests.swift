@@ -32,7 +32,7 @@ extension ClusterTests {
                     #expect(try cluster.files(of: node).contains("log-0000000000000001.seg"))
                 }
 
-                try clock.advance(hours: 36)
+                try clock.advance(hours: 36, in: cluster)
                 try awaitTime(cluster) {
                     try cluster.timeline("old", at: $0).entries.map(\.state_after) == ["verified"]
                 }
@@ -58,7 +58,7 @@ extension ClusterTests {
 
                 try comesInBySnapshot(cluster, clock)
 
-                try clock.advance(hours: 60)
+                try clock.advance(hours: 60, in: cluster)
                 try awaitTime(cluster) { try cluster.get("/v1/attempts/old", at: $0).status == 404 }
                 #expect(try cluster.open("old", at: 2).status == 201)
                 // An ID that carries a time below the low-water mark is never run again.
@@ -201,6 +201,17 @@ struct WrongClock {
             throw Child.Failure(description: compiler.errors)
         }
         variables = ["LD_PRELOAD": library, "VERDICT_TEST_CLOCK": page]
+    }
+
+    /// As if that time had truly passed: an operator confirms the date, so that retention does not wait.
+    func advance(hours: Int64, in cluster: LocalCluster) throws {
+        try advance(hours: hours)
+        try eventually("the date is confirmed") {
+            let now = UInt64(Int64(Date().timeIntervalSince1970) + hours * 3600) * 1000
+            let target = "/v1/cluster/clock?now=" + RFC3339.string(milliseconds: now)
+            return try cluster.send("POST", target, at: 1, token: cluster.document.tokens.operate)
+                .status == 200
+        }
     }
 
     /// In one write, so that all nodes see it at once.

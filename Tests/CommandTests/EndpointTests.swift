@@ -51,6 +51,7 @@ struct EndpointTests {
         expect(.lead(2), .handOver)
         expect(.readmit(2), .readmit)
         expect(.rebuild(2), .rebuild)
+        expect(.confirmClock(now: "2026-01-01T00:00:00Z"), .confirmClock)
         expect(.finishUpgrade(), .finishUpgrade)
         expect(.members, .members)
         expect(.add(.init(node: 4, region: "us", peer: "a:1", http: "a:2")), .addMember)

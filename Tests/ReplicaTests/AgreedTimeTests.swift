@@ -100,8 +100,8 @@ struct AgreedTimeTests {
         cluster.members[0].skew = 0
         cluster.run(for: .seconds(1))
         #expect(told { $0 == .clockAgrees } == [0])
-        // Nothing runs back: what was ahead stays so, and no more.
-        #expect(try 900...1100 ~= lead(of: "c", cluster))
+        // Nothing runs back: log time has waited for the clocks.
+        #expect(try 0...100 ~= lead(of: "c", cluster))
     }
 
     @Test("does not follow a leader whose clock jumps between two answers of the others")

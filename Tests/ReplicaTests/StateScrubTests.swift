@@ -25,6 +25,14 @@ struct StateScrubTests {
         return cluster
     }
 
+    @Test("a scrub that cannot finish within its interval still rests most of the time")
+    func rests() throws {
+        let cluster = try settled { $0.scrubBytesPerSecond = 2000 }
+        cluster.run(for: .seconds(300))
+        let counts = try #require(cluster.look(0) { [$0.logScrubCounts, $0.stateScrubCounts] })
+        #expect(counts.allSatisfy { $0.rounds > 0 && $0.bytes < 300 * 2000 / 4 }, "\(counts)")
+    }
+
     /// One in which all is decided and in runs, on all nodes.
     func settled(
         _ change: @escaping (inout ReplicaConfiguration) -> Void = { _ in }

@@ -46,6 +46,36 @@ struct MergeTests {
         #expect(isKept)
     }
 
+    @Test("a file's expired details do not wait for its newest ones")
+    func partlyExpired() throws {
+        var life = Life()
+        life.index += 1
+        life.machine.activate(.six, at: EntryIndex(life.index), time: life.machine.time)
+        life.apply(.settings(RetentionSettings(retentionSeconds: 1000, forgetAfterSeconds: nil)))
+        life.pass(seconds: 1000)
+        for number in 0...1 {
+            try life.open(number)
+            try life.callback(number, .outcome, key: 1)
+            life.pass(seconds: 250)
+        }
+        #expect(life.checkpoint() == nil)
+        var policy = MergePolicy()
+        policy.erasureSeconds = 100
+        for isDue in [false, true] {
+            life.pass(seconds: 300)
+            #expect(life.checkpoint() == nil)
+            let due = life.store.mergeCandidates(policy, life.machine.durableRetention)
+            #expect(due == (isDue ? [0] : []))
+        }
+        try life.merge([0])
+        let again = life.store.mergeCandidates(
+            policy,
+            life.machine.durableRetention,
+            needsSpace: true
+        )
+        #expect(again.isEmpty)
+    }
+
     @Test("a run that has to stay keeps what came after it")
     func kept() throws {
         var life = life()

@@ -59,8 +59,12 @@ package struct ProofSigner {
     ///
     /// - Returns: the token; `nil` if the answer needs none.
     /// - Throws: `Problem` if this node has no key. A redirect never leaves without its proof.
-    package func sign(_ answer: inout Answer) throws(Problem) -> String? {
-        guard let proof = answer.proof, case .redirect(let url) = answer.next else { return nil }
+    package func sign(_ answer: inout Answer, _ calendar: ClusterCalendar) throws(Problem)
+        -> String?
+    {
+        guard let proof = answer.proof.map({ calendar.dated($0) }),
+            case .redirect(let url) = answer.next
+        else { return nil }
         // The attempt's key may have been retired.
         guard let key = keys.first(where: { $0.id == proof.key }) ?? keys.first else {
             throw .noSigningKey

@@ -32,6 +32,7 @@ struct ResponseRenderer {
     func response(to reply: RequestReply, _ exchange: Exchange, _ replica: borrowing ReplicaNode)
         throws(Problem) -> Response
     {
+        let calendar = replica.machine.calendar
         switch reply {
         case .decided(let decision), .queued(let decision?):
             return try response(decision, exchange, replica)
@@ -44,16 +45,24 @@ struct ResponseRenderer {
         case .polled(let step): return try poll(step, hasWaited: false, exchange, replica)
         case .opened(let view, let isNew):
             if isNew { metrics.opened += 1 }
-            return .json(AttemptBody.opened(view, keys: keys), status: isNew ? 201 : 200)
+            return .json(
+                AttemptBody.opened(calendar.dated(view), keys: keys),
+                status: isNew ? 201 : 200
+            )
         case .dialled(let attempt, let dial, let isNew):
             return .json(DialBody.asked(dial, of: attempt), status: isNew ? 201 : 200)
-        case .attempt(let view?): return .json(AttemptBody.bytes(view, keys: keys))
+        case .attempt(let view?): return .json(AttemptBody.bytes(calendar.dated(view), keys: keys))
         case .timeline(let attempt, let entries?):
             return .json(
-                TimelineBody.bytes(attempt, entries, kind: replica.machine.flow(of: attempt)?.kind)
+                TimelineBody.bytes(
+                    attempt,
+                    entries.map { calendar.dated($0) },
+                    kind: replica.machine.flow(of: attempt)?.kind
+                )
             )
         case .attempt(nil), .timeline(_, nil): throw .unknownAttempt
-        case .refused(let refusal): throw Problem(refusal, at: replica.machine.time)
+        case .refused(let refusal):
+            throw Problem(calendar.dated(refusal), at: calendar.date(of: replica.machine.time))
         case .notFound(let refusal):
             metrics.refused(refusal)
             throw Problem(refusal)
@@ -145,7 +154,7 @@ struct ResponseRenderer {
         _ exchange: Exchange,
         _ replica: borrowing ReplicaNode
     ) throws(Problem) -> (proof: String?, code: String?, drawn: String?) {
-        let proof = try signer.sign(&answer)
+        let proof = try signer.sign(&answer, replica.machine.calendar)
         let flow = replica.machine.flow(answer.flow)
         let call = exchange.attemptRequest?.handler.incoming?.command.call
         let code = answer.prepare(for: exchange.client, call: call, of: flow, keys: keys)
@@ -160,7 +169,9 @@ struct ResponseRenderer {
     ) throws(Problem) -> Response {
         var answer = answer
         // An acknowledgement has no redirect.
-        if answer.proof != nil, platform.acknowledgement == nil { _ = try signer.sign(&answer) }
+        if answer.proof != nil, platform.acknowledgement == nil {
+            _ = try signer.sign(&answer, replica.machine.calendar)
+        }
         guard let flow = replica.machine.flow(answer.flow) else {
             fatalError("invariant broken: an attempt's flow \(answer.flow) is not known")
         }

@@ -59,6 +59,7 @@ package enum DialBody {
     package static func carriers(
         _ carriers: [CarrierSettings],
         _ ledger: DialLedger,
+        _ calendar: ClusterCalendar,
         at time: WallTime,
         more: (inout JSONText) -> Void
     ) -> [UInt8] {
@@ -72,12 +73,18 @@ package enum DialBody {
                 json.member("calls_per_second", carrier.callsPerSecond)
                 let unreported = ledger.results.count {
                     $0.carrier == carrier.name && $0.detail == DialLedger.noCallback
-                        && RefusedCallbacks.isRecent($0.time.milliseconds, at: time)
+                        && RefusedCallbacks.isRecent(
+                            $0.time.back(byMilliseconds: calendar.lead).milliseconds,
+                            at: time
+                        )
                 }
                 if unreported > 0 { json.member("unreported_calls", unreported) }
                 let recent = ledger.results.filter {
                     $0.carrier == carrier.name && $0.detail != DialLedger.noCallback
-                        && RefusedCallbacks.isRecent($0.time.milliseconds, at: time)
+                        && RefusedCallbacks.isRecent(
+                            $0.time.back(byMilliseconds: calendar.lead).milliseconds,
+                            at: time
+                        )
                 }
                 // A few refusals are normal, since people mistype numbers.
                 let failed = recent.count { $0.status != .placed }
@@ -89,7 +96,7 @@ package enum DialBody {
                 json.beginArray()
                 for result in ledger.results.reversed() where result.carrier == carrier.name {
                     json.beginObject()
-                    json.member("at", milliseconds: result.time.milliseconds)
+                    json.member("at", milliseconds: calendar.date(of: result.time).milliseconds)
                     json.member("status", result.status.name)
                     if !result.detail.isEmpty { json.member("detail", result.detail) }
                     json.endObject()

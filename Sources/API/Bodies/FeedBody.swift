@@ -16,10 +16,10 @@ extension FeedItem {
         if let cause { json.member("cause", cause.name) }
         if alert == nil {
             json.member("index", index.number)
-            json.member("decided_at", milliseconds: decidedAt.milliseconds)
+            json.member("decided_at", milliseconds: date.milliseconds)
             json.member("leaf", Base64.string(leaf))
         } else {
-            json.member("at", milliseconds: decidedAt.milliseconds)
+            json.member("at", milliseconds: date.milliseconds)
         }
         if let origin { json.member("origin", origin) }
         json.endObject()

@@ -66,6 +66,9 @@ struct Queries {
                 for: .subject(subject)
             )
         case .eraseSubject: return erasures.firstStep(subject: try Subject.text(inPath: route.name))
+        case .confirmClock:
+            let date = try ClockBody.read(request, at: clocks.cluster)
+            return .commit(.clock(.confirm(date, request: requestID)), for: .clock(date))
         case .eraseAttempt: return erasures.firstStep(attempt: route.attempt)
         default: fatalError("invariant broken: \(route.kind) is no query")
         }
@@ -145,6 +148,8 @@ struct Queries {
         case (.commit(.erasure(let phase)), .completed(.applied(let applied))):
             exchange.wait = .nothing
             return try erasures.next(after: applied, phase, exchange, replica, at: clocks.now)
+        case (.commit(.clock(let date)), .completed(.applied)):
+            return .respond(.json(ClockBody.bytes(confirmed: date)))
         case (.commit, .completed): throw Problem(.undecided, replica)
         default: return .wait
         }
@@ -163,6 +168,7 @@ struct Queries {
         _ replica: borrowing ReplicaNode,
         _ clocks: Clocks
     ) throws(Problem) -> QueryStep {
+        let calendar = replica.machine.calendar
         switch (purpose, reply) {
         case (.page(let feed), _):
             return try readers.page(reply, for: feed, exchange, replica, at: clocks.now)
@@ -172,9 +178,16 @@ struct Queries {
             return try erasures.next(after: reply, phase, exchange, replica)
         case (.search(let search), .attempts(let views, let next)):
             return .respond(
-                .json(AttemptBody.page(views, next: next.map(search.encode), keys: keys))
+                .json(
+                    AttemptBody.page(
+                        views.map { calendar.dated($0) },
+                        next: next.map(search.encode),
+                        keys: keys
+                    )
+                )
             )
-        case (.subject(let subject), .subject(let view)):
+        case (.subject(let subject), .subject(var view)):
+            view.locks = view.locks.map(calendar.dated)
             if exchange.route.kind == .unlockSubject {
                 audit.subjectUnlocked(newestAttempt: view.newestAttempt, by: exchange.client?.name)
             }
@@ -198,8 +211,7 @@ struct Queries {
     }
 
     private func read(subject: String, isCurrent: Bool, _ clocks: Clocks) -> QueryStep {
-        let time = LogTime(milliseconds: clocks.cluster.milliseconds)
-        return .read(.subject(subject, at: time), for: .subject(subject), isCurrent: isCurrent)
+        .read(.subject(subject, at: clocks.log), for: .subject(subject), isCurrent: isCurrent)
     }
 }
 

@@ -25,6 +25,7 @@ enum QueryPurpose {
     case subject(String)
     case evidence
     case summary
+    case clock(LogTime)
     case page(FeedRequest)
     case stream(FeedStream)
     case erasure(Erasures.Phase)

@@ -14,7 +14,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     case beginBackup, showBackup, endBackup, backupFile, backupLog
     case livez, readyz, routez, metrics
     case console, consoleFile
-    case dial, carriers, eraseSubject, eraseAttempt, summary
+    case dial, carriers, eraseSubject, eraseAttempt, summary, confirmClock
 
     private var declaration: Row {
         switch self {
@@ -69,6 +69,7 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .handOver: Row("hand_over", [.post], "/v1/cluster/leader", [.operate])
         case .readmit: Row("readmit", [.post], "/v1/cluster/readmit", [.operate])
         case .rebuild: Row("rebuild", [.post], "/v1/cluster/rebuild", [.operate])
+        case .confirmClock: Row("confirm_clock", [.post], "/v1/cluster/clock", [.operate])
         case .finishUpgrade: Row("finish_upgrade", [.post], "/v1/cluster/upgrade", [.operate])
         case .proofKeys: Row("proof_keys", [.get], "/.well-known/jwks.json", [])
         case .members: Row("members", [.get], "/v1/cluster/members", [.read])
@@ -115,7 +116,8 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
         case .openAttempt, .showAttempt, .callback, .timeline, .dial: .attempts
         case .platformCallback, .inboundCallback: .platforms
         case .feed, .alerts, .findAttempts, .showSubject, .unlockSubject, .eraseSubject,
-            .eraseAttempt, .evidence, .checkpoint, .checkpointKeys, .consistency, .summary:
+            .eraseAttempt, .evidence, .checkpoint, .checkpointKeys, .consistency, .summary,
+            .confirmClock:
             .queries
         case .proofKeys: .proofKeys
         default: .server

@@ -13,6 +13,7 @@ struct MaskedFaults: Encodable, Sendable {
     private let critical_regions: RegionLayout
     private var failing_carriers: [CarrierList.Carrier] = []
     private var failing_webhooks: [Webhook] = []
+    private var paused_webhooks: [String] = []
 
     init(_ answers: [(node: Int, view: ClusterView)]) {
         let members = answers.map(\.view).max { $0.term < $1.term }?.nodes ?? []
@@ -35,6 +36,7 @@ struct MaskedFaults: Encodable, Sendable {
 
     mutating func add(_ carriers: CarrierList?, _ webhooks: WebhookList?) {
         failing_carriers = carriers?.carriers.filter { $0.failed_dials != nil } ?? []
+        paused_webhooks = (webhooks?.webhooks ?? []).filter(\.paused).map(\.name)
         failing_webhooks = (webhooks?.webhooks ?? [])
             .map { Webhook(name: $0.name, dead_letters: $0.dead_letter_sequences.count) }
             .filter { $0.dead_letters > 0 }
@@ -56,6 +58,9 @@ struct MaskedFaults: Encodable, Sendable {
             fix its receiver, then run verdict webhook replay \($0.name)
             """
         }
-        return critical_regions.warnings + links + carriers + webhooks
+        let paused = paused_webhooks.map {
+            "webhook \($0) is paused and gets nothing; run verdict webhook resume \($0)"
+        }
+        return [critical_regions.warnings, links, carriers, webhooks, paused].flatMap(\.self)
     }
 }

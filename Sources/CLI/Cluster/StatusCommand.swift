@@ -13,7 +13,8 @@ package enum StatusCommand {
             reserve (no space for new attempts) or full. A learner does not vote. Lines below the table report
             nodes that are behind or avoid leading, broken links, a change of members, callbacks queued in an
             intake, clock skew, log gaps, settings that differ between nodes, refused signatures, failing carriers,
-            dead letters, and regions whose loss would stop decisions.
+            dead letters, paused webhooks, and regions whose loss would stop decisions. They also say if log time
+            differs from the clocks, and if disk space, a certificate, a client or a limit is about to run out.
             Exits 0 if there is a leader, 1 if there is none or the token is refused, 3 if no node responds.
             """,
         options: [
@@ -64,6 +65,7 @@ package struct ClusterSummary: Encodable, Sendable {
         var slow_sync_ms: UInt64?
         var caught_up: Bool?
         var avoids_leading: [String]?
+        var running_out: [String]?
         /// What it says of itself: `healthy`, or what keeps it from doing all that it is there for.
         var condition: String?
         /// The data directory that stands for it, as it says itself or else as the leader does.
@@ -99,6 +101,7 @@ package struct ClusterSummary: Encodable, Sendable {
     /// The cluster's members, if the cluster file lists others.
     var members: [Int]?
     var callback_trouble: CallbackTrouble?
+    var clock_trouble: ClockTrouble?
     var faults: MaskedFaults
 
     package init(
@@ -132,6 +135,7 @@ package struct ClusterSummary: Encodable, Sendable {
                 row.disk = own?.disk
                 row.slow_sync_ms = own?.slow_sync_ms
                 row.avoids_leading = own?.avoids_leading
+                row.running_out = answer.view.running_out
                 row.caught_up = own?.caught_up
                 row.condition = own?.condition
                 row.directory = own?.directory
@@ -167,6 +171,7 @@ package struct ClusterSummary: Encodable, Sendable {
             nodes.append(row)
         }
         retention = judge?.view.retention
+        clock_trouble = judge.flatMap { ClockTrouble($0.view) }
         if let listed = judge?.view.nodes.map(\.node), Set(listed) != Set(members.map(\.node)) {
             self.members = listed
         }
@@ -265,7 +270,9 @@ package struct ClusterSummary: Encodable, Sendable {
         }
         if let advice = UpgradeSummary(self).advice { text += "\n\(advice)" }
         if leader == nil, let advice = tooFewVoters { text += "\n\(advice)" }
+        if let clock_trouble { text += "\n\(clock_trouble.line)" }
         for node in nodes {
+            for warning in node.running_out ?? [] { text += "\nnode \(node.node): \(warning)" }
             if let problem = node.problem { text += "\nnode \(node.node): \(problem)" }
             if let condition = node.condition, condition != "healthy" {
                 text += "\nnode \(node.node) is \(condition)"

@@ -261,6 +261,9 @@ package enum InspectCommand {
         case .settings(let settings): return "retention: \(settings)"
         case .readmit(let readmission): return "readmit node \(readmission.node)"
         case .feedOrigin: return "set the feed's origin"
+        case .clock(.setBack(let lead)): return "date later entries \(lead) ms before their time"
+        case .clock(.confirm(let date, _)):
+            return "confirm the date \(RFC3339.string(milliseconds: date.milliseconds))"
         case .cosigner(let cosigner): return "publish the evidence keys of node \(cosigner.node)"
         case .dial(let command): return "update a dial of \(command.attempt)"
         case .erase(let erasure): return "erase \(erasure.attempts.count) attempts"

@@ -46,6 +46,8 @@ package struct ClusterView: Decodable, Sendable {
     package var retention: Retention?
     package var links: [Link]?
     package var level: Int?
+    package var log_time_lead_ms, retention_delay_seconds: UInt64?
+    package var running_out: [String]?
     /// Fingerprints of its settings, by name.
     package var configuration: [String: String]?
     /// The node that would lead best, and the mean of a decision with this leader and that one.
@@ -96,6 +98,8 @@ package struct Leadership: Decodable {
 }
 
 package struct Readmission: Decodable { package var directory: String }
+
+package struct ConfirmedClock: Decodable { package var confirmed: String }
 
 package struct FinishedUpgrade: Decodable { package var level: Int }
 

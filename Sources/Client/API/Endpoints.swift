@@ -175,6 +175,10 @@ extension Endpoint {
         Self(.post, "/v1/cluster/rebuild", as: .operate).with(["node": node])
     }
 
+    package static func confirmClock(now: String) -> Self where Body == ConfirmedClock {
+        Self(.post, "/v1/cluster/clock?now=\(APIPath.escaped(now))", as: .operate)
+    }
+
     package static func finishUpgrade() -> Self where Body == FinishedUpgrade {
         Self(.post, "/v1/cluster/upgrade", as: .operate)
     }

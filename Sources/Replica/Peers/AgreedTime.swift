@@ -1,5 +1,5 @@
-package import Raft
-package import Verification
+import Raft
+import Verification
 
 /// What time it is, as far as a majority's clocks show it.
 ///
@@ -81,6 +81,8 @@ package enum AgreedTime {
 struct ClockReading: Hashable, Sendable {
     var wall: WallTime
     var at: Instant
+    /// In milliseconds; the clock may be ahead of `wall` by this much.
+    var roundTrip: UInt64 = 0
 
     /// What it has surely reached by now, in milliseconds: how long the answer was under way is not counted.
     @inline(__always)
@@ -108,97 +110,54 @@ struct ClockReading: Hashable, Sendable {
 /// What the clocks of those peers that vote have reached, as far as it is known.
 ///
 /// Each turn of a leader goes through them several times, so nothing is allocated or copied for it.
-private struct KnownClocks: Sequence, IteratorProtocol {
-    let peers: [PeerState]
-    let now: Instant
+struct KnownClocks: Sequence, IteratorProtocol {
+    private static let freshMilliseconds: UInt64 = 2000
+
+    private let own: UInt64
+    private let peers: [PeerState]
+    private let now: Instant
     private var position = 0
 
-    init(peers: [PeerState], now: Instant) {
-        self.peers = peers
-        self.now = now
+    init(own: WallTime, peers: [PeerState], now: Instant) {
+        (self.own, self.peers, self.now) = (own.milliseconds, peers, now)
+    }
+
+    /// The earliest time that a majority's clocks have certainly not passed; `nil` without their recent readings.
+    func ceiling(voters: Int) -> UInt64? {
+        let recent = peers.filter(\.isVoter).compactMap(\.clock)
+            .filter { age(of: $0) < Self.freshMilliseconds }
+        let bounds = recent.map {
+            UInt64(clamping: UInt128($0.reached(at: now)) + UInt128($0.roundTrip))
+        }
+        return (bounds + [own]).sorted().dropFirst(voters / 2).first
+    }
+
+    private func age(of clock: ClockReading) -> UInt64 {
+        now.nanoseconds(since: clock.at) / 1_000_000
+    }
+
+    /// An old reading has advanced by this node's monotonic clock, which a time service slews by up to a tenth.
+    ///
+    /// So within that margin it sides with the slowest clock, and cannot confirm this node's own error.
+    private func estimate(_ clock: ClockReading) -> UInt64 {
+        let (time, age) = (clock.reached(at: now), age(of: clock))
+        guard age >= Self.freshMilliseconds else { return time }
+        let least = time - Swift.min(time, age / 10)
+        return peers.reduce(own >= least ? Swift.min(own, time) : time) { slowest, peer in
+            guard peer.isVoter, let other = peer.clock?.reached(at: now), other >= least else {
+                return slowest
+            }
+            return Swift.min(slowest, other)
+        }
     }
 
     mutating func next() -> UInt64? {
         while position < peers.count {
             defer { position += 1 }
             if peers[position].isVoter, let clock = peers[position].clock {
-                return clock.reached(at: now)
+                return estimate(clock)
             }
         }
         return nil
-    }
-}
-
-extension ReplicaNode {
-    /// This node's clock as far as most members' clocks bear it out; `nil` while too few are known.
-    package func agreedTime(at now: Instant, wall: WallTime) -> Timestamp? {
-        AgreedTime.reading(
-            own: wall.milliseconds,
-            voters: raft.membership.voters.count,
-            clocks: knownClocks(at: now),
-            waitsForAll: now.nanoseconds(since: leaderSince) < ReplicaNode.patienceForClocks
-        ).map { Timestamp(milliseconds: $0) }
-    }
-
-    /// A new leader knows no more of the time than the last entry's.
-    ///
-    /// Did it go on from there for a moment, by the one clock that is behind, what it opens then would expire as soon as
-    /// it knows better.
-    private static var patienceForClocks: UInt64 { 2_000_000_000 }
-
-    /// What the other voters' clocks have reached, as far as it is known.
-    private func knownClocks(at now: Instant) -> KnownClocks {
-        KnownClocks(peers: peers.all, now: now)
-    }
-
-    /// The time of what this node, the leader, would propose now; `nil` while it proposes nothing, since too few
-    /// clocks are known.
-    package func logTime(at now: Instant, wall: WallTime) -> LogTime? {
-        agreedTime(at: now, wall: wall).map {
-            LogTime(milliseconds: raft.logTime(wall: $0, at: now).milliseconds)
-        }
-    }
-
-    /// Each voter's clock is known, also of those that are away: half of them being wrong can be told.
-    package var knowsAllClocks: Bool {
-        knownClocks(at: lastTurnAt).reduce(1) { known, _ in known + 1 }
-            == raft.membership.voters.count
-    }
-
-    /// Enough clocks are known in this turn for something to be proposed.
-    ///
-    /// What waited for them could be lost in a hand-over, and who proposes a thing once would not do so again.
-    var isTimeKnown: Bool { agreedTime(at: lastTurnAt, wall: lastWall) != nil }
-
-    /// How far this node's clock is behind what most voters show, in milliseconds; 0 while no majority shows another
-    /// time.
-    package var clockCorrection: Int64 { clockCorrection(beyond: AgreedTime.tolerance) }
-
-    /// This node's time, unless most voters show another.
-    package func corrected(_ wall: WallTime) -> WallTime {
-        guard isClockDoubted else { return wall }
-        return WallTime(
-            milliseconds: UInt64(clamping: Int128(wall.milliseconds) + Int128(clockCorrection))
-        )
-    }
-
-    private func clockCorrection(beyond tolerance: UInt64) -> Int64 {
-        AgreedTime.correction(
-            own: lastWall.milliseconds,
-            voters: raft.membership.voters.count,
-            clocks: knownClocks(at: lastTurnAt),
-            tolerance: tolerance
-        )
-    }
-
-    /// Tells when this node's clock begins to be far from most others', and when it is not any more.
-    mutating func watchClock() {
-        let tolerance = AgreedTime.tolerance
-        let correction = clockCorrection(beyond: isClockDoubted ? tolerance / 2 : tolerance)
-        guard (correction != 0) != isClockDoubted else { return }
-        isClockDoubted.toggle()
-        output.notices.append(
-            isClockDoubted ? .clockDoubted(correction: correction) : .clockAgrees
-        )
     }
 }

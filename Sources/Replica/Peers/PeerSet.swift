@@ -144,16 +144,24 @@ struct PeerSet {
         if let i = index(of: node), all[i].departure != .ready { all[i].departure = stage }
     }
 
+    mutating func forgetClocks() { for i in all.indices { all[i].clock = nil } }
+
     /// Records a pong: the peer's clock and a round trip in nanoseconds.
     mutating func received(
         _ clock: ClockReading,
+        isTrusted: Bool,
         from node: NodeID,
         roundTrip sample: UInt64,
         ownClock: WallTime,
         electionTimeout: UInt64
     ) {
         guard let i = index(of: node) else { return }
-        if all[i].clock?.isBetter(than: clock, roundTrip: sample) != true { all[i].clock = clock }
+        var reading = clock
+        reading.roundTrip = sample / 1_000_000
+        if let known = all[i].clock, known.isBetter(than: clock, roundTrip: sample) {
+            reading.wall = WallTime(milliseconds: known.reached(at: clock.at))
+        }
+        if isTrusted { all[i].clock = reading }
         // Assumes that the pong took half the round trip (RFC 5905 §8).
         let own = Int64(clamping: ownClock.milliseconds)
         let then = own - min(own, Int64(clamping: sample / 2_000_000))

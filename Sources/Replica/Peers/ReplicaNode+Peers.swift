@@ -109,8 +109,10 @@ extension ReplicaNode {
                 learning.leaderHad(committed: status.commitIndex, askedAt: sentAt)
                 learning.applied(through: appliedIndex)
             }
+            noteRunning(at: now)
             peers.received(
                 ClockReading(wall: wall, at: now),
+                isTrusted: clock.trustsPong(toPingAt: sentAt),
                 from: peer,
                 roundTrip: now.nanoseconds(since: sentAt),
                 ownClock: self.wall(at: now),

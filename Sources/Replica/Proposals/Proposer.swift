@@ -25,6 +25,7 @@ struct Proposer: ~Copyable {
     /// The last tick and settings proposed here; each is in flight until it is applied.
     private var tickIndex = LogIndex.zero
     private var settingsIndex = LogIndex.zero
+    private var retentionIndex = LogIndex.zero
     private var ledger: RepeatLedger
     /// The repeat report in flight, and its place in `requests`.
     private var report: (id: RequestID, sequence: UInt64)?
@@ -130,7 +131,7 @@ struct Proposer: ~Copyable {
         requests.requeueAll()
         Proposer.refuse(forwarded.removeAll(), &counters, into: &output)
         tickIndex = .zero
-        settingsIndex = .zero
+        (settingsIndex, retentionIndex) = (.zero, .zero)
     }
 
     // MARK: Leading
@@ -198,6 +199,13 @@ struct Proposer: ~Copyable {
     mutating func proposeTick(after last: LogIndex) {
         propose(.tick)
         tickIndex = last.next
+    }
+
+    /// Whether the leader may append its retention settings now, ahead of all that waits here.
+    mutating func takeRetentionTurn(_ raft: borrowing RaftNode, applied: LogIndex) -> Bool {
+        guard retentionIndex <= applied, raft.proposalRefusal == nil else { return false }
+        retentionIndex = raft.lastIndex.next
+        return true
     }
 
     /// Proposes settings once this leader has applied a commit of its term and all others.

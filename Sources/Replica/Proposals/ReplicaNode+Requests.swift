@@ -80,7 +80,8 @@ extension ReplicaNode {
         guard raft.role == .leader else {
             return proposer.forward(to: connectedLeader, at: now, &counters, into: &output)
         }
-        let time = proposer.isIdle ? nil : agreedTime(at: now, wall: wall)
+        proposeSettingsIfDue(at: now, wall: wall)
+        let time = proposer.isIdle ? nil : timestamp(at: now, wall: wall)
         var batch = proposer.takeBatch(raft, isTimeKnown: time != nil, &counters, into: &output)
         if raft.isMembershipPending {
             // A readmission must not overlap a change of the voters. It becomes a tick, and its request is repeated.
@@ -109,11 +110,20 @@ extension ReplicaNode {
 
     /// How long attempts are kept, where the state has something else than this leader's
     /// configuration.
-    mutating func proposeSettingsIfDue() {
-        guard let wanted = configuration.state.retention, raft.role == .leader,
-            machine.retention.settings != wanted, isTimeKnown
+    private mutating func proposeSettingsIfDue(at now: Instant, wall: WallTime) {
+        guard let wanted = configuration.state.retention, machine.retention.settings != wanted,
+            isServing, let time = timestamp(at: now, wall: wall),
+            proposer.takeRetentionTurn(raft, applied: appliedIndex)
         else { return }
-        proposer.propose(settings: [.settings(wanted)], raft, applied: appliedIndex)
+        var bytes: [UInt8] = []
+        Command.settings(wanted).encode(into: &bytes)
+        // A longer period must apply before time passes, or a restore would first delete by the old one.
+        let isLonger = wanted.keepsLonger(than: machine.retention.settings)
+        _ = raft.propose([bytes], wall: isLonger ? .zero : time, at: now, into: &actions)
+    }
+
+    private func timestamp(at now: Instant, wall: WallTime) -> Timestamp? {
+        logTime(at: now, wall: wall).map { Timestamp(milliseconds: $0.milliseconds) }
     }
 
     /// Reports the repeats counted so far at once rather than in time; for an orderly stop.
@@ -135,7 +145,10 @@ extension Command {
             case .erase(let erasure): erasure.request
             case .dial(let command): command.origin.request
             case .webhook(let command): command.request
-            case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin, .cosigner: nil
+            case .clock(.confirm(_, let request)): request
+            case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin, .cosigner,
+                .clock:
+                nil
             }
         }
         set {
@@ -162,7 +175,9 @@ extension Command {
             case .webhook(var command):
                 command.request = newValue
                 self = .webhook(command)
-            case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin, .cosigner:
+            case .clock(.confirm(let date, _)): self = .clock(.confirm(date, request: newValue))
+            case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin, .cosigner,
+                .clock:
                 fatalError("invariant broken: nobody waits for \(self)")
             }
         }

@@ -6,7 +6,7 @@ import Verification
 /// Writes the records that have changed to a new checkpoint, one slice per loop iteration.
 ///
 /// It owns the checkpoint in progress, and knows when the next one is due: after enough changes,
-/// after the daily upkeep, or on request. The node decides whether one may start.
+/// after the daily upkeep or a cut of retention, or on request. The node decides whether one may start.
 struct Checkpointer {
     private enum Phase: Equatable {
         case idle
@@ -53,7 +53,7 @@ struct Checkpointer {
         guard machine.appliedIndex.number > store.checkpointEntry?.index.number ?? 0 else {
             return false
         }
-        return isRequested || isDueForUpkeep(store, machine)
+        return isRequested || isDueForUpkeep(store, machine) || machine.hasShorterRetention
             || appliedBytes >= settings.checkpointBytes
             || machine.dirtyCount >= settings.checkpointAttempts
     }

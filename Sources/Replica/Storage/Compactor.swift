@@ -69,15 +69,22 @@ struct Compactor {
         }
     }
 
+    mutating func endBackoff() { nextPollAt = nil }
+
     /// Returns whether a compaction has started.
     mutating func startIfDue(
         _ store: inout StateStore,
         _ machine: inout StateMachine,
+        needsSpace: Bool,
         at now: Instant
     ) -> Bool {
         guard now >= nextPollAt ?? now else { return false }
         nextPollAt = now.advanced(by: .seconds(1))
-        let candidates = store.mergeCandidates(settings.merge, machine.durableRetention)
+        let candidates = store.mergeCandidates(
+            settings.merge,
+            machine.durableRetention,
+            needsSpace: needsSpace
+        )
         guard !candidates.isEmpty, !store.hasObsolete else { return false }
         inputs = candidates
         let files = inputs.compactMap { store.run($0) }

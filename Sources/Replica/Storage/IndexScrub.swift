@@ -20,7 +20,7 @@ struct IndexScrub {
     /// Pages that have failed; they are read until they pass or count as corrupt.
     private var suspect: Suspect?
     private var last: DiskRead?
-    private var nextRoundAt: Instant?
+    private var schedule = ScrubSchedule()
     private var isReading = false
 
     mutating func noteFailure(of pages: DiskRead, at now: Instant) {
@@ -43,12 +43,13 @@ struct IndexScrub {
         _ configuration: ReplicaConfiguration,
         at now: Instant
     ) -> DiskRead? {
-        guard !isReading, suspect == nil, last != nil || now >= nextRoundAt ?? now else {
-            return nil
-        }
-        if last == nil { nextRoundAt = now.advanced(by: configuration.scrubInterval) }
+        let (interval, rate) = (configuration.scrubInterval, configuration.scrubBytesPerSecond)
+        guard !isReading, suspect == nil,
+            last != nil || schedule.startIfDue(every: interval, bytesPerSecond: rate, at: now)
+        else { return nil }
         last = store.indexPages(after: last, atMost: configuration.state.index.pagesPerRead)
         isReading = last != nil
+        schedule.count(last?.count ?? 0)
         return last
     }
 

@@ -26,7 +26,7 @@ extension ReplicaNode {
             if store.hasObsolete { store.releaseObsolete() }
             guard isServing, isStoreIdle, checkpoint != nil, !comparison.freezesCheckpoint(at: now)
             else { return false }
-            return compactor.startIfDue(&store, &machine, at: now)
+            return compactor.startIfDue(&store, &machine, needsSpace: diskRoom != .enough, at: now)
         }
         // A state that is not trusted must not decide which records are dropped.
         if !isServing, compactor.isInterruptible { compactor.abort(&store, &machine, at: now) }
@@ -54,7 +54,9 @@ extension ReplicaNode {
     package var stateFiles: (count: Int, bytes: Int, liveBytes: Int, oldestUnerased: UInt64?) {
         (
             store.runCount, store.runBytes, store.liveBytes,
-            store.oldestRun(through: machine.retention.lastErasure)
+            store.oldestRun(through: machine.retention.lastErasure).map {
+                $0 - min($0, machine.calendar.lead)
+            }
         )
     }
 
@@ -81,7 +83,8 @@ extension ReplicaNode {
         var mark = machine.retention.detailsMark
         // Until level 3 a node can be rolled back, and the older release expects its whole log.
         if let seconds = configuration.logSeconds, machine.clusterRules.hasUpkeep {
-            mark = max(mark, machine.time.back(bySeconds: seconds))
+            let today = machine.calendar.trustedDate(at: machine.time)
+            mark = max(mark, machine.calendar.time(of: today.back(bySeconds: seconds)))
         }
         return Timestamp(milliseconds: mark.milliseconds)
     }
@@ -107,6 +110,8 @@ extension ReplicaNode {
             journal.checkpointed(through: manifest.entry.index)
             journal.keepsPlaces = false
             removeOldLog()
+            // A compaction that found no space may find it now.
+            if diskRoom != .enough { compactor.endBackoff() }
             output.notices.append(checkpointer.published(manifest))
             advanceBackups(at: now)
         case .kept(let entry):

@@ -33,11 +33,11 @@ struct Scrubber {
     private var budget = 0
     private var target = Target.log
 
-    private var logRoundStart: Instant?
+    private var logSchedule = ScrubSchedule()
     /// Since when the log has had batches that the file `PROMISE` does not cover.
     private var logEndUnrecordedSince: Instant?
 
-    private var roundStart: Instant?
+    private var schedule = ScrubSchedule()
     /// The sequence numbers of the round's remaining data files; newer ones wait for the next round.
     private var remaining: (after: UInt64, through: UInt64) = (0, 0)
     private var priorityFile: Int?
@@ -90,11 +90,13 @@ struct Scrubber {
         -> (read: DiskRead?, startsRound: Bool)
     {
         let startsRound = journal.beginsScrubRound
-        if startsRound {
-            guard logRoundStart?.advanced(by: interval) ?? now <= now else { return (nil, false) }
-            logRoundStart = now
-        }
-        return (charge(journal.planScrub()), startsRound)
+        guard
+            !startsRound
+                || logSchedule.startIfDue(every: interval, bytesPerSecond: bytesPerSecond, at: now)
+        else { return (nil, false) }
+        let read = charge(journal.planScrub())
+        logSchedule.count(read?.count ?? 0)
+        return (read, startsRound)
     }
 
     mutating func nextIndexRead(
@@ -164,6 +166,7 @@ struct Scrubber {
             yields += 1
         } else {
             yields = 0
+            schedule.count(count)
             read = charge(issue(DiskRead(scan.file.file, at: offset, count: count)))
         }
         return nil
@@ -229,10 +232,12 @@ struct Scrubber {
         if let handle = priorityFile.take(), store.isCurrent(handle) { return handle }
         if store.run(after: remaining.after, through: remaining.through) == nil {
             if remaining.through > 0 { endRound(store) }
-            guard roundStart?.advanced(by: interval) ?? now <= now, store.runCount > 0 else {
+            guard store.runCount > 0,
+                schedule.startIfDue(every: interval, bytesPerSecond: bytesPerSecond, at: now)
+            else {
                 return nil
             }
-            (roundStart, isManifestDue, remaining) = (now, true, (0, store.lastRun))
+            (isManifestDue, remaining) = (true, (0, store.lastRun))
         }
         let handle = store.run(after: remaining.after, through: remaining.through)
         if let handle, let file = store.run(handle) { remaining.after = file.sequence }

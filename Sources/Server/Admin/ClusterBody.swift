@@ -131,6 +131,10 @@ package struct ClusterBody: Hashable, Sendable {
     ///
     /// Another one than the leader only where the gain is worth a move.
     package var bestLeader: UInt32?
+    /// These three are left out while there is nothing to report.
+    var dateLeadMilliseconds: UInt64 = 0
+    var retentionDelaySeconds: UInt64 = 0
+    var runningOut: [String] = []
     /// The mean of a decision over all regions, in milliseconds of round trips: with the leader there
     /// is, and with the best one.
     package var decisionMilliseconds: Double?
@@ -232,6 +236,16 @@ package struct ClusterBody: Hashable, Sendable {
         json.endObject()
         json.member("cluster", cluster)
         json.links(links)
+        if dateLeadMilliseconds > 0 { json.member("log_time_lead_ms", dateLeadMilliseconds) }
+        if retentionDelaySeconds > 0 {
+            json.member("retention_delay_seconds", retentionDelaySeconds)
+        }
+        if !runningOut.isEmpty {
+            json.key("running_out")
+            json.beginArray()
+            for warning in runningOut { json.string(warning) }
+            json.endArray()
+        }
         json.endObject()
         return json.bytes
     }

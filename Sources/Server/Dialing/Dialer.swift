@@ -269,8 +269,7 @@ final class Dialer {
                 keys: keys
             )
             (call.extension, call.accessToken) = (callee.extension, token)
-            let secondsLeft =
-                (max(pending.expiresAt.milliseconds, wall.milliseconds) - wall.milliseconds) / 1000
+            let secondsLeft = pending.expiresAt.milliseconds(since: replica.machine.time) / 1000
             call.maxSeconds = Int(min(secondsLeft + Self.extraSeconds, Self.maxSeconds))
             (call.ringSeconds, call.detectsMachine, call.now) = (
                 Int(pending.dial.terms.ringSeconds), pending.hangsUpOnMachine, wall

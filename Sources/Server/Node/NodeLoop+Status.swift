@@ -76,6 +76,13 @@ extension NodeLoop {
         )
         let placement = replica.placementView
         func milliseconds(_ nanoseconds: UInt64) -> Double { Double(nanoseconds / 1000) / 1000 }
+        body.dateLeadMilliseconds = replica.dateLead
+        body.retentionDelaySeconds = replica.machine.calendar.retentionDelay(
+            at: replica.machine.time
+        )
+        body.runningOut =
+            tls.warnings.map { "certificate \($0)" }
+            + Headroom.warnings(configuration, secrets, replica, at: clusterTime)
         body.cluster = configuration.cluster
         body.links = clusterLinks()
         body.level = replica.machine.level.number
@@ -101,7 +108,12 @@ extension NodeLoop {
     }
 
     func carriersBody() -> [UInt8] {
-        DialBody.carriers(dialer.carriers, replica.machine.dialLedger, at: clusterTime) { json in
+        DialBody.carriers(
+            dialer.carriers,
+            replica.machine.dialLedger,
+            replica.machine.calendar,
+            at: clusterTime
+        ) { json in
             json.key("public")
             json.beginArray()
             for origin in configuration.publicOrigins { json.string(origin.text) }

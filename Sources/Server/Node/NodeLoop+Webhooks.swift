@@ -9,7 +9,7 @@ import Verification
 /// The routes under `/v1/webhooks`.
 extension NodeLoop {
     var webhookStatuses: [WebhookStatus] {
-        let time = replica.agreedTime(at: now, wall: wall)?.milliseconds ?? wall.milliseconds
+        let time = frontEnd.clocks.log.milliseconds
         return webhooks.endpoints.map {
             let state = replica.machine.webhook($0.settings.stateName)
             let until = state?.lastFailure?.pausedUntil
@@ -19,6 +19,7 @@ extension NodeLoop {
                 feedCount: replica.machine.feed($0.settings.stream).count,
                 delivered: $0.delivered,
                 failed: $0.failed,
+                calendar: replica.machine.calendar,
                 pausedUntil: until.flatMap { time < $0.milliseconds ? $0 : nil }
             )
         }

@@ -17,6 +17,16 @@ extension MetricsPage {
             Seconds.milliseconds(replica.clockCorrection)
         )
         text.gauge(
+            "verdict_log_time_lead_seconds",
+            "How far the dates of new outcomes and proofs are ahead of most clocks; 0 within 2 s.",
+            Seconds.milliseconds(Int64(clamping: replica.dateLead))
+        )
+        text.gauge(
+            "verdict_retention_delay_seconds",
+            "How far retention is behind, while it waits for a new date to be confirmed.",
+            replica.machine.calendar.retentionDelay(at: replica.machine.time)
+        )
+        text.gauge(
             "verdict_log_missing_entries",
             "Log entries missing from this disk and being fetched from peers.",
             replica.missingEntries

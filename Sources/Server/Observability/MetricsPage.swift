@@ -392,6 +392,11 @@ struct MetricsPage {
             node.tls.expiries.map { ($0.use, UInt64(clamping: $0.seconds)) }
         )
         text.gauge(
+            "verdict_disk_free_bytes",
+            "Free space of the data directory's file system, including journal.reserve_mib.",
+            UInt64(Headroom.freeBytes(node.configuration) ?? 0)
+        )
+        text.gauge(
             "verdict_client_expiry_timestamp_seconds",
             "Unix time at which a client's tokens expire.",
             by: "client",

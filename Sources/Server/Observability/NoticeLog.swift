@@ -59,6 +59,12 @@ struct NoticeLog {
                 "clock skew detected; using the majority's time for log entries; check time synchronisation",
                 ["correction_ms": .number(correction)]
             )
+        case .datesSetBack(let milliseconds):
+            log.warning(
+                "replica",
+                "log time was ahead of the clocks; new dates follow the clocks again",
+                ["set_back_ms": .number(Int64(clamping: milliseconds))]
+            )
         case .clockAgrees:
             log.info("replica", "clock skew resolved")
         case .checkpointDone(let index, let records, let runs):

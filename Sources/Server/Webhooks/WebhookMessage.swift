@@ -18,7 +18,7 @@ enum WebhookMessage {
         var json = JSONText()
         json.beginObject()
         json.member("type", item.alert.map { "alert.\($0.name)" } ?? "attempt.\(item.state.name)")
-        json.member("timestamp", milliseconds: item.decidedAt.milliseconds)
+        json.member("timestamp", milliseconds: item.date.milliseconds)
         json.member("origin", feedOrigin)
         json.key("data")
         item.write(into: &json)

@@ -11,11 +11,17 @@ struct WebhookStatus: Sendable {
     let feedCount: UInt64
     let delivered: UInt64
     let failed: UInt64
+    let calendar: ClusterCalendar
     /// The end of a pause that the receiver has asked for, while it lasts.
     var pausedUntil: WallTime?
 
     /// Items at or beyond the cursor.
     var lag: UInt64 { feedCount - min(state?.cursor ?? feedCount, feedCount) }
+
+    /// The dispatcher counts in log time.
+    private func date(of time: WallTime) -> UInt64 {
+        calendar.date(of: LogTime(milliseconds: time.milliseconds)).milliseconds
+    }
 
     func write(into json: inout JSONText) {
         let cursor = state?.cursor ?? feedCount
@@ -26,7 +32,7 @@ struct WebhookStatus: Sendable {
         json.member("registered", state != nil)
         json.member("paused", state?.isPaused ?? false)
         if let until = pausedUntil {
-            json.member("paused_until", milliseconds: until.milliseconds)
+            json.member("paused_until", milliseconds: date(of: until))
         } else {
             json.key("paused_until")
             json.null()
@@ -45,7 +51,7 @@ struct WebhookStatus: Sendable {
         json.member("skipped", state?.skipped ?? 0)
         if let failure = state?.lastFailure {
             json.member("last_error", failure.reason)
-            json.member("last_error_at", milliseconds: failure.at.milliseconds)
+            json.member("last_error_at", milliseconds: date(of: failure.at))
         } else {
             for name in ["last_error", "last_error_at"] {
                 json.key(name)

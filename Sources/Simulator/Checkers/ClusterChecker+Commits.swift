@@ -309,7 +309,7 @@ extension Command {
         case .callback(let callback): callback.attempt
         case .dial(let command): command.attempt
         case .defineFlow, .repeats, .tick, .readmit, .checkDigest, .settings, .feedOrigin, .unlock,
-            .webhook, .cosigner, .erase:
+            .webhook, .cosigner, .erase, .clock:
             nil
         }
     }

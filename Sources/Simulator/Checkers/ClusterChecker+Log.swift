@@ -55,12 +55,11 @@ extension ClusterChecker {
             records[node].officeTerm = id.term
             records[node].standing.removeAll()
             records[node].standingReports.removeAll()
-        } else {
-            observeStamp(id, node, at: now)
+        }
+        if case .success(.clock(.setBack(let lead))?) = book[id]?.command {
+            largestLead = max(largestLead, lead)
         }
         observeLead(id, node, at: now)
-        records[node].stamp = book[id]?.entry.time.milliseconds ?? 0
-        records[node].stampedAt = now
         guard case .success(let command) = book[id]?.command else { return }
         let earlier: LogIndex?
         switch command {
@@ -101,7 +100,7 @@ extension ClusterChecker {
     private mutating func observeLead(_ id: EntryID, _ node: Int, at now: UInt64) {
         // The second is what a leader's clock may be ahead of the others'; the rest is for clocks that drift.
         let agreed = members.votersValues(latestTimes).map { $0[($0.count - 1) / 2] }.max() ?? 0
-        let latest = agreed + (now - clocksSeenAt) / 1_000_000 + 1000 + 50
+        let latest = agreed + largestLead + (now - clocksSeenAt) / 1_000_000 + 1000 + 50
         guard let time = book[id]?.entry.time.milliseconds, time > latest else { return }
         fail(
             "log time agrees",
@@ -116,7 +115,9 @@ extension ClusterChecker {
     /// How long an answer was under way is not known to whoever reads the clock in it.
     private mutating func observeLag(_ id: EntryID, _ node: Int, at now: UInt64) {
         // What begins a term has the time of the entry before it.
-        guard case .success(.some) = book[id]?.command else { return }
+        guard case .success(let command?) = book[id]?.command else { return }
+        // So has a longer retention period.
+        if case .settings = command { return }
         // Where half of them differ, the one behind counts.
         let agreed = members.votersValues(earliestTimes).map { $0[($0.count - 1) / 2] }.min() ?? 0
         let slack: UInt64 = 1000 + 10_000
@@ -127,27 +128,6 @@ extension ClusterChecker {
             "n\(node + 1) stamps \(id) with \(time), \(agreed - time) ms before what most clocks show",
             at: now
         )
-    }
-
-    /// While one node leads, time in the log passes as fast as time does, whatever its clock shows.
-    mutating func observeStamp(_ id: EntryID, _ node: Int, at now: UInt64) {
-        let earliest = records[node].timePassed(at: now)
-        guard let time = book[id]?.entry.time.milliseconds, time < earliest else { return }
-        fail(
-            "log time passes",
-            """
-            n\(node + 1) stamps \(id) with \(time), \((now - records[node].stampedAt) / 1_000_000) ms \
-            after an entry with \(records[node].stamp)
-            """,
-            at: now
-        )
-    }
-
-    /// What time it is in the log at least, if there is a leader.
-    func timePassed(at now: UInt64) -> UInt64 {
-        let leader = records.filter { $0.role == .leader && $0.officeTerm == $0.term }
-            .max { $0.term < $1.term }
-        return leader?.timePassed(at: now) ?? 0
     }
 
     /// Entries found on disk at start that are not in memory: their terms say which they are.

@@ -39,6 +39,8 @@ struct ClusterChecker {
     /// The same for the earliest, from when they are seen first.
     var earliestTimes: [UInt64]
     var clocksSeenAt: UInt64 = 0
+    /// Of any proposed correction: log time keeps that distance from the clocks.
+    var largestLead: UInt64 = 0
     /// Entries that let in a directory which did not stand for its node yet.
     var admissions: Set<UInt64> = []
     /// What is on the nodes' disks, past all faults.

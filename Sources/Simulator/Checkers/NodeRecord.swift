@@ -19,9 +19,6 @@ struct NodeRecord {
     /// The same of reports of repeats, which are numbered apart.
     var standingReports: [RequestID: LogIndex] = [:]
     var officeTerm = Term.zero
-    /// The last time that it stamped as a leader, and at which virtual time.
-    var stamp: UInt64 = 0
-    var stampedAt: UInt64 = 0
     /// Its disk was damaged behind its back: what it finds there may be less than it promised.
     var isRotten = false
     /// The last entry of a checkpoint that was fetched and not yet started from.
@@ -51,14 +48,6 @@ struct NodeRecord {
     /// The node's disk has an entry, or others may believe so.
     func holds(_ id: EntryID) -> Bool {
         durable.log.term(at: id.index) == id.term || promised?.term(at: id.index) == id.term
-    }
-}
-
-extension NodeRecord {
-    /// The earliest time that this leader may stamp now; stamps are in whole milliseconds.
-    func timePassed(at now: UInt64) -> UInt64 {
-        let passed = (now - stampedAt) / 1_000_000
-        return stamp + (passed > 0 ? passed - 1 : 0)
     }
 }
 

@@ -39,6 +39,7 @@ extension QueryOracle {
                 time: leaf.decidedAt.milliseconds
             )
             var expected = model.decisions.dropFirst(Int(leaf.sequence)).first
+            if let time = expected?.time { expected?.time = model.dates.date(of: time) }
             // A leaf has no reason.
             expected?.isFraud = false
             expected?.dialFailure = nil

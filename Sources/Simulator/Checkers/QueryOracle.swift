@@ -48,9 +48,13 @@ struct QueryOracle {
             items.count <= range.limit
         else { return "\(sequences) is no page" }
         let lower = range.after.map { Int($0) + 1 } ?? 0
+        // A correction during the read gives its date another meaning.
+        let corrections = model.dates.corrections
+        if range.since != nil, corrections.last?.index ?? 0 > first { return nil }
+        let since = model.dates.time(of: range.since?.milliseconds ?? 0)
         func isExcluded(_ sequence: Int) -> Bool {
             sequence < lower || range.before.map { UInt64(sequence) >= $0 } == true
-                || expected[sequence].time < range.since?.milliseconds ?? 0
+                || expected[sequence].time < since
         }
         if let extra = sequences.first(where: { isExcluded($0) || isForgotten($0, at: first) }) {
             return "item \(extra) should not be there"

@@ -7,6 +7,7 @@ internal import Verification
 /// A running node: what a crash takes away.
 final class Process {
     var replica: ReplicaNode
+    var clock = MonotonicClock()
     /// What its last turn put out; the two take turns, so that neither allocates.
     var output = ReplicaOutput()
     let run: Int

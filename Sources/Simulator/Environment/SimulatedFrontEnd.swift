@@ -32,7 +32,7 @@ extension World {
         serve(
             number,
             request,
-            RequestHandler(attempt, context: number, arrivedAt: instant),
+            RequestHandler(attempt, context: number, arrivedAt: instant(of: process)),
             process
         )
     }
@@ -48,11 +48,16 @@ extension World {
             statistics.forbidden += 1
             return answer(number, .forbidden)
         }
-        var step = handler.admit(&process.replica, at: instant)
+        var step = handler.admit(&process.replica, at: instant(of: process))
         if case .admitted = step {
             let operation = parse(request, host, process)
             let shouldMove = shouldMove(number, request, process)
-            step = handler.start(operation, shouldMove: shouldMove, &process.replica, at: instant)
+            step = handler.start(
+                operation,
+                shouldMove: shouldMove,
+                &process.replica,
+                at: instant(of: process)
+            )
             switch (operation, step) {
             case (.open(let open), .waiting(.commit(let id))):
                 oracle.asked(for: request.attempt)
@@ -72,7 +77,7 @@ extension World {
 
     /// Half of the live calls at a node without a quorum have another node to go to.
     private func shouldMove(_ number: UInt64, _ request: Request, _ process: Process) -> Bool {
-        number % 2 == 0 && process.replica.isWithoutQuorum(at: instant)
+        number % 2 == 0 && process.replica.isWithoutQuorum(at: instant(of: process))
             && clientKind(of: request) == .liveCall
     }
 
@@ -200,7 +205,12 @@ extension World {
         check(event, after: wait, request, process)
         let shouldMove = shouldMove(number, request, process)
         guard
-            let step = handler.resume(event, shouldMove: shouldMove, &process.replica, at: instant)
+            let step = handler.resume(
+                event,
+                shouldMove: shouldMove,
+                &process.replica,
+                at: instant(of: process)
+            )
         else {
             return checker.fail(
                 "one answer a request",

@@ -234,8 +234,8 @@ extension DomainModel.Attempt {
         let isKnown = lateEntries.contains(callback.digits)
         guard isKnown || lateEntries.count < 3, !wasLocked,
             open.subject.isEmpty || open.stated.contains(.generate) || flow.kind == .speak
-                || state == .expired && callback.origin.receivedAt.milliseconds < expiresAt,
-            callback.origin.receivedAt.milliseconds < expiresAt + 3_600_000
+                || state == .expired && callback.origin.receivedAt.milliseconds + lead < expiresAt,
+            callback.origin.receivedAt.milliseconds + lead < expiresAt + 3_600_000
         else { return nil }
         if !isKnown { lateEntries.append(callback.digits) }
         return claim(of: callback)

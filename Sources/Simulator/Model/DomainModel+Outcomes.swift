@@ -37,6 +37,7 @@ extension DomainModel {
         /// Of the failures that count towards `limit`.
         var failedAt: UInt64 = 0
         var fraudEnds: UInt64 = 0
+        var fraudBegan: UInt64?
         var lastUnlock: RequestID?
         /// It is kept as long as the details of an attempt that was decided then.
         var time: UInt64 = 0
@@ -125,13 +126,16 @@ extension DomainModel {
     /// A subject after an entry.
     func subject(_ name: String, at index: UInt64) -> Subject? {
         subjects[name]?.last { $0.index <= index }.flatMap {
-            !$0.isErased && $0.time >= kept.marks(at: index).details ? $0 : nil
+            !$0.isErased && $0.time >= kept.marks(at: index).details
+                ? dates.correcting($0, through: index) : nil
         }
     }
 
     /// A subject during the entry that is being applied.
     func current(_ name: String) -> Subject? {
-        subjects[name]?.last.flatMap { !$0.isErased && $0.time >= kept.marks.details ? $0 : nil }
+        subjects[name]?.last.flatMap {
+            !$0.isErased && $0.time >= kept.marks.details ? dates.correcting($0) : nil
+        }
     }
 
     mutating func store(
@@ -189,7 +193,10 @@ extension DomainModel {
         guard case let seconds = after.open.flowLimits.fraudLockSeconds, seconds > 0 else { return }
         var subject = current(after.open.subject)?.settled(at: time) ?? Subject(limit: .unlimited)
         if subject.fraudEnds == 0 { raise(.subjectLocked, isFraud: true, after, index, time) }
-        subject.fraudEnds = max(subject.fraudEnds, time + UInt64(seconds) * 1000)
+        let end = time + UInt64(seconds) * 1000
+        if end >= subject.fraudEnds {
+            (subject.fraudBegan, subject.fraudEnds) = (level >= .six ? time : nil, end)
+        }
         store(subject, as: after.open.subject, index, time + UInt64(seconds) * 1000)
     }
 

@@ -8,6 +8,12 @@ extension DomainModel {
         var details: UInt64 = 0
         /// What was decided before does not exist, unless its ID is younger.
         var forget: UInt64 = 0
+        /// The same as a date.
+        var ids: UInt64 = 0
+
+        func forgets(_ attempt: Attempt) -> Bool {
+            attempt.decidedAt < forget && attempt.idTime ?? 0 < ids
+        }
     }
 
     /// The marks after each entry.
@@ -17,11 +23,14 @@ extension DomainModel {
         /// Those after entry `i` are at `i - 1`.
         private var history: [Marks] = []
 
-        mutating func pass(_ time: UInt64) {
-            func mark(_ seconds: UInt64) -> UInt64 { time - min(time, seconds * 1000) }
-            marks.details = max(marks.details, mark(settings.retentionSeconds))
+        mutating func pass(_ dates: Dates) {
+            func date(_ seconds: UInt64) -> UInt64 {
+                dates.trusted - min(dates.trusted, seconds * 1000)
+            }
+            marks.details = max(marks.details, dates.time(of: date(settings.retentionSeconds)))
             guard let forgotten = settings.forgetAfterSeconds else { return }
-            marks.forget = max(marks.forget, mark(forgotten))
+            marks.forget = max(marks.forget, dates.time(of: date(forgotten)))
+            marks.ids = max(marks.ids, date(forgotten))
         }
 
         mutating func note(_ index: UInt64) {
@@ -39,7 +48,7 @@ extension DomainModel {
         }
 
         func isForgotten(_ attempt: Attempt) -> Bool {
-            attempt.state != .open && max(attempt.decidedAt, attempt.idTime ?? 0) < marks.forget
+            attempt.state != .open && marks.forgets(attempt)
         }
     }
 
@@ -56,7 +65,7 @@ extension DomainModel {
         guard let attempt = attempts[id], attempt.openIndex <= index else { return .absent }
         guard attempt.state != .open, attempt.decidedIndex <= index else { return .whole }
         let marks = kept.marks(at: index)
-        if max(attempt.decidedAt, attempt.idTime ?? 0) < marks.forget { return .absent }
+        if marks.forgets(attempt) { return .absent }
         return attempt.erasedIndex <= index || attempt.decidedAt < marks.details ? .compact : .whole
     }
 
@@ -69,7 +78,7 @@ extension DomainModel {
     /// An ID that no attempt has may have been one's that is forgotten.
     func isTooOld(_ id: AttemptID) -> Bool {
         guard kept.marks.forget > 0, let time = times[id] else { return false }
-        return time < kept.marks.forget
+        return time < kept.marks.ids
     }
 }
 

@@ -39,6 +39,8 @@ struct DomainModel {
         /// What its ID carries, in milliseconds.
         let idTime: UInt64?
         let expiresAt: UInt64
+        /// Of log time over the clocks, at the open.
+        let lead: UInt64
         var state: AttemptState = .open
         var decidedIndex: UInt64 = 0
         /// Log time of the decision.
@@ -132,6 +134,7 @@ struct DomainModel {
     var askedCalls: [(number: [UInt8], time: UInt64)] = []
     /// What of the past is kept.
     var kept = Kept()
+    private(set) var dates = Dates()
     /// The times that IDs carry, in milliseconds.
     private(set) var times: [AttemptID: UInt64] = [:]
 
@@ -144,7 +147,8 @@ struct DomainModel {
 
     mutating func apply(_ command: Command?, index: UInt64, time: UInt64) -> Expectation {
         runsAgain = false
-        kept.pass(time)
+        dates.pass(time, at: level)
+        kept.pass(dates)
         defer { kept.note(index) }
         passDeadlines(index, time)
         switch command {
@@ -155,7 +159,11 @@ struct DomainModel {
             return .flowDefined
         case .settings(let settings):
             kept.settings = settings
-            kept.pass(time)
+            kept.pass(dates)
+            return .noted
+        case .clock(let command):
+            dates.apply(command, index: index)
+            kept.pass(dates)
             return .noted
         case .dial(let command): return apply(command, index, time)
         case .erase(let erasure): return apply(erasure, index, time)
@@ -218,7 +226,8 @@ struct DomainModel {
             openedAt: time,
             openIndex: index,
             idTime: times[opening.attempt],
-            expiresAt: time + UInt64(opening.expiresInSeconds) * 1000
+            expiresAt: time + UInt64(opening.expiresInSeconds) * 1000,
+            lead: opening.level >= .six ? dates.lead : 0
         )
         if opening.isClientLimited,
             let owner = opening.call.flatMap({ callOwners[$0] }).flatMap({ attempts[$0] }),

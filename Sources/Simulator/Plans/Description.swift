@@ -141,6 +141,7 @@ extension World {
             case .settings(let settings): "\(settings)"
             case .readmit(let readmission): "let node \(readmission.node) in"
             case .feedOrigin: "feed origin"
+            case .clock(let command): "clock: \(command)"
             case .cosigner(let cosigner): "keys of node \(cosigner.node)"
             case .dial(let command): "dial of \(command.attempt): \(command.action)"
             case .erase(let erasure): "erase \(erasure.attempts)"

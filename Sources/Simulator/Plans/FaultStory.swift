@@ -41,6 +41,8 @@ package enum FaultStory: String, CaseIterable, Sendable {
     case lostRegion = "lost-region"
     /// Leaders are lost beside a congested voter that no majority needs.
     case congestedVoter = "congested-voter"
+    /// One node's clocks run at another rate or leap, or most wall clocks are wrong, also at a start.
+    case wrongClocks = "wrong-clocks"
 
     /// The size of the cluster when the scenario is asked for.
     var nodes: Int {

@@ -31,6 +31,7 @@ struct UpgradePlan: Sendable {
         case ..<60 where seed.isMultiple(of: 2):
             first = Release(level: .four, major: 0, minor: 4, patch: 0)
         case ..<60: first = Release(level: .three, major: 0, minor: 3, patch: 0)
+        case ..<68: first = Release(level: .five, major: 0, minor: 5, patch: 0)
         default: return
         }
         guard mayRestart, random.chance(percent: 85) else {

@@ -64,7 +64,7 @@ enum Flows {
     ]
 
     /// By the level, from 2, and by the kind's raw value, from 1.
-    private static let plain = [all(at: .two), all(at: .three), all(at: .four), all(at: .five)]
+    private static let plain = (2...FeatureLevel.newest.number).map { all(at: FeatureLevel($0)) }
     private static let forPeople = plain.map { $0.map { $0.map(needingPerson) } }
 
     private static func all(at level: FeatureLevel) -> [[FlowDefinition]] {

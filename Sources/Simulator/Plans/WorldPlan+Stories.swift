@@ -25,7 +25,9 @@ extension WorldPlan {
             .duplicateVotes, .hungReads, .hungLog, .divergedBackup, .lostChange, .slowCheckpoint,
         ])
         if story.nodes == nodes, random.chance(percent: 30) { return story }
-        guard nodes > 2, random.chance(percent: 25) else { return nil }
+        guard nodes > 2, random.chance(percent: 25) else {
+            return nodes % 2 == 1 && random.chance(percent: 12) ? .wrongClocks : nil
+        }
         let lasting: FaultStory = random.pick([
             .slowDisks, .thinLink, .lastingFaults, .lastingFaults, .lastingFaults,
         ])
@@ -48,7 +50,7 @@ extension WorldPlan {
             if random.chance(percent: 50) { (faults, faultKinds) = ([], []) }
         case .fullStart: break
         case .slowCheckpoint, .slowDisks, .thinLink, .lastingFaults, .lostEgress, .lostRegion,
-            .congestedVoter:
+            .congestedVoter, .wrongClocks:
             return
         case .lostChange: return spreadOut(&random)
         case .duplicateVotes:
@@ -75,7 +77,7 @@ extension WorldPlan {
             switch story {
             case .forming, .longAbsence, .shortTimeout, .lostChange, .slowCheckpoint, .slowDisks,
                 .lostEgress, .lostRegion, .congestedVoter,
-                .thinLink, .lastingFaults:
+                .thinLink, .lastingFaults, .wrongClocks:
                 break
             case .duplicateVotes:
                 // Two nodes on their own must not win, however often they hear each other.

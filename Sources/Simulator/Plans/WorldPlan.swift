@@ -83,6 +83,7 @@ package struct WorldPlan: Sendable {
     private(set) var outcomes = OutcomePlan()
     private(set) var dials = DialPlan()
     private(set) var pins = PINPlan()
+    private(set) var clockIncidents: [ClockIncident] = []
     private(set) var upkeep: UpkeepPlan?
     /// Of the story in which two nodes are neighbours, far from the others.
     var near = (rotten: 0, candidate: 0)
@@ -204,6 +205,12 @@ package struct WorldPlan: Sendable {
         drawStateSettings(options.seed)
         lasting = LastingFaultPlan(story, seed: seed, nodes: nodes)
         if lasting != nil { useProductionSettings() }
+        if story == .wrongClocks {
+            useProductionSettings()
+            clockOffsets = clockOffsets.map { _ in 0 }
+            retentions = clockOffsets.map { _ in ClockIncident.retention }
+            clockIncidents = ClockIncident.draw(seed: seed, nodes: nodes, until: chaosEnds)
+        }
         regions = RegionPlan(story, seed: seed, nodes: nodes)
         // A leap of log time would expire dials that must ring.
         if let regions { (delays, clockOffsets) = (regions.delays, clockOffsets.map { _ in 0 }) }
@@ -229,7 +236,7 @@ package struct WorldPlan: Sendable {
         let others = attempts.count + dials.attempts.count
         pins = PINPlan(seed: seed, others: others, until: end, hasTime: forgets)
         // Its segments of a few seconds would add syncs to nearly every write.
-        if !options.without.contains(.upkeep), lasting == nil {
+        if !options.without.contains(.upkeep), lasting == nil, story != .wrongClocks {
             upkeep = UpkeepPlan(
                 seed: seed,
                 others: others + pins.attempts.count,

@@ -25,6 +25,8 @@ enum Event {
     case faultEnds(Int)
     case lastingPhase(Int)
     case starve(node: Int)
+    case clockIncident(Int)
+    case clockIncidentEnds
     case probeProgress
     case probe(node: Int)
     /// The healing begins.

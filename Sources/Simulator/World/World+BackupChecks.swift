@@ -162,7 +162,11 @@ extension World {
         var replica: ReplicaNode
         do throws(JournalError) {
             var started = target
-            replica = try ReplicaNode(recovering: &started, configuration: restored, at: instant)
+            replica = try ReplicaNode(
+                recovering: &started,
+                configuration: restored,
+                at: startInstant
+            )
         } catch {
             if isCutOff, case .unfinishedRestore = error { return }
             throw error

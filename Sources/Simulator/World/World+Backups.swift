@@ -20,7 +20,7 @@ extension World {
             let host = hosts[serving((first + step) % hosts.count)]
             guard let process = host.process, !host.isPaused else { continue }
             let id = random.next()
-            let refusal = process.replica.beginBackup(id, at: instant)
+            let refusal = process.replica.beginBackup(id, at: instant(of: process))
             if let refusal {
                 trace.note(now, "n\(host.number + 1) takes no backup: \(refusal)")
                 continue
@@ -74,14 +74,14 @@ extension World {
                     file: file,
                     offset: UInt64(offset),
                     context: context,
-                    at: instant
+                    at: instant(of: process)
                 )
             case .entries(let from):
                 process.replica.readBackupLog(
                     copy.id,
                     from: from.number,
                     context: context,
-                    at: instant
+                    at: instant(of: process)
                 )
             }
         switch reading {
@@ -102,7 +102,7 @@ extension World {
 
     /// What it consists of, once the node says so.
     private func look(_ number: Int, _ copy: BackupCopy, _ process: Process) {
-        switch process.replica.backup(copy.id, at: instant) {
+        switch process.replica.backup(copy.id, at: instant(of: process)) {
         case nil: return forgotten(number, copy, process)
         case .preparing:
             copy.askedAt = now

@@ -24,14 +24,14 @@ extension World {
         let level = process.replica.machine.level
         guard level >= .three else { return }
         if case .dial = request.post, feedOrigin == nil { return }
-        var step = request.handler.admit(&process.replica, at: instant)
+        var step = request.handler.admit(&process.replica, at: instant(of: process))
         if case .admitted = step {
             let operation =
                 switch request.post {
                 case .dial(let post, _): parse(post, feedOrigin: feedOrigin ?? 0, at: level, host)
                 case .pin(let post): parse(post, at: level, host)
                 }
-            step = request.handler.start(operation, &process.replica, at: instant)
+            step = request.handler.start(operation, &process.replica, at: instant(of: process))
             switch (operation, step, request.post) {
             case (.open(let open), .waiting(.commit(let id)), _):
                 checker.submitted(.open(open.command), as: id)
@@ -63,7 +63,7 @@ extension World {
             sent.id = request.id
             oracle.compare(applied, sent, checker: &checker, at: now)
         }
-        switch (request.handler.resume(event, &process.replica, at: instant), event) {
+        switch (request.handler.resume(event, &process.replica, at: instant(of: process)), event) {
         case (let step?, _):
             perform(step, request, context, process)
             if case .waiting = step { wake(host.number, after: plan.turnDelay) }

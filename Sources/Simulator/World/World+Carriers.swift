@@ -26,7 +26,7 @@ extension World {
     }
 
     func areDialsDue(_ host: Host, _ process: Process) -> Bool {
-        mayDial(host, process) && process.dialer.isDue(process.replica, at: instant)
+        mayDial(host, process) && process.dialer.isDue(process.replica, at: instant(of: process))
     }
 
     /// Gives a process's dispatcher a turn if one is due, and wakes the process for the next.
@@ -35,14 +35,14 @@ extension World {
             let orders = process.dialer.turn(
                 &process.replica,
                 origin: origin(at: host),
-                at: instant
+                at: instant(of: process)
             ) {
                 DialPlan.routes[Int($0.destination.digest[0])]
             }
             for order in orders { receive(order, from: host) }
         }
         guard mayDial(host, process), process.dialer.deadline != .distantFuture else { return }
-        wake(host.number, after: process.dialer.deadline.nanoseconds(since: instant))
+        wake(host.number, after: process.dialer.deadline.nanoseconds(since: instant(of: process)))
     }
 
     private func receive(_ order: DialDispatcher.Order, from host: Host) {

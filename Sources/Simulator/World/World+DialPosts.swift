@@ -60,7 +60,11 @@ extension World {
         let host = hosts[serving(node)]
         guard let process = host.process, !host.isPaused, !host.isCorrupt else { return }
         telephony.lastContext += 1
-        let handler = RequestHandler(attempt, context: telephony.lastContext, arrivedAt: instant)
+        let handler = RequestHandler(
+            attempt,
+            context: telephony.lastContext,
+            arrivedAt: instant(of: process)
+        )
         let request = BlindRequest(post: .dial(post, of: attempt), handler: handler)
         start(request, telephony.lastContext, process)
     }

@@ -100,7 +100,11 @@ extension World {
             let context = nextRequest
             nextRequest += 1
             guard
-                case .taken(let id) = process.replica.submit(command, context: context, at: instant)
+                case .taken(let id) = process.replica.submit(
+                    command,
+                    context: context,
+                    at: instant(of: process)
+                )
             else { continue }
             checker.submitted(command, as: id)
             process.frontEnd.operations.insert(context)
@@ -136,7 +140,7 @@ extension World {
         other.raft.membership = Membership(voters: nodes)
         let before = disk.operations
         do throws(JournalError) {
-            _ = try ReplicaNode(recovering: &disk, configuration: other, at: instant)
+            _ = try ReplicaNode(recovering: &disk, configuration: other, at: startInstant)
         } catch {
             if case .otherMembers = error, disk.operations == before { return }
         }
@@ -210,14 +214,14 @@ extension World {
             from: hosts[node].id,
             run: process.replica.configuration.incarnation,
             isRunning: false,
-            at: instant
+            at: startInstant
         )
         if let refusal {
             process.replica.refused(
                 by: hosts[peer].id,
                 refusal.description,
                 kind: refusal.kind,
-                at: instant
+                at: startInstant
             )
             checker.observe(node, &process.replica, at: now)
             if !hosts[node].isOut, !hosts[peer].isOut, refusal.kind != .other,
@@ -320,7 +324,7 @@ extension World {
     func rebuild(_ node: Int) {
         let host = hosts[node]
         guard host.isCorrupt, let process = host.process else { return }
-        switch process.replica.rebuild(at: instant) {
+        switch process.replica.rebuild(at: instant(of: process)) {
         case .begun: wake(node, after: plan.turnDelay)
         case .underWay: break
         // Its operator reads why, and sees to the others first.
@@ -337,7 +341,7 @@ extension World {
             plan.story == .wrongSource && !host.isCorrupt && !host.isOut && !isMending(host)
             && speechless(but: host) < tolerance
         guard areOthersSound || isMajoritySound, let process = host.process,
-            process.replica.rebuild(at: instant) == .begun
+            process.replica.rebuild(at: instant(of: process)) == .begun
         else { return }
         host.rebuildBegan = now
         wake(host.number, after: plan.turnDelay)

@@ -125,14 +125,16 @@ extension World {
     ) {
         guard let process = hosts[node].process, process.run == run else { return }
         switch (name, error) {
-        case (.log, nil): process.replica.batchCompleted(number, at: instant)
-        case (.log, let error?): process.replica.batchFoundNoRoom(number, error, at: instant)
-        case (.intake, nil): process.replica.intakeWritten(number, at: instant)
-        case (.intake, let error?): process.replica.intakeFoundNoRoom(number, error, at: instant)
+        case (.log, nil): process.replica.batchCompleted(number, at: instant(of: process))
+        case (.log, let error?):
+            process.replica.batchFoundNoRoom(number, error, at: instant(of: process))
+        case (.intake, nil): process.replica.intakeWritten(number, at: instant(of: process))
+        case (.intake, let error?):
+            process.replica.intakeFoundNoRoom(number, error, at: instant(of: process))
         case (.background, nil):
-            process.replica.backgroundCompleted(number, .success(()), at: instant)
+            process.replica.backgroundCompleted(number, .success(()), at: instant(of: process))
         case (.background, let error?):
-            process.replica.backgroundCompleted(number, .failure(error), at: instant)
+            process.replica.backgroundCompleted(number, .failure(error), at: instant(of: process))
         }
         checker.observe(node, &process.replica, at: now)
         wake(node, after: plan.turnDelay / 4)
@@ -161,7 +163,7 @@ extension World {
         } catch {
             result = .failure(error)
         }
-        process.replica.readCompleted(read.number, result, at: instant)
+        process.replica.readCompleted(read.number, result, at: instant(of: process))
         checker.observe(node, &process.replica, at: now)
         wake(node, after: plan.turnDelay / 4)
     }

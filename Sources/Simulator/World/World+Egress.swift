@@ -42,7 +42,7 @@ extension World {
         if isTieBreaker(host) {
             var preference = LeaderPreference()
             preference.isOptedOut = true
-            process.replica.setLeaderPreference(preference, at: instant)
+            process.replica.setLeaderPreference(preference, at: instant(of: process))
             process.carriers = []
         }
         reportEgress(process)
@@ -53,8 +53,8 @@ extension World {
         guard plan.regions != nil else { return }
         func probe(_ kind: Egress, _ all: inout [Reachability]) {
             let failures = kind.failures(knownTo: process.replica)
-            for service in all.indices where all[service].takeProbe(failures: failures, at: instant)
-            {
+            for service in all.indices
+            where all[service].takeProbe(failures: failures, at: instant(of: process)) {
                 connect(kind, service, for: .probe, host, timeout: Reachability.probeTimeout)
             }
         }
@@ -64,8 +64,8 @@ extension World {
     }
 
     private func reportEgress(_ process: Process) {
-        Egress.carriers.report(process.carriers, to: &process.replica, at: instant)
-        Egress.receivers.report(process.receivers, to: &process.replica, at: instant)
+        Egress.carriers.report(process.carriers, to: &process.replica, at: instant(of: process))
+        Egress.receivers.report(process.receivers, to: &process.replica, at: instant(of: process))
         process.dialer.follow(process.carriers, process.replica)
     }
 
@@ -90,8 +90,8 @@ extension World {
         let event: Reachability.Event = connect.succeeds ? .connected : .notConnected
         trace.note(now, "n\(host.number + 1) → \(connect.kind) \(connect.service): \(event)")
         switch connect.kind {
-        case .carriers: process.carriers[connect.service].record(event, at: instant)
-        case .receivers: process.receivers[connect.service].record(event, at: instant)
+        case .carriers: process.carriers[connect.service].record(event, at: instant(of: process))
+        case .receivers: process.receivers[connect.service].record(event, at: instant(of: process))
         }
         reportEgress(process)
         wake(host.number, after: plan.turnDelay)
@@ -99,7 +99,7 @@ extension World {
         case .probe: break
         case .delivery(let id):
             let failure = WebhookDispatcher.Outcome.failed(.overloaded, reason: "no connection")
-            process.dispatchers[connect.service].finish(id, failure, at: instant)
+            process.dispatchers[connect.service].finish(id, failure, at: instant(of: process))
         case .dial(let order):
             guard !process.dialer.release(order.id) else { return }
             process.dialer.finish(order.id, .declined, detail: "")

@@ -29,9 +29,9 @@ extension World {
                 var node = try ReplicaNode(
                     recovering: &disk,
                     configuration: configuration,
-                    at: instant
+                    at: startInstant
                 )
-                var time = instant
+                var time = startInstant
                 if start == 1 {
                     // Before the greeting, a lone founder cannot know better.
                     if host.directories.chance(percent: 50) { idle(&node, &disk, from: &time) }

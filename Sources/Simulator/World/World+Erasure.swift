@@ -65,7 +65,7 @@ extension World {
         else { return }
         switch (request.wait, event) {
         case (.query(var handler), _):
-            let reply = handler.resume(event, &process.replica, at: instant)
+            let reply = handler.resume(event, &process.replica, at: instant(of: process))
             request.wait = .query(handler)
             advance(request, reply, context, process)
         case (.commit(let id), .completed(.applied(let applied))):
@@ -89,7 +89,7 @@ extension World {
             context: erasures.lastContext,
             isCurrent: request.batches != nil
         )
-        let reply = handler.start(&process.replica, at: instant)
+        let reply = handler.start(&process.replica, at: instant(of: process))
         request.wait = .query(handler)
         advance(request, reply, erasures.lastContext, process)
     }
@@ -131,7 +131,11 @@ extension World {
         erasures.lastContext += 1
         let (command, context) = (Command.erase(erasure), erasures.lastContext)
         guard process.replica.isServing,
-            case .taken(let id) = process.replica.submit(command, context: context, at: instant)
+            case .taken(let id) = process.replica.submit(
+                command,
+                context: context,
+                at: instant(of: process)
+            )
         else { return }
         checker.submitted(command, as: id)
         var request = request

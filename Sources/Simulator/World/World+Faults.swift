@@ -175,7 +175,7 @@ extension World {
             host.process?.replica.raft.role == .leader && !host.isPaused
         }
         guard let leader, let process = leader.process else { return }
-        _ = process.replica.transferLeadership(to: nil, at: instant)
+        _ = process.replica.transferLeadership(to: nil, at: instant(of: process))
         checker.observe(leader.number, &process.replica, at: now)
         wake(leader.number, after: plan.turnDelay)
         guard fault.amount > 0, deafNode == nil else { return }

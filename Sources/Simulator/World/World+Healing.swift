@@ -18,8 +18,7 @@ extension World {
         trace.note(now, "HEALING begins")
         network.unblockAll()
         lookAtClocks()
-        for host in hosts { host.repairClock(at: now) }
-        lookAtClocks()
+        repairClocks()
         for host in hosts {
             host.disk.clearFaults()
             host.slowFactor = 1
@@ -175,12 +174,11 @@ extension World {
     private func overdue() -> String? {
         let wall = hosts[0].wall(at: now).milliseconds
         let last = checker.committed.last?.time ?? 0
-        let passed = checker.timePassed(at: now)
         let others = plan.dials.attempts.map(\.id) + plan.pins.attempts.map(\.id)
         for id in plan.attempts.map(\.id) + others {
             guard let attempt = checker.model.attempts[id], let deadline = attempt.deadline
             else { continue }
-            if deadline <= max(wall, last, passed) {
+            if deadline <= max(wall + checker.model.dates.lead, last) {
                 return "\(id) is open behind its deadline"
             }
         }

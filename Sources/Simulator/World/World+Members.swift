@@ -104,7 +104,7 @@ extension World {
         ask(change, of: host, leader)
         leader.replica.beginRead(
             context: MemberOperator.firstReadContext + floor.number,
-            at: instant
+            at: instant(of: leader)
         )
         checker.observe(host.number, &leader.replica, at: now)
         wake(host.number, after: 0)
@@ -160,7 +160,11 @@ extension World {
 
     private func ask(_ change: MemberChange, of leader: Host, _ process: Process) {
         let target = hosts[Int(change.node.number) - 1]
-        let isReachable = process.replica.link(from: leader.id, to: target.id, at: instant)?.isUp
+        let isReachable = process.replica.link(
+            from: leader.id,
+            to: target.id,
+            at: instant(of: process)
+        )?.isUp
         let before = process.replica.raft.membership.index
         defer {
             let membership = process.replica.raft.membership
@@ -174,14 +178,15 @@ extension World {
             change,
             probed: target.process?.replica.greeting,
             caughtUpAt: process.replica.raft.commitIndex,
-            at: instant
+            at: instant(of: process)
         ) {
         case .done:
             memberOperator.change = nil
             statistics.memberChanges += 1
             if target.standing == .joining { target.standing = .member }
             if target.standing == .leaving { retire(target) }
-        case .needsTransfer: _ = process.replica.transferLeadership(to: nil, at: instant)
+        case .needsTransfer:
+            _ = process.replica.transferLeadership(to: nil, at: instant(of: process))
         case .needsStop: process.replica.requestStop(of: target.id)
         case .refused, .blocked, .waiting, .catchingUp, .needsProbe: break
         }

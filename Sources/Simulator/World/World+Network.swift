@@ -150,7 +150,7 @@ extension World {
         let timer =
             process.replica.raft.role == .leader || !process.replica.raft.mayCampaign
             ? nil : process.replica.raft.nextDeadline
-        process.replica.received(message, from: hosts[from].id, at: instant)
+        process.replica.received(message, from: hosts[from].id, at: instant(of: process))
         if let timer, case .raft(let message) = message, message.isVoteRequest {
             checkTimer(timer, message, process, to)
         }
@@ -237,7 +237,7 @@ extension World {
         guard link.isUp, link.epoch == epoch, let process = hosts[node].process else { return }
         trace.note(now, "n\(node + 1) is connected to n\(peer + 1)")
         network.isTold[node][peer] = true
-        process.replica.peerConnected(hosts[peer].id, at: instant)
+        process.replica.peerConnected(hosts[peer].id, at: instant(of: process))
         checker.observe(node, &process.replica, at: now)
         wake(node, after: plan.turnDelay)
     }
@@ -246,7 +246,7 @@ extension World {
         guard let process = hosts[node].process else { return }
         // A newer link may be up by now.
         guard network.link(node, peer).epoch == epoch, !network.isTold[node][peer] else { return }
-        process.replica.peerDisconnected(hosts[peer].id, broken: broken, at: instant)
+        process.replica.peerDisconnected(hosts[peer].id, broken: broken, at: instant(of: process))
         checker.observe(node, &process.replica, at: now)
         wake(node, after: plan.turnDelay)
     }

@@ -84,7 +84,7 @@ extension World {
             replica = try ReplicaNode(
                 recovering: &host.disk,
                 configuration: configuration,
-                at: instant
+                at: startInstant
             )
         } catch {
             refusedToStart(host, error)
@@ -248,9 +248,10 @@ extension World {
         var (hasMore, isIdle) = (false, true)
         for step in TurnStep.order(for: process.replica) {
             switch step {
-            case .replicate: process.replica.replicate(at: instant, wall: wall)
-            case .driveIndex: hasMore = process.replica.driveIndex(at: instant)
-            case .apply: hasMore = process.replica.applyCommitted(at: instant) || hasMore
+            case .replicate: process.replica.replicate(at: instant(of: process), wall: wall)
+            case .driveIndex: hasMore = process.replica.driveIndex(at: instant(of: process))
+            case .apply:
+                hasMore = process.replica.applyCommitted(at: instant(of: process)) || hasMore
             // The checker and the operator act at times of their own.
             case .resumeChecks, .changeMembers: break
             case .dispatchWebhooks:
@@ -260,7 +261,8 @@ extension World {
                     dispatch(host, process)
                 }
             case .dispatchDials: dispatchDials(host, process)
-            case .runReplica: hasMore = process.replica.turn(at: instant, wall: wall) || hasMore
+            case .runReplica:
+                hasMore = process.replica.turn(at: instant(of: process), wall: wall) || hasMore
             case .carryOut: isIdle = !carryOut(host, process) && !hasMore
             }
             guard host.process === process else { return }
@@ -270,20 +272,25 @@ extension World {
             if step == .runReplica { checker.observeRest(node, &process.replica, at: now) }
         }
         guard !killInGap(host, process) else { return }
+        checkTrueTime(host, process)
         checkStalledLeader(host, process)
         checkBlindLeader(host, process)
         changeMembers(ifAhead: process)
         if areDialsDue(host, process) { wake(node, after: plan.turnDelay) }
         if hasMore { wake(node, after: plan.turnAgain) }
-        let deadline = process.replica.nextDeadline(at: instant, wall: wall).nanoseconds
-        host.idleTurns = isIdle && deadline <= instant.nanoseconds ? host.idleTurns + 1 : 0
+        let deadline = process.replica.nextDeadline(at: instant(of: process), wall: wall)
+            .nanoseconds
+        host.idleTurns =
+            isIdle && deadline <= instant(of: process).nanoseconds ? host.idleTurns + 1 : 0
         if host.idleTurns > 100 {
             checker.fail("rests when idle", "n\(node + 1) asks for turns that do nothing", at: now)
         }
         if deadline != .max {
             // A deadline in wall time is in whole milliseconds; it must not be asked for again and
             // again within the same one.
-            let wait = max(deadline, instant.nanoseconds + 10_000) - instant.nanoseconds
+            let wait =
+                max(deadline, instant(of: process).nanoseconds + 10_000)
+                - instant(of: process).nanoseconds
             scheduleTurn(host, at: now + wait)
         }
     }
@@ -380,7 +387,7 @@ extension World {
         // A successor has the time of a hand-over to take over, which follows the round trips: those of when it began.
         let timing = process.replica.raft.timing
         host.stallPatience = max(host.stallPatience, timing.replyTimeout, timing.transferTimeout)
-        if !process.replica.hasFastMajorityOfOthers(at: instant) {
+        if !process.replica.hasFastMajorityOfOthers(at: instant(of: process)) {
             host.stallPatience = max(
                 host.stallPatience,
                 4 * plan.diskStall + timing.transferTimeout

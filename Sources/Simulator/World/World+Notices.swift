@@ -62,6 +62,8 @@ extension World {
         case .clockDoubted(let correction):
             statistics.doubtedClocks += 1
             trace.note(now, "n\(host.number + 1) doubts its clock, by \(correction) ms")
+        case .datesSetBack(let span):
+            trace.note(now, "n\(host.number + 1) sets dates back by \(span) ms")
         case .clockAgrees: trace.note(now, "n\(host.number + 1) doubts its clock no more")
         case .retentionChanged(let settings, _, _):
             trace.note(now, "n\(host.number + 1) keeps attempts: \(settings)")

@@ -91,7 +91,11 @@ extension World {
             process.replica.machine.level >= .three
         else { return }
         pins.lastContext += 1
-        let handler = RequestHandler(post.attempt.id, context: pins.lastContext, arrivedAt: instant)
+        let handler = RequestHandler(
+            post.attempt.id,
+            context: pins.lastContext,
+            arrivedAt: instant(of: process)
+        )
         start(BlindRequest(post: .pin(post), handler: handler), pins.lastContext, process)
     }
 
@@ -151,7 +155,8 @@ extension World {
             return nil
         // A diverged replica may have lost a reservation, and nobody could tell before it is quarantined.
         case (.check(let order), _) where !host.isCorrupt:
-            let (result, at) = askChecker(order, failureRate: attempt.failureRate)
+            guard let process = host.process else { return nil }
+            let (result, at) = askChecker(order, from: process, failureRate: attempt.failureRate)
             queue.schedule(.pinEvent(node: host.number, context: context, .checked(result)), at: at)
             return pins.oracle.check(request: order.callback, result: result, checker.model)
                 ?? pins.oracle.checkGuesses(after: result, siblings: siblings, checker.model)
@@ -172,13 +177,15 @@ extension World {
     // MARK: The checker
 
     /// - Returns: what the node's HTTP client reports, and when; it gives up at the order's deadline.
-    private func askChecker(_ order: CheckOrder, failureRate: UInt64) -> (DigitsEntry, UInt64) {
+    private func askChecker(_ order: CheckOrder, from process: Process, failureRate: UInt64) -> (
+        DigitsEntry, UInt64
+    ) {
         statistics.checkRequests += 1
         let longest: UInt64 = pins.random.pick([20, 20, 500, 3000, 15_000])
         var at = now + pins.random.below(longest * WorldPlan.millisecond)
         var result: DigitsEntry = order.keys.bytes == PINPlan.right ? .right : .wrong
         if pins.random.chance(percent: failureRate) { result = .failed }
-        let deadline = order.deadline.nanoseconds - World.clockStart
+        let deadline = now + order.deadline.nanoseconds(since: instant(of: process))
         if at > deadline { (result, at) = (.failed, deadline) }
         trace.note(
             now,

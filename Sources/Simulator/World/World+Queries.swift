@@ -89,7 +89,7 @@ extension World {
         if clients.random.chance(percent: 30) { range.before = clients.random.below(bound) }
         if clients.random.chance(percent: 40), !decisions.isEmpty {
             let time = clients.random.pick(decisions).time + clients.random.between(0, 1)
-            range.since = LogTime(milliseconds: time)
+            range.since = LogTime(milliseconds: checker.model.dates.date(of: time))
         }
         return .feed(range)
     }
@@ -109,7 +109,7 @@ extension World {
             acknowledged: UInt64(oracle.acknowledgedIndex)
         )
         adjust(&pending)
-        let reply = pending.handler.start(&process.replica, at: instant)
+        let reply = pending.handler.start(&process.replica, at: instant(of: process))
         advance(pending, reply, context, host, process)
     }
 
@@ -118,7 +118,7 @@ extension World {
         guard var pending = process.queries.removeValue(forKey: context) else {
             return checker.fail("one answer a request", "a query is resumed again", at: now)
         }
-        let reply = pending.handler.resume(event, &process.replica, at: instant)
+        let reply = pending.handler.resume(event, &process.replica, at: instant(of: process))
         advance(pending, reply, context, host(of: process), process)
     }
 
@@ -220,7 +220,12 @@ extension World {
         else { return }
         let context = clients.nextContext
         clients.nextContext += 1
-        guard case .taken(let id) = process.replica.submit(command, context: context, at: instant)
+        guard
+            case .taken(let id) = process.replica.submit(
+                command,
+                context: context,
+                at: instant(of: process)
+            )
         else { return }
         checker.submitted(command, as: id)
         process.frontEnd.operations.insert(context)

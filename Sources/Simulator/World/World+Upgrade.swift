@@ -37,7 +37,8 @@ extension World {
         guard let process = host.process, !host.isPaused, host.release == .current else { return }
         let number = nextRequest
         nextRequest += 1
-        guard process.replica.finishUpgrade(context: number, at: instant).isEmpty else { return }
+        guard process.replica.finishUpgrade(context: number, at: instant(of: process)).isEmpty
+        else { return }
         trace.note(now, "n\(host.number + 1) is asked to finish the upgrade")
         process.frontEnd.operations.insert(number)
         wake(host.number, after: 0)
@@ -76,7 +77,7 @@ extension World {
         var old = process.replica.configuration
         old.release = plan.upgrade.first == .current ? .first : plan.upgrade.first
         do throws(JournalError) {
-            _ = try ReplicaNode(recovering: &disk, configuration: old, at: instant)
+            _ = try ReplicaNode(recovering: &disk, configuration: old, at: startInstant)
         } catch {
             if case .unsupportedVersion(IdentityFile.name, _, _) = error { return }
         }

@@ -50,7 +50,7 @@ extension World {
         for endpoint in process.dispatchers.indices {
             let deliveries = process.dispatchers[endpoint].turn(
                 &process.replica,
-                at: instant,
+                at: instant(of: process),
                 wall: wall,
                 isUnreachable: process.receivers[endpoint].isUnreachable
             )
@@ -114,7 +114,7 @@ extension World {
         process.dispatchers[result.endpoint].finish(
             result.id,
             result.outcome,
-            at: instant
+            at: instant(of: process)
         )
     }
 

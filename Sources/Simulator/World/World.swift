@@ -103,7 +103,9 @@ package final class World {
     /// Some hundred times as many as the busiest runs take.
     private static let stepsPerMinute: UInt64 = 50_000_000
 
-    var instant: Instant { Instant(nanoseconds: World.clockStart + now) }
+    func instant(of process: Process) -> Instant { process.clock.reading(at: now) }
+    /// What the clock of a new process shows.
+    var startInstant: Instant { Instant(nanoseconds: World.clockStart + now) }
     /// Monotonic clocks do not start at zero.
     static let clockStart: UInt64 = 1_000_000_000_000
 
@@ -118,6 +120,7 @@ package final class World {
         }
         for host in hosts { queue.schedule(.restart(node: host.number, run: 0), at: 0) }
         if plan.lasting != nil { queue.schedule(.lastingPhase(0), at: LastingFaultPlan.beginsAt) }
+        scheduleClockIncidents()
         scheduleUpgrade()
         scheduleDialledAttempts()
         schedulePINAttempts()
@@ -208,6 +211,8 @@ package final class World {
         case .faultEnds(let number): end(aimed[number] ?? plan.faults[number])
         case .lastingPhase(let phase): beginLastingPhase(phase)
         case .starve(let node): starve(hosts[node])
+        case .clockIncident(let number): begin(plan.clockIncidents[number])
+        case .clockIncidentEnds: endClockIncident()
         case .probeProgress: probeProgress()
         case .probe(let node): probe(hosts[node])
         case .heal: heal()

@@ -181,6 +181,11 @@ extension StateMachine {
             upkeep.encode(into: &bytes)
             bytes.append(optional: retention.lastErasure) { $0.append(varint: $1.milliseconds) }
         }
+        if level >= .six {
+            calendar.encode(into: &bytes)
+            bytes.append(varint: retention.idMark.milliseconds)
+            bytes.append(varint: retention.purgeMark.milliseconds)
+        }
         guard isForManifest else { return }
         var digest: [UInt8] = []
         self.digest.save(into: &digest)
@@ -253,6 +258,12 @@ extension StateMachine {
             if try reader.flag("erasure") {
                 retention.lastErasure = LogTime(milliseconds: try reader.varint())
             }
+        }
+        retention.idMark = retention.forgetMark
+        if level >= .six {
+            calendar = try ClusterCalendar(from: &reader)
+            retention.idMark = LogTime(milliseconds: try reader.varint())
+            retention.purgeMark = LogTime(milliseconds: try reader.varint())
         }
         paging.checkpointed = retention
         digest = try StateDigest(saved: Array(try reader.counted()))

@@ -26,6 +26,7 @@ extension Command {
         /// A kind of its own, so that other opens need not be searched for a number.
         case openAndDial = 15
         case erase = 16
+        case clock = 17
     }
 
     /// Appends the command's bytes.
@@ -39,6 +40,9 @@ extension Command {
             open.dial?.terms.encode(into: &bytes)
         case .dial(let command):
             bytes.append(Kind.dial.rawValue)
+            command.encode(into: &bytes)
+        case .clock(let command):
+            bytes.append(Kind.clock.rawValue)
             command.encode(into: &bytes)
         case .erase(let erasure):
             bytes.append(Kind.erase.rawValue)
@@ -125,6 +129,7 @@ extension Command {
             self = .defineFlow(try FlowDefinition(digest: digest, level: version, from: &reader))
         case .repeats: self = .repeats(try RepeatBatch(from: &reader))
         case .tick: self = .tick
+        case .clock: self = .clock(try ClockCommand(from: &reader))
         case .readmit: self = .readmit(try Readmission(from: &reader, hasReplaced: false))
         case .readmitInPlaceOf: self = .readmit(try Readmission(from: &reader, hasReplaced: true))
         case .checkDigest:

@@ -71,6 +71,7 @@ extension AttemptRecord {
                 bytes.append(varint: UInt64(at))
             }
         }
+        if level >= .six { bytes.append(varint: leadAtOpen) }
         guard flow.definition.checker != nil else { return }
         bytes.append(varint: UInt64(checks.requests.count))
         for check in checks.requests { check.encode(into: &bytes, at: level) }
@@ -207,6 +208,7 @@ extension AttemptRecord {
                     callbacks[at].isFollowedBySilence = true
                 }
             }
+            if level >= .six { leadAtOpen = try reader.varint() }
             if self.flow.definition.checker != nil {
                 for _ in 0..<(try reader.count(ofAtLeast: 20)) {
                     checks.add(try CheckRequest(from: &reader, at: level))

@@ -36,6 +36,7 @@ extension StateMachine {
             alert: alert,
             isFraud: isFraud,
             at: moment,
+            calendar,
             into: &entry
         )
         append(entry, to: .alerts, at: moment.time)

@@ -24,17 +24,17 @@ package struct Salt: Hashable, Sendable {
 
 extension AttemptRecord {
     /// Binds a feed item to the subject, the variables and the timeline up to the decision.
-    var commitment: [UInt8] {
+    func commitment(_ calendar: ClusterCalendar) -> [UInt8] {
         // Without a salt the hash would reveal the subject.
         guard level > .one else { return [UInt8](repeating: 0, count: SHA256.byteCount) }
-        return SHA256.hash(of: committedBytes)
+        return SHA256.hash(of: committedBytes(calendar))
     }
 
     /// What the commitment hashes; `ProvedTimeline` decodes it.
     ///
     /// Published leaves depend on this encoding, so it must never change. It leaves out repeat counts, which change
     /// later, and everything derived from digits.
-    var committedBytes: [UInt8] {
+    func committedBytes(_ calendar: ClusterCalendar) -> [UInt8] {
         // A deadline passes before its entry's callback is recorded.
         let count =
             verdict?.callback.map { $0 + 1 }
@@ -49,10 +49,10 @@ extension AttemptRecord {
             bytes.append(variables)
         }
         bytes.append(optionalText: verifiedCall)
-        bytes.append(committed: opened, origin)
+        bytes.append(committed: opened, origin, calendar)
         bytes.append(varint: UInt64(count))
         let lines = callbacks.span
-        for at in 0..<count { lines.read(at) { $0.commit(into: &bytes) } }
+        for at in 0..<count { lines.read(at) { $0.commit(into: &bytes, calendar) } }
         return bytes
     }
 
@@ -77,8 +77,8 @@ extension AttemptRecord {
 }
 
 extension CallbackRecord {
-    fileprivate func commit(into bytes: inout [UInt8]) {
-        bytes.append(committed: Moment(index: index, time: at), origin)
+    fileprivate func commit(into bytes: inout [UInt8], _ calendar: ClusterCalendar) {
+        bytes.append(committed: Moment(index: index, time: at), origin, calendar)
         bytes.append(event.rawValue)
         bytes.append(disposition.rawValue)
         bytes.append(text: provider)
@@ -100,9 +100,13 @@ extension CallbackRecord {
 }
 
 extension [UInt8] {
-    fileprivate mutating func append(committed moment: Moment, _ origin: Origin) {
+    fileprivate mutating func append(
+        committed moment: Moment,
+        _ origin: Origin,
+        _ calendar: ClusterCalendar
+    ) {
         append(varint: moment.index.number)
-        append(fixed: moment.time.milliseconds)
+        append(fixed: calendar.date(of: moment.time).milliseconds)
         append(fixed: origin.receivedAt.milliseconds)
         append(varint: UInt64(origin.node))
         append(text: origin.region)

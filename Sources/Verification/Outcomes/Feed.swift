@@ -10,6 +10,8 @@ package struct FeedItem: Hashable, Sendable {
     package var index: EntryIndex
     /// For an alert, when it was raised.
     package var decidedAt: LogTime
+    /// The date of `decidedAt`.
+    package var date: LogTime
     /// A fraud report caused the outcome or the lock; no part of the leaf.
     package var isFraud = false
     /// These two are no part of the leaf either.
@@ -149,6 +151,7 @@ struct FeedEntry {
         alert: AlertType? = nil,
         isFraud: Bool,
         at moment: Moment,
+        _ calendar: ClusterCalendar,
         into bytes: inout [UInt8]
     ) {
         bytes.append(varint: moment.index.number)
@@ -163,7 +166,7 @@ struct FeedEntry {
         bytes.append(record.state.rawValue | type << 4 | reason)
         bytes.append(varint: UInt64(record.flow.number))
         bytes.append(text: record.id.text)
-        bytes.append(counted: alert == nil ? record.commitment : [])
+        bytes.append(counted: alert == nil ? record.commitment(calendar) : [])
         guard isExplained else { return }
         bytes.append(orZero: record.verdict?.cause)
         bytes.append(text: record.dialing?.carrier ?? "")
@@ -196,12 +199,12 @@ struct FeedEntry {
     static let leafVersion: UInt8 = 1
 
     /// Appends the Merkle leaf; published hashes depend on these bytes, so they must never change.
-    func appendLeaf(sequence: UInt64, flow: FlowDigest, to leaf: inout [UInt8]) {
+    func appendLeaf(sequence: UInt64, flow: FlowDigest, date: LogTime, to leaf: inout [UInt8]) {
         leaf.reserveCapacity(96 + attempt.count)
         leaf.append(FeedEntry.leafVersion)
         leaf.append(fixed: sequence.byteSwapped)
         leaf.append(fixed: moment.index.number.byteSwapped)
-        leaf.append(fixed: moment.time.milliseconds.byteSwapped)
+        leaf.append(fixed: date.milliseconds.byteSwapped)
         leaf.append(state.rawValue)
         leaf.append(contentsOf: flow.bytes)
         leaf.append(UInt8(attempt.count))
@@ -219,7 +222,9 @@ extension StateMachine {
         var entry: [UInt8] = []
         entry.reserveCapacity(128)
         let isFraud = attempts[position].isFraud && clusterRules.acknowledgesFraud
-        attempts.read(position) { FeedEntry.encode($0, isFraud: isFraud, at: moment, into: &entry) }
+        attempts.read(position) {
+            FeedEntry.encode($0, isFraud: isFraud, at: moment, calendar, into: &entry)
+        }
         if attempts[position].attemptRules.hasFeed { attempts[position].feedSequence = feed.count }
         append(entry, to: .outcomes, at: moment.time)
     }
@@ -280,7 +285,8 @@ extension StateMachine {
             guard entry.flow < flowList.count else { throw .invalid(field: "feed") }
             prefixed.removeLast(prefixed.count - 1)
             let flow = flowList[entry.flow].definition.digest
-            entry.appendLeaf(sequence: sequence, flow: flow, to: &prefixed)
+            let date = calendar.date(of: entry.moment.time)
+            entry.appendLeaf(sequence: sequence, flow: flow, date: date, to: &prefixed)
             hashes.append(SHA256.hash(of: prefixed))
         }
         return hashes
@@ -310,7 +316,13 @@ extension StateMachine {
                     let id = AttemptID(String(decoding: entry.attempt, as: UTF8.self))
                 else { throw .invalid(field: "feed") }
                 items.append(
-                    FeedItem(entry, sequence: sequence, id, flowList[entry.flow].definition)
+                    FeedItem(
+                        entry,
+                        sequence: sequence,
+                        id,
+                        flowList[entry.flow].definition,
+                        date: calendar.date(of: entry.moment.time)
+                    )
                 )
             }
             return items
@@ -323,10 +335,11 @@ extension FeedItem {
         _ entry: FeedEntry,
         sequence: UInt64,
         _ attempt: AttemptID,
-        _ flow: FlowDefinition
+        _ flow: FlowDefinition,
+        date: LogTime
     ) {
         var leaf: [UInt8] = []
-        entry.appendLeaf(sequence: sequence, flow: flow.digest, to: &leaf)
+        entry.appendLeaf(sequence: sequence, flow: flow.digest, date: date, to: &leaf)
         self.init(
             sequence: sequence,
             attempt: attempt,
@@ -334,6 +347,7 @@ extension FeedItem {
             state: entry.state,
             index: entry.moment.index,
             decidedAt: entry.moment.time,
+            date: date,
             isFraud: entry.isFraud,
             dialFailure: entry.dialFailure,
             cause: entry.cause,

@@ -25,7 +25,7 @@ package struct Summary: Sendable {
     package static let maxGroups = 10_000
 
     package let dimensions: [Dimension]
-    /// The times of the decisions, in milliseconds since the Unix epoch.
+    /// The dates of the decisions, in milliseconds since the Unix epoch.
     package let period: Range<UInt64>
     /// In the order of their first outcomes.
     package private(set) var groups: [Group] = []
@@ -37,26 +37,36 @@ package struct Summary: Sendable {
 
     package var isTooLarge: Bool { groups.count > Self.maxGroups }
 
+    /// The period in log time.
+    package func times(_ calendar: ClusterCalendar) -> Range<LogTime> {
+        let start = calendar.time(of: LogTime(milliseconds: period.lowerBound))
+        return start..<max(start, calendar.time(of: LogTime(milliseconds: period.upperBound)))
+    }
+
     /// Counts the outcomes of a loaded page.
     ///
     /// - Returns: whether later pages may have more.
     package mutating func count(page: UInt64, of machine: borrowing StateMachine) -> Bool {
-        let first = max(period.lowerBound, machine.retention.forgetMark.milliseconds)
+        let (calendar, times) = (machine.calendar, times(machine.calendar))
+        let first = max(times.lowerBound, machine.retention.forgetMark)
         let flows = machine.flowList
         return machine.readFeedPage(page) { _, reader throws(CommandDecodeError) in
             while reader.remaining > 0 {
                 let entry = try FeedEntry(from: &reader)
                 guard entry.flow < flows.count else { throw .invalid(field: "feed") }
-                guard entry.moment.time.milliseconds < period.upperBound else { return false }
-                if entry.moment.time.milliseconds >= first { count(entry, flow: flows[entry.flow]) }
+                let time = entry.moment.time
+                guard time < times.upperBound else { return false }
+                if time >= first {
+                    count(entry, flow: flows[entry.flow], date: calendar.date(of: time))
+                }
             }
             return true
         } ?? true
     }
 
-    private mutating func count(_ entry: FeedEntry, flow: FlowReference) {
+    private mutating func count(_ entry: FeedEntry, flow: FlowReference, date: LogTime) {
         var key = Key()
-        let time = entry.moment.time.milliseconds
+        let time = date.milliseconds
         for dimension in dimensions {
             switch dimension {
             case .flow: key.flow = flow.definition.name

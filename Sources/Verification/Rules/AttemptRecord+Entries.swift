@@ -270,9 +270,9 @@ extension AttemptRecord {
         guard attemptRules.limitsFreeGuesses, mayBeSecret(callback) else { return true }
         // A subject's PIN may be in many attempts, and no limit counts late entries across them.
         let wasInTime =
-            state == .expired && callback.origin.receivedAt.milliseconds < expiresAt.milliseconds
+            state == .expired && callback.origin.receivedAt.milliseconds < expiryDate.milliseconds
         guard subject.isEmpty || generatedCode != nil || wasInTime else { return false }
-        let end = expiresAt.advanced(bySeconds: Self.lateComparisonSeconds)
+        let end = expiryDate.advanced(bySeconds: Self.lateComparisonSeconds)
         let compared = callbacks.filter {
             $0.disposition != .accepted && ($0.check == .right || $0.check == .wrong)
         }

@@ -348,7 +348,7 @@ extension AttemptRecord {
         line.isTransferred = record.reply == .agent && record.disposition != .mismatched
         line.wasReceivedInTime =
             record.check != nil && line.stateBefore == .expired
-            && record.origin.receivedAt.milliseconds < expiresAt.milliseconds
+            && record.origin.receivedAt.milliseconds < expiryDate.milliseconds
         line.disposition = record.disposition
         line.differs = record.differs.names
         if record.disposition != .mismatched { line.answer = answer(toCallback: position).next }

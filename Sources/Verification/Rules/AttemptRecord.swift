@@ -49,6 +49,8 @@ struct AttemptRecord: Sendable {
     let stated: OpenAttempt.Stated
     let opened: Moment
     let expiresAt: LogTime
+    /// The calendar's, in milliseconds; 0 below level 6.
+    var leadAtOpen: UInt64 = 0
     var origin: Origin
     var openRepeats = RepeatCount()
 
@@ -129,6 +131,8 @@ struct AttemptRecord: Sendable {
         dialing = open.dial.map { Dialing($0, by: open.origin, at: moment) }
     }
 
+    /// For comparisons with a time of receipt.
+    var expiryDate: LogTime { expiresAt.back(byMilliseconds: leadAtOpen) }
     var isFraud: Bool { verdict?.isFraud == true }
     var dialFailure: DialFailure? { verdict?.dialFailure }
     var canJudgeDigits: Bool { challenge != nil || flow.definition.checker != nil }
@@ -191,6 +195,7 @@ struct AttemptRecord: Sendable {
         sealedCode = nil
         dialing = nil
         checks = Checks()
+        leadAtOpen = 0
         language = nil
         variables = []
         targets = targets.filter { $0.state == state }

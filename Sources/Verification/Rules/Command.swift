@@ -25,6 +25,7 @@ package enum Command: Hashable, Sendable {
     case cosigner(Cosigner)
     indirect case dial(DialCommand)
     case erase(Erasure)
+    indirect case clock(ClockCommand)
 
     /// The lowest level that has this command, and its format version.
     package var level: FeatureLevel {
@@ -35,6 +36,7 @@ package enum Command: Hashable, Sendable {
         case .repeats, .tick, .settings, .readmit, .checkDigest: .one
         case .feedOrigin, .unlock, .webhook, .cosigner: .two
         case .dial: .three
+        case .clock: .six
         case .erase(let erasure): erasure.liftsProtections ? .four : .three
         }
     }

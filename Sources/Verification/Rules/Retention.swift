@@ -16,6 +16,11 @@ package struct RetentionSettings: Hashable, Sendable, CustomStringConvertible {
         self.forgetAfterSeconds = forgetAfterSeconds
     }
 
+    package func keepsLonger(than other: RetentionSettings) -> Bool {
+        retentionSeconds > other.retentionSeconds
+            || forgetAfterSeconds ?? .max > other.forgetAfterSeconds ?? .max
+    }
+
     /// In words, in days where they are whole ones.
     package var description: String {
         func words(_ seconds: UInt64) -> String {
@@ -51,6 +56,10 @@ package struct Retention: Hashable, Sendable {
     package internal(set) var settings = RetentionSettings.default
     package internal(set) var detailsMark = LogTime(milliseconds: 0)
     package internal(set) var forgetMark = LogTime(milliseconds: 0)
+    /// The date of `forgetMark`, for the times in IDs; they differ only from level 6 on.
+    var idMark = LogTime(milliseconds: 0)
+    /// What was decided before this stays forgotten, although `idMark` has gone back.
+    var purgeMark = LogTime(milliseconds: 0)
 
     /// Data files that were written by this time may still hold erased bytes.
     package internal(set) var lastErasure: LogTime?
@@ -59,12 +68,18 @@ package struct Retention: Hashable, Sendable {
     package var keepsAll: Bool { forgetMark.milliseconds == 0 }
 
     /// Moves the marks to where the settings have them at a time.
-    mutating func advance(to time: LogTime) {
-        let details = time.back(bySeconds: settings.retentionSeconds)
-        if details > detailsMark { detailsMark = details }
+    mutating func advance(to time: LogTime, _ calendar: ClusterCalendar) {
+        let today = calendar.trustedDate(at: time)
+        let details = calendar.time(of: today.back(bySeconds: settings.retentionSeconds))
+        detailsMark = max(detailsMark, details)
         guard let after = settings.forgetAfterSeconds else { return }
-        let forget = time.back(bySeconds: after)
-        if forget > forgetMark { forgetMark = forget }
+        idMark = max(idMark, today.back(bySeconds: after))
+        forgetMark = max(forgetMark, calendar.time(of: today.back(bySeconds: after)))
+    }
+
+    /// Takes back a mark that a wrong clock has moved into the future, where it would refuse every new ID.
+    mutating func acceptIDs(from date: LogTime) {
+        if date < idMark { (idMark, purgeMark) = (date, forgetMark) }
     }
 
     /// Whether nothing is left of an attempt.
@@ -75,7 +90,7 @@ package struct Retention: Hashable, Sendable {
     func isForgotten(_ record: AttemptRecord) -> Bool {
         guard let verdict = record.verdict, verdict.moment.time < forgetMark else { return false }
         guard let time = record.id.embeddedTime else { return true }
-        return time < forgetMark
+        return time < idMark || verdict.moment.time < purgeMark
     }
 
     @inline(__always)
@@ -88,7 +103,7 @@ package struct Retention: Hashable, Sendable {
     /// been one's, and is never run again.
     package func refuses(_ id: AttemptID) -> Bool {
         guard forgetMark.milliseconds > 0, let time = id.embeddedTime else { return false }
-        return time < forgetMark
+        return time < idMark
     }
 
     /// Whether the attempt that a callback is of may be forgotten, and its ID another one's by now.

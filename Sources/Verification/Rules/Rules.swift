@@ -127,6 +127,11 @@ package struct Rules: Sendable {
     package var explainsOutcomes: Bool { level >= .five }
     /// Seconds for a dial's request, the carrier's setup and the callback; Bandwidth's setup can take 30.
     package var dialMarginSeconds: UInt32 { level >= .five ? 35 : 20 }
+
+    // MARK: Level 6
+
+    /// Dates can be set back after a wrong clock, and retention follows only a confirmed date.
+    package var hasCalendar: Bool { level >= .six }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }

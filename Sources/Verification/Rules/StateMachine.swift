@@ -24,6 +24,7 @@ package struct StateMachine: ~Copyable {
     /// How long attempts are kept, and what is gone by now.
     package internal(set) var retention = Retention()
     package internal(set) var upkeep = Upkeep()
+    package internal(set) var calendar = ClusterCalendar()
     /// Attempts opened so far, forgotten ones included.
     package internal(set) var openedCount: UInt64 = 0
     /// The highest level that was activated.
@@ -113,7 +114,13 @@ package struct StateMachine: ~Copyable {
             applied = .noted
         case .settings(let settings):
             retention.settings = settings
-            retention.advance(to: moment.time)
+            retention.advance(to: time, calendar)
+            applied = .noted
+        case .clock(let command):
+            calendar.apply(command, at: time)
+            if case .confirm(let date, request: .some) = command { retention.acceptIDs(from: date) }
+            retention.advance(to: time, calendar)
+            digest.fold(calendar.encode)
             applied = .noted
         case .feedOrigin(let origin):
             feed.origin = feed.origin ?? origin
@@ -208,8 +215,9 @@ package struct StateMachine: ~Copyable {
             "log time ran back: \(self.time.milliseconds) -> \(time.milliseconds)"
         )
         appliedIndex = index
+        if clusterRules.hasCalendar { calendar.advance(from: self.time, to: time) }
         self.time = time
-        retention.advance(to: time)
+        retention.advance(to: time, calendar)
         if clusterRules.hasUpkeep { upkeep.start(at: time, every: limits.upkeepSeconds) }
         upkeep.advance(to: time, every: limits.upkeepSeconds)
         _ = passDeadlines(before: index, time: time, atMost: .max)
@@ -327,6 +335,7 @@ package struct StateMachine: ~Copyable {
             return .refused(.tooManyBytes(limit: limits.bytesPerAttempt))
         }
         var record = AttemptRecord(open, ordinal: openedCount, flow: flow, at: moment)
+        if open.rules.hasCalendar { record.leadAtOpen = calendar.lead }
         guard !isCallTaken(from: open, flow: flow) else { return .refused(.callInUse) }
         if let dial = open.dial, let refusal = refusal(ofCallTo: dial.destination, dial.terms) {
             return .refused(refusal)

@@ -76,9 +76,14 @@ struct SubjectRecord: Equatable {
     /// Of those that count towards the shared limit.
     private var lastFailureAt = LogTime(milliseconds: 0)
     private var fraudLockEnds: LogTime?
+    /// Needs level 6.
+    private var fraudLockBegan: LogTime?
     private var flows: [FlowCount] = []
+    /// How many of the calendar's corrections its times allow for.
+    private var corrections = 0
 
-    init(newestAttempt: AttemptID, limit: GuessLimit) {
+    init(newestAttempt: AttemptID, limit: GuessLimit, _ calendar: ClusterCalendar) {
+        corrections = calendar.correctionCount
         self.newestAttempt = newestAttempt
         sharedLimit = limit
     }
@@ -126,6 +131,20 @@ struct SubjectRecord: Equatable {
     func entriesLeft(in flow: String) -> Int {
         let (limit, tally) = limit(of: flow)
         return limit.entriesLeft(after: tally)
+    }
+
+    /// Gives the locks back the time that a wrong clock has taken from them.
+    mutating func follow(_ calendar: ClusterCalendar) {
+        let known = exchange(&corrections, with: calendar.correctionCount)
+        guard known < corrections else { return }
+        func moved(_ start: LogTime) -> LogTime {
+            calendar.skippingLeaps(after: start, known: known)
+        }
+        lastFailureAt = moved(lastFailureAt)
+        for at in flows.indices { flows[at].lastFailureAt = moved(flows[at].lastFailureAt) }
+        guard let start = fraudLockBegan, let end = fraudLockEnds else { return }
+        fraudLockBegan = moved(start)
+        fraudLockEnds = moved(start).advanced(byMilliseconds: end.milliseconds(since: start))
     }
 
     /// Removes the locks that have ended, with their counts; call it before anything else.
@@ -253,8 +272,8 @@ struct SubjectRecord: Equatable {
         update(flow) { $0.reset() }
     }
 
-    mutating func lockForFraud(until end: LogTime) {
-        fraudLockEnds = max(end, fraudLockEnds ?? end)
+    mutating func lockForFraud(from start: LogTime?, until end: LogTime) {
+        if end >= fraudLockEnds ?? end { (fraudLockBegan, fraudLockEnds) = (start, end) }
     }
 
     mutating func unlock(by request: RequestID) {
@@ -271,8 +290,12 @@ struct SubjectRecord: Equatable {
         bytes.append(varint: lastFailureAt.milliseconds)
         bytes.append(optional: lastUnlock) { $0.append($1) }
         // Without these, the record is one of level 2.
-        guard fraudLockEnds != nil || !flows.isEmpty else { return }
-        bytes.append(optional: fraudLockEnds) { $0.append(varint: $1.milliseconds) }
+        guard fraudLockEnds != nil || !flows.isEmpty || corrections > 0 else { return }
+        // Bits 1 and 2 are set only from level 6 on.
+        let times = fraudLockEnds.map { [$0, fraudLockBegan].compactMap(\.self) } ?? []
+        bytes.append((1 << times.count - 1) | (corrections > 0 ? 4 : 0))
+        for time in times { bytes.append(varint: time.milliseconds) }
+        if corrections > 0 { bytes.append(varint: UInt64(corrections)) }
         for count in flows {
             bytes.append(text: count.flow)
             // Bit 1 is set only from level 4 on.
@@ -295,9 +318,11 @@ struct SubjectRecord: Equatable {
         lastFailureAt = LogTime(milliseconds: try reader.varint())
         lastUnlock = try reader.flag("unlock") ? try reader.request() : nil
         guard reader.remaining > 0 else { return }
-        if try reader.flag("fraud lock") {
-            fraudLockEnds = LogTime(milliseconds: try reader.varint())
-        }
+        let flags = try reader.byte()
+        guard flags < 8, flags & 3 != 2 else { throw .invalid(field: "fraud lock") }
+        if flags & 1 != 0 { fraudLockEnds = LogTime(milliseconds: try reader.varint()) }
+        if flags & 2 != 0 { fraudLockBegan = LogTime(milliseconds: try reader.varint()) }
+        if flags & 4 != 0 { corrections = try reader.number("corrections") }
         while reader.remaining > 0 {
             var count = FlowCount(flow: try reader.text("flow"))
             let present = try reader.byte()

@@ -30,6 +30,7 @@ extension StateMachine {
     func subjectRecord(_ subject: String, at time: LogTime? = nil) -> SubjectRecord? {
         guard !subject.isEmpty, let value = indexValue(.subject(subject)) else { return nil }
         var record = decodeChecked(value, SubjectRecord.init(from:))
+        record.follow(calendar)
         if let time { record.advance(to: time) }
         return record
     }
@@ -39,7 +40,8 @@ extension StateMachine {
         guard attempt.attemptRules.tracksSubjects, !attempt.subject.isEmpty else { return nil }
         // A lock that has ended stays ended, whatever the new limit says.
         let known = subjectRecord(attempt.subject, at: time)
-        var record = known ?? SubjectRecord(newestAttempt: attempt.id, limit: open.guessLimit)
+        var record =
+            known ?? SubjectRecord(newestAttempt: attempt.id, limit: open.guessLimit, calendar)
         let (flow, window) = (attempt.flow.definition.name, open.flowLimits.maxAttempts)
         record.adoptLimits(of: open, flow: flow, at: time, clusterRules)
         var refusal = record.lock(of: flow).map(Refusal.subjectLocked)
@@ -113,9 +115,9 @@ extension StateMachine {
         guard seconds > 0, !subject.isEmpty else { return }
         var record =
             subjectRecord(subject, at: time)
-            ?? SubjectRecord(newestAttempt: attempts[position].id, limit: .unlimited)
+            ?? SubjectRecord(newestAttempt: attempts[position].id, limit: .unlimited, calendar)
         let (end, wasLocked) = (time.advanced(bySeconds: seconds), record.isFraudLocked)
-        record.lockForFraud(until: end)
+        record.lockForFraud(from: clusterRules.hasCalendar ? time : nil, until: end)
         // The record must outlast the lock, however short the retention time is.
         putIndex(.subject(subject), time: end, record.encode)
         if !wasLocked { raise(.subjectLocked, isFraud: true, for: position, at: moment) }

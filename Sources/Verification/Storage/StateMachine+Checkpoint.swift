@@ -222,7 +222,8 @@ extension StateMachine {
         if retention.isForgotten(record) { return .forgotten(decidedAt: decided.at) }
         var keptFor = decided.at
         if decided.at < retention.forgetMark, let time = record.id.embeddedTime {
-            keptFor = time
+            let left = time.milliseconds(since: retention.idMark)
+            keptFor = retention.forgetMark.advanced(byMilliseconds: left)
         }
         guard retention.isCompact(record), !decided.isCompact else {
             return .asItIs(decidedAt: keptFor, isCompact: decided.isCompact)
@@ -235,6 +236,11 @@ extension StateMachine {
 
     /// What is kept of the past on the disk: what the newest durable checkpoint keeps, or the one before a merge.
     package var durableRetention: Retention { paging.durable }
+
+    /// Whether only a new checkpoint lets the disk drop what a shorter period has ended.
+    package var hasShorterRetention: Bool {
+        paging.checkpointed.settings.keepsLonger(than: retention.settings)
+    }
 
     /// Whether the newest durable version of a record lies here.
     package func isNewest(_ place: RecordPlace) -> Bool {

@@ -33,6 +33,7 @@ final class VirtualCluster: TestCluster {
                 .current, 77, node.timers.requestHold
             )
             replica.limits.feedPage = 4
+            replica.state.retention = node.state.retention
             // Its reports announce the release.
             replica.placement = PlacementSettings()
             replica.placement?.moves = false

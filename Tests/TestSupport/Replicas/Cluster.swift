@@ -648,7 +648,8 @@ extension Command {
         case .readmit(var readmission):
             readmission.request.node = node.number
             self = .readmit(readmission)
-        case .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin, .cosigner, .unlock,
+        case .clock, .defineFlow, .repeats, .tick, .checkDigest, .settings, .feedOrigin, .cosigner,
+            .unlock,
             .webhook, .dial, .erase:
             break
         }

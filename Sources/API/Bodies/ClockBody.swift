@@ -1,0 +1,32 @@
+import HTTP
+import Verification
+
+/// The request and the response of `POST /v1/cluster/clock`.
+enum ClockBody {
+    private static let toleranceMilliseconds: UInt64 = 60_000
+
+    /// Returns the date to confirm; a wrong one could delete data, so the client's clock must agree.
+    static func read(_ request: Request, at now: WallTime) throws(Problem) -> LogTime {
+        let query = try QueryParameters(request, of: "the clock", names: ["now"])
+        guard let theirs = try query.time("now") else {
+            throw .invalid(field: "now", "is required: the time on the client's own clock")
+        }
+        let ours = now.milliseconds
+        guard max(ours, theirs) - min(ours, theirs) <= toleranceMilliseconds else {
+            throw .invalid(
+                field: "now",
+                "differs from the cluster's clocks, which show \(RFC3339.string(milliseconds: ours)); "
+                    + "nothing was confirmed; correct the wrong clocks first"
+            )
+        }
+        return LogTime(milliseconds: ours)
+    }
+
+    static func bytes(confirmed date: LogTime) -> [UInt8] {
+        var json = JSONText()
+        json.beginObject()
+        json.member("confirmed", milliseconds: date.milliseconds)
+        json.endObject()
+        return json.bytes
+    }
+}
