@@ -210,7 +210,7 @@ enum FaultFamily: String, CaseIterable {
             case .isolate, .oneWay, .cutPair, .resetLinks, .slowLink, .thinLink, .thinLinkKill:
                 .network
             case .cutPlatform, .loseAnswers: .platforms
-            case .clockJump: .clocks
+            case .clockJump, .allClocks: .clocks
             case .tornWrite, .slowDisk, .lastingSlowDisk, .slowDiskKill, .hungDisk, .failSync,
                 .failWrite, .fullDisk, .killSyncing,
                 .corrupt:

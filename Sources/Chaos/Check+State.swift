@@ -203,6 +203,9 @@ extension Check {
         judge(facts.decidedAfter, "decided again")
         judge(facts.readyAfter, "all nodes ready")
         for text in facts.unread { check.object(text) }
+        if facts.faults.contains(where: { $0.plan.kind == .allClocks }) {
+            check.note(facts.proofProblem)
+        }
         return check
     }
 

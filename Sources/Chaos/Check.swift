@@ -44,6 +44,8 @@ package struct RunFacts: Sendable {
     package var unexpectedEnds: [String] = []
     /// Why nodes could not be asked in the end, in words.
     package var unread: [String] = []
+    /// Why a target with the true time would refuse a new proof.
+    package var proofProblem: String?
     package var faults: [InjectedFault] = []
 
     package init() {}

@@ -34,6 +34,8 @@ package enum FaultKind: String, Hashable, Sendable, CaseIterable {
     case thinLink = "thin-link"
     /// A follower's links stay thin, and the leader is killed.
     case thinLinkKill = "thin-link-kill"
+    /// All wall clocks are ahead for a while, and are then corrected.
+    case allClocks = "all-clocks"
 
     /// No other fault overlaps it, and the cluster must decide while it lasts.
     package var isLasting: Bool { self == .lastingSlowDisk || self == .thinLink || isBesideKill }
@@ -43,7 +45,7 @@ package enum FaultKind: String, Hashable, Sendable, CaseIterable {
     package var needsPreload: Bool {
         switch self {
         case .tornWrite, .clockJump, .slowDisk, .hungDisk, .failSync, .failWrite, .killSyncing,
-            .lastingSlowDisk, .slowDiskKill:
+            .lastingSlowDisk, .slowDiskKill, .allClocks:
             true
         default: false
         }
@@ -87,6 +89,7 @@ package struct PlannedFault: Hashable, Sendable {
             case .slowLink: "\(amount) ms more between \(who) and \(other)"
             case .cutPlatform: "platforms of region \(node + 1) do not reach their nearest node"
             case .loseAnswers: "answers of the nearest node do not reach region \(node + 1)"
+            case .allClocks: "all wall clocks are \(amount / 1000) s ahead"
             case .clockJump: "the wall clock of \(who) is wrong by \(amount) ms"
             case .slowDisk, .lastingSlowDisk: "each sync of \(who) takes \(amount) ms more"
             case .slowDiskKill: "each sync of a follower takes \(amount) ms more; kill the leader"
@@ -146,7 +149,7 @@ package struct FaultSchedule: Hashable, Sendable {
                 amount: FaultSchedule.amount(of: kind, &random)
             )
             switch kind {
-            case .cutPlatform, .loseAnswers, .killAll, .killSyncing, .rollingRestart:
+            case .cutPlatform, .loseAnswers, .killAll, .killSyncing, .rollingRestart, .allClocks:
                 fault.aimsAtLeader = false
             case .members:
                 fault.replacesMember = replacements.chance(percent: 65)
@@ -184,7 +187,7 @@ package struct FaultSchedule: Hashable, Sendable {
         case .members: random.between(2000, 5000)
         case .tornWrite, .killSyncing: random.between(1000, 2500)
         case .hungDisk: random.between(1000, isShort ? 3000 : 6000)
-        case .clockJump: random.between(500, isShort ? 3000 : 6000)
+        case .clockJump, .allClocks: random.between(500, isShort ? 3000 : 6000)
         default:
             random.chance(percent: isShort ? 95 : 70)
                 ? random.between(500, isShort ? 2500 : 4000) : random.between(4000, 9000)
@@ -199,6 +202,8 @@ package struct FaultSchedule: Hashable, Sendable {
                     random.between(1, 500), random.between(500, 4000),
                     random.between(4000, FaultSchedule.largestJump),
                 ])
+        // Below the five minutes after which platforms' signatures count as stale.
+        case .allClocks: random.between(20_000, 120_000)
         case .slowLink: random.pick([random.between(5, 60), random.between(60, 400)])
         case .slowDisk: random.pick([random.between(5, 40), random.between(40, 300)])
         case .killSyncing: random.between(40, 200)

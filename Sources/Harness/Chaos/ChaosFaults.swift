@@ -102,6 +102,11 @@ final class ChaosFaults {
             hit = [fault.node + 1]
             client.begin(kind, to: fault.node)
             heal = { client.end(kind, to: fault.node) }
+        case .allClocks:
+            hit = nodes.nodes.map(\.number)
+            let pages = nodes.nodes.map(\.faults)
+            for page in pages { page[.clockOffset] += Int64(fault.amount) }
+            heal = { for page in pages { page[.clockOffset] -= Int64(fault.amount) } }
         case .clockJump:
             let page = nodes.node(target).faults
             page[.clockOffset] += Int64(fault.amount)

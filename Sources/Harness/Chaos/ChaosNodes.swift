@@ -110,6 +110,7 @@ final class ChaosNodes {
               state: { checkpoint_mib: 1, checkpoint_attempts: 100 },
               flows: {
                 chaos: { kind: "code", digits: 6, tries: 3, grace: \(AttemptScript.grace) },
+                \(ProofProbe.flow): { kind: "code", proof: true },
               },
             \(sections.joined(separator: "\n"))
             """

@@ -135,6 +135,11 @@ final class ChaosRun: HarnessRun {
         let end = try heal(load, dials, director, monitor)
         evidence.stop()
         let (sweep, settled) = try settle(load, dials, director, monitor, outcomes)
+        if director.injected.contains(where: { $0.plan.kind == .allClocks }) {
+            progress.say("comparing a new proof with the true time")
+            facts.proofProblem = try ProofProbe(self, requests.plain, addresses: addresses)
+                .problem(by: facts.healed + facts.recoveryBound)
+        }
         // Evidence must verify without a node.
         tearDown()
         progress.say("checking the history")

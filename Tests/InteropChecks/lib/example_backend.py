@@ -14,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
@@ -257,9 +258,24 @@ def effects(trial: Trial) -> None:
     assert trial.rows("SELECT attempt FROM ledger") == [("pay-p1",), ("pay-p2",)]
 
 
-with tempfile.TemporaryDirectory(prefix="verdict-interop-") as temporary:
-    trial = Trial(Path(temporary))
-    try:
+@contextlib.contextmanager
+def new_trial() -> Iterator[Trial]:
+    with tempfile.TemporaryDirectory(prefix="verdict-interop-") as temporary:
+        trial = Trial(Path(temporary))
+        try:
+            yield trial
+        except BaseException:
+            for path in sorted(trial.directory.glob("*.log")):
+                print(f"== {path.name}", *path.read_text().splitlines()[-15:], sep="\n", flush=True)
+            raise
+        finally:
+            for running in list(trial.processes):
+                trial.stop(running)
+            subprocess.run(["cluster/down", "--data", temporary], check=False)
+
+
+if __name__ == "__main__":
+    with new_trial() as trial:
         start(trial)
         payments(trial)
         verified_call = pins(trial)
@@ -267,11 +283,3 @@ with tempfile.TemporaryDirectory(prefix="verdict-interop-") as temporary:
         proofs(trial, verified_call)
         effects(trial)
         okta(trial)
-    except BaseException:
-        for path in sorted(trial.directory.glob("*.log")):
-            print(f"== {path.name}", *path.read_text().splitlines()[-15:], sep="\n", flush=True)
-        raise
-    finally:
-        for running in list(trial.processes):
-            trial.stop(running)
-        subprocess.run(["cluster/down", "--data", temporary], check=False)
