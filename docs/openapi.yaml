@@ -1045,6 +1045,35 @@ paths:
         "405": { $ref: "#/components/responses/WrongMethod" }
         "409": { $ref: "#/components/responses/UpgradeRefused" }
         "503": { $ref: "#/components/responses/Unavailable" }
+  /v1/cluster/clock:
+    post:
+      operationId: confirmClock
+      summary: Confirm that the nodes' clocks are right, so that dates and retention follow them
+      security: [{ bearer: [operate] }]
+      parameters:
+        - name: now
+          in: query
+          required: true
+          description: The time on the client's clock. It must be within a minute of the cluster's.
+          schema: { type: string, format: date-time }
+      responses:
+        "200":
+          description: The confirmation is committed.
+          headers:
+            Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [confirmed]
+                properties:
+                  confirmed: { $ref: "#/components/schemas/Time" }
+        "400": { $ref: "#/components/responses/Invalid" }
+        "401": { $ref: "#/components/responses/Unauthenticated" }
+        "403": { $ref: "#/components/responses/Forbidden" }
+        "405": { $ref: "#/components/responses/WrongMethod" }
+        "409": { $ref: "#/components/responses/NeedsLevel2" }
+        "503": { $ref: "#/components/responses/Unavailable" }
   /.well-known/jwks.json:
     get:
       operationId: proofKeys
@@ -2218,6 +2247,16 @@ components:
         [leader, term, node, level, best_leader, decision_ms, best_decision_ms, election_timeout_ms, retention, nodes, cluster, links]
       properties:
         cluster: { type: string, description: The cluster's name. }
+        log_time_lead_ms:
+          type: integer
+          description: How far the dates of new outcomes are ahead of most clocks; absent within 2 s.
+        retention_delay_seconds:
+          type: integer
+          description: How far retention is behind while it waits for a confirmed date; absent otherwise.
+        running_out:
+          type: array
+          description: What is about to run out at this node, in words; absent if nothing is.
+          items: { type: string }
         links:
           type: array
           description: One item for every ordered pair of nodes.

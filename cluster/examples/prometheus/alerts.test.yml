@@ -165,6 +165,34 @@ tests:
       - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
       - {eval_time: 20m, expr: *firing, exp_samples: []}
 
+  - name: "VerdictDiskFilling: little is free, or it shrinks fast"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_disk_free_bytes{job="verdict",instance="a"}', values: 1000000x40}
+      - {series: 'verdict_disk_free_bytes{job="verdict",instance="b"}', values: 9000000000-9000000x40}
+      - {series: 'verdict_disk_free_bytes{job="verdict",instance="c"}', values: 9000000000-1000x40}
+    promql_expr_test:
+      - eval_time: 20m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictDiskFilling", alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 35m
+        expr: *firing
+        exp_samples: [{labels: '{instance="a"}', value: 1}, {labels: '{instance="b"}', value: 1}]
+
+  - name: "VerdictLogTimeWrong: a lead or a leap lasts"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_log_time_lead_seconds{job="verdict",instance="a"}', values: 0 3600x5}
+      - {series: 'verdict_retention_delay_seconds{job="verdict",instance="b"}', values: 0 900000x5}
+      - {series: 'verdict_log_time_lead_seconds{job="verdict",instance="c"}', values: 0 3600 0x5}
+    promql_expr_test:
+      - eval_time: 1m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictLogTimeWrong", alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 3m
+        expr: *firing
+        exp_samples: [{labels: '{instance="a"}', value: 1}, {labels: '{instance="b"}', value: 1}]
+
   - name: "VerdictDiskFull: the reserve is in use"
     interval: 1m
     input_series:

@@ -228,6 +228,14 @@ groups:
 
   - name: verdict-storage
     rules:
+      - alert: VerdictDiskFilling
+        expr: verdict_disk_free_bytes < 1e9 or predict_linear(verdict_disk_free_bytes[6h], 3 * 86400) < 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has less than 1 GB free, or will be full within three days."
+          runbook_url: docs/operate/troubleshoot-nodes.md#disks
+
       - alert: VerdictDiskFull
         expr: verdict_disk_room{room="enough"} == 0
         for: 1m
@@ -314,6 +322,14 @@ groups:
         annotations:
           summary: "No majority of the nodes agrees on the state."
           runbook_url: docs/operate/troubleshoot-nodes.md#a-node-has-diverged
+
+      - alert: VerdictLogTimeWrong
+        expr: verdict_log_time_lead_seconds > 0 or verdict_retention_delay_seconds > 86400
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Log time and the clocks differ at {{ $labels.instance }}. Check the clocks, then run verdict clock confirm."
+          runbook_url: docs/operate/troubleshoot-nodes.md#clocks
 
       - alert: VerdictClockSkew
         expr: abs(verdict_clock_correction_seconds) > 0 or abs(verdict_peer_clock_offset_seconds) > 1
