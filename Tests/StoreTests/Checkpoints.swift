@@ -9,7 +9,7 @@ struct Life: ~Copyable {
     var machine: StateMachine
     var store: StateStore
     var disk: StoreDisk
-    private var index: UInt64
+    var index: UInt64
     /// Milliseconds of log time from one entry to the next.
     var pace: UInt64 = 1000
     private var written: [(item: EncodedRecords.Item, location: RecordLocation)] = []
