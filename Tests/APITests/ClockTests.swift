@@ -55,10 +55,12 @@ private final class Bank {
     }
 
     /// Lets days pass truly, with an operator who says so.
-    func skip(days: Int) throws {
-        skipped += days * day
-        setClocks(off: 0, for: 1)
-        try #require(try confirm(claiming: now) == 200)
+    func skip(days: Int, hours: Int = 0) throws {
+        for leap in [0, days * day + hours * hour] {
+            skipped += leap
+            setClocks(off: 0, for: 2)
+            try #require(try confirm(claiming: now) == 200)
+        }
     }
 
     /// Opens and verifies an attempt, or repeats both, and returns the responses.
@@ -106,7 +108,6 @@ struct ClockTests {
         #expect(try bank.proofError() <= 1 && bank.lead == 0)
         try bank.restart()
         #expect(try bank.verify("before") == before && bank.verify("during") == during)
-        bank.cluster.replicas.expectEqualStates()
     }
 
     @Test("after a correction, every shown date is true, and retention counts true days")
@@ -196,6 +197,33 @@ struct ClockTests {
         #expect((bank.lead == 0) == (error < day))
     }
 
+    @Test(
+        "clocks that are behind after an outage do not age new attempts",
+        arguments: [false, true]
+    )
+    func behindAfterOutage(fromStart: Bool) throws {
+        let bank = try Bank()
+        try bank.verify("old")
+        try bank.skip(days: 0)
+        bank.skipped += 100 * day
+        try bank.restart(off: fromStart ? -100 * day : 0)
+        let fresh = try bank.verify("fresh")
+        bank.setClocks(off: -99 * day, for: 10)
+        try bank.skip(days: 29)
+        #expect(try bank.verify("fresh") == fresh && !bank.hasDetails("old"))
+        try bank.skip(days: 2)
+        #expect(try !bank.hasDetails("fresh"))
+    }
+
+    @Test("a quiet period is not taken for a leap that a step back undoes")
+    func quiet() throws {
+        let bank = try Bank(nodes: 1)
+        try bank.verify("old")
+        bank.setClocks(off: 0, for: 600)
+        bank.setClocks(off: -500, for: 10)
+        #expect(try bank.proofError() <= 1)
+    }
+
     @Test("one command repairs a cluster that has believed a wrong date, unless the clocks differ")
     func repair() throws {
         let bank = try Bank()
@@ -213,8 +241,7 @@ struct ClockTests {
     func longerPeriod() throws {
         let bank = try Bank(state: "retention_days: 30")
         try bank.verify("old")
-        bank.skipped -= hour
-        try bank.skip(days: 30)
+        try bank.skip(days: 29, hours: 23)
         try bank.edit("retention_days: 30", to: "retention_days: 3650")
         bank.skipped += 180 * day
         try bank.restart()

@@ -195,6 +195,7 @@ extension ClusterTests {
                     try cluster.begin(attempt, #""subject":"overtaken","expires_in":86400,"#)
                 }
                 try cluster.report("newer", #"{"event":"cancel"}"#, key: "1")
+                try clock.confirm(hours: 0, in: cluster)
                 try restart(atHour: 12)
                 try cluster.report("older", #"{"event":"cancel"}"#, key: "1")
                 let index = try cluster.commitIndex(at: 1)

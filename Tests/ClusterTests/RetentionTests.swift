@@ -203,9 +203,15 @@ struct WrongClock {
         variables = ["LD_PRELOAD": library, "VERDICT_TEST_CLOCK": page]
     }
 
-    /// As if that time had truly passed: an operator confirms the date, so that retention does not wait.
+    /// As if that time had truly passed: an operator confirms both dates, so that retention does not wait.
     func advance(hours: Int64, in cluster: LocalCluster) throws {
+        let bytes = try Data(contentsOf: URL(filePath: page)).prefix(8)
+        try confirm(hours: bytes.reversed().reduce(0) { $0 << 8 | Int64($1) } / 3600, in: cluster)
         try advance(hours: hours)
+        try confirm(hours: hours, in: cluster)
+    }
+
+    func confirm(hours: Int64, in cluster: LocalCluster) throws {
         try eventually("the date is confirmed") {
             let now = UInt64(Int64(Date().timeIntervalSince1970) + hours * 3600) * 1000
             let target = "/v1/cluster/clock?now=" + RFC3339.string(milliseconds: now)

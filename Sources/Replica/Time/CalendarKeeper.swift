@@ -20,6 +20,8 @@ struct CalendarKeeper {
     private(set) var excess: UInt64 = 0
     private var aheadFor: UInt64 = 0
     private var date = LogTime(milliseconds: 0)
+    /// The calendar's `earliest`, plus the time that this node has seen pass without entries.
+    private var earliest = LogTime(milliseconds: 0)
     private var observedAt: Instant
     /// The earliest date that an observation of the current window implies for now.
     private var least = LogTime(milliseconds: .max)
@@ -30,15 +32,23 @@ struct CalendarKeeper {
 
     init(at now: Instant) { (observedAt, nextCommandAt) = (now, now) }
 
-    /// `date` is that of a new entry, and `ceiling` is as in `KnownClocks`.
-    mutating func observe(agreed: LogTime, ceiling: LogTime?, date: LogTime, at now: Instant) {
+    /// `time` is that of a new entry, and `ceiling` is as in `KnownClocks`.
+    mutating func observe(
+        agreed: LogTime,
+        ceiling: LogTime?,
+        time: LogTime,
+        in calendar: ClusterCalendar,
+        at now: Instant
+    ) {
         let elapsed = now.nanoseconds(since: observedAt) / 1_000_000
         observedAt = observedAt.advanced(nanoseconds: elapsed * 1_000_000)
         let step = min(elapsed, Self.longestStep)
 
+        date = time.back(byMilliseconds: calendar.lead)
         let ahead = date.milliseconds(since: ceiling ?? date)
         (excess, aheadFor) = ahead > LogClock.slack ? (ahead, aheadFor + step) : (0, 0)
-        self.date = date
+        let counted = max(calendar.earliest, earliest.advanced(byMilliseconds: min(step, 1000)))
+        earliest = min(counted, max(date, agreed))
 
         (least, proven) = (min(least.advanced(byMilliseconds: step), agreed), min(proven, agreed))
         windowAge += step
@@ -58,8 +68,9 @@ struct CalendarKeeper {
         }
         // Clocks that return from a leap are believed at once. Others may themselves be wrong.
         let undoesLeap =
-            calendar.earliest.back(byMilliseconds: Self.harmless)
-            <= date.back(byMilliseconds: excess)
+            calendar.confirmed != nil
+            && earliest.back(byMilliseconds: Self.harmless)
+                <= date.back(byMilliseconds: excess)
         let isDue =
             undoesLeap
             ? aheadFor >= Self.settling : aheadFor >= Self.window && excess < Self.mostUnexplained

@@ -89,7 +89,8 @@ extension ReplicaNode {
         clock.keeper.observe(
             agreed: LogTime(milliseconds: agreed.milliseconds),
             ceiling: knownClocks.ceiling(voters: raft.membership.voters.count).map(LogTime.init),
-            date: time.back(byMilliseconds: machine.calendar.lead),
+            time: time,
+            in: machine.calendar,
             at: now
         )
         guard isCurrentLeader, machine.clusterRules.hasCalendar, raft.proposalRefusal == nil,

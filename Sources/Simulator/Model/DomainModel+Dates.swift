@@ -7,6 +7,7 @@ extension DomainModel {
         private(set) var corrections: [(index: UInt64, time: UInt64, leap: UInt64)] = []
         private(set) var lead: UInt64 = 0
         private var confirmed: UInt64 = 0
+        private var doubtful: [Range<UInt64>] = []
         private var lastTime: UInt64 = 0
 
         func date(of time: UInt64) -> UInt64 {
@@ -22,9 +23,17 @@ extension DomainModel {
             return time
         }
 
+        func cutoff(for date: UInt64) -> UInt64 {
+            let time = time(of: date)
+            return doubtful.filter { $0.contains(time) }.map(\.lowerBound).min() ?? time
+        }
+
         var trusted: UInt64 { min(lastTime - lead, confirmed > 0 ? confirmed + 43_200_000 : .max) }
 
         mutating func pass(_ time: UInt64, at level: FeatureLevel) {
+            if confirmed > 0, time > lastTime + 43_200_000 {
+                doubtful.append(min(self.time(of: confirmed), lastTime)..<time)
+            }
             if confirmed == 0, level >= .six { confirmed = lastTime > 0 ? lastTime : time }
             lastTime = time
         }

@@ -27,9 +27,9 @@ extension DomainModel {
             func date(_ seconds: UInt64) -> UInt64 {
                 dates.trusted - min(dates.trusted, seconds * 1000)
             }
-            marks.details = max(marks.details, dates.time(of: date(settings.retentionSeconds)))
+            marks.details = max(marks.details, dates.cutoff(for: date(settings.retentionSeconds)))
             guard let forgotten = settings.forgetAfterSeconds else { return }
-            marks.forget = max(marks.forget, dates.time(of: date(forgotten)))
+            marks.forget = max(marks.forget, dates.cutoff(for: date(forgotten)))
             marks.ids = max(marks.ids, date(forgotten))
         }
 

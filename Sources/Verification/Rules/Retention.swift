@@ -70,11 +70,11 @@ package struct Retention: Hashable, Sendable {
     /// Moves the marks to where the settings have them at a time.
     mutating func advance(to time: LogTime, _ calendar: ClusterCalendar) {
         let today = calendar.trustedDate(at: time)
-        let details = calendar.time(of: today.back(bySeconds: settings.retentionSeconds))
+        let details = calendar.cutoff(for: today.back(bySeconds: settings.retentionSeconds))
         detailsMark = max(detailsMark, details)
         guard let after = settings.forgetAfterSeconds else { return }
         idMark = max(idMark, today.back(bySeconds: after))
-        forgetMark = max(forgetMark, calendar.time(of: today.back(bySeconds: after)))
+        forgetMark = max(forgetMark, calendar.cutoff(for: today.back(bySeconds: after)))
     }
 
     /// Takes back a mark that a wrong clock has moved into the future, where it would refuse every new ID.

@@ -15,6 +15,8 @@ package struct ClusterCalendar: Hashable, Sendable {
     private static let toleranceSeconds: UInt32 = 1
 
     private var corrections: [Correction] = []
+    /// Each runs from the confirmed date to the end of a leap, which may have corrected clocks that were behind.
+    private var doubtful: [Range<LogTime>] = []
     /// A date that has held for longer than clocks stay wrong; `nil` until an entry of level 6 has a time.
     package private(set) var confirmed: LogTime?
     /// The date if every gap since `confirmed` was a leap; clocks that show less are not just correcting one.
@@ -34,6 +36,12 @@ package struct ClusterCalendar: Hashable, Sendable {
     package func time(of date: LogTime) -> LogTime {
         let correction = corrections.last { $0.after.back(byMilliseconds: $0.lead) < date }
         return date.advanced(byMilliseconds: correction?.lead ?? 0)
+    }
+
+    /// The log time before which every entry is truly older than a date.
+    package func cutoff(for date: LogTime) -> LogTime {
+        let time = time(of: date)
+        return doubtful.first { $0.contains(time) }?.lowerBound ?? time
     }
 
     /// The date that retention goes by at the current log time.
@@ -58,7 +66,12 @@ package struct ClusterCalendar: Hashable, Sendable {
     }
 
     mutating func advance(from previous: LogTime, to time: LogTime) {
-        guard confirmed == nil else {
+        if let confirmed {
+            if time > previous.advanced(bySeconds: Self.creditSeconds) {
+                let start = min(self.time(of: confirmed), previous)
+                doubtful.removeAll { $0.lowerBound >= start }
+                doubtful.append(start..<time)
+            }
             let counted = min(time, previous.advanced(bySeconds: Self.toleranceSeconds))
             earliest = earliest.advanced(byMilliseconds: counted.milliseconds(since: previous))
             return
@@ -89,6 +102,11 @@ package struct ClusterCalendar: Hashable, Sendable {
             bytes.append(varint: correction.after.milliseconds)
             bytes.append(varint: correction.lead)
         }
+        bytes.append(varint: UInt64(doubtful.count))
+        for span in doubtful {
+            bytes.append(varint: span.lowerBound.milliseconds)
+            bytes.append(varint: span.upperBound.milliseconds(since: span.lowerBound))
+        }
     }
 
     init(from reader: inout ByteReader) throws(CommandDecodeError) {
@@ -100,6 +118,10 @@ package struct ClusterCalendar: Hashable, Sendable {
             let (after, total) = (LogTime(milliseconds: try reader.varint()), try reader.varint())
             guard total > lead else { throw .invalid(field: "correction") }
             corrections.append(Correction(after: after, lead: total))
+        }
+        for _ in 0..<(try reader.count(ofAtLeast: 2)) {
+            let start = LogTime(milliseconds: try reader.varint())
+            doubtful.append(start..<start.advanced(byMilliseconds: try reader.varint()))
         }
     }
 }
