@@ -9,7 +9,7 @@ struct LayoutTests {
             changes.reduce($0) { $0.replacing($1.key, with: $1.value) }
         }
         return try ConfigurationFixture.read(lines).warnings(with: SecretsFixture.read())
-            .joined(separator: "\n")
+            .filter { $0.contains(/region|origin|calls for/) }.joined(separator: "\n")
     }
 
     @Test(

@@ -51,7 +51,8 @@ package struct ConfiguredFlow: Sendable {
     func definition(in language: String?, at level: FeatureLevel) -> FlowDefinition {
         let nearest = level.rules.hasCallSettings ? definition(in: language) : definition
         guard nearest.level > level else { return nearest }
-        let older = levelFourDefinitions.first { $0.language == nearest.language } ?? nearest
+        let merged = level.rules.hasEntryPrompts ? [] : levelFourDefinitions
+        let older = merged.first { $0.language == nearest.language } ?? nearest
         return older.reduced(to: level).withDigest
     }
 

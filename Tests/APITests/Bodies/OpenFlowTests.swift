@@ -135,6 +135,11 @@ struct OpenFlowTests {
         #expect(Set(endings.joined()) == Set("12345678"))
     }
 
+    @Test("a cluster that is still at level 5 keeps its instructions apart")
+    func instructionsAtLevelFive() throws {
+        #expect(try open(#"{"flow":"split"}"#, level: .five).flow.speech(.entry).text == "Press 1.")
+    }
+
     @Test(
         "below level 5, the instructions are part of the request",
         arguments: [FeatureLevel.two, .three, .four]
