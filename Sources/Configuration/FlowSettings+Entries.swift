@@ -1,4 +1,5 @@
 import HTTP
+import Providers
 import Verification
 
 /// The settings for entries that a recording cannot make.
@@ -100,6 +101,11 @@ extension FlowSettings {
         if flow.checker != nil, flow.fraudKey ?? "*" != "*" {
             notes.append(
                 "the end of a PIN that is typed too early can report fraud; set fraud_key to *"
+            )
+        }
+        if decimalMark == nil, variableKinds?.values.contains(.money) == true {
+            notes.append(
+                "8.850 EUR is spoken as 8850 euros; set decimal_mark to the one that your backend writes"
             )
         }
         return notes.map { "flows.\(name): \($0)" }

@@ -34,6 +34,8 @@ package struct FlowSettings: Hashable, Sendable {
     package var protections = FlowProtections()
     /// `nil` if the flow declares no variables.
     package var variableKinds: [String: VariableKind]?
+    /// How the backend writes amounts; `nil` if it has not said.
+    package var decimalMark: Character?
     /// Its translations then have instructions too.
     var setsEntryPrompt = false
     /// The settings above level 2 that the definitions hold and the configuration sets, for fingerprints.
@@ -59,7 +61,7 @@ package struct FlowSettings: Hashable, Sendable {
 
     /// Whether it has a setting that an attempt of level 4 would silently go without.
     package var needsLevelFive: Bool {
-        variableKinds != nil || definition.fraudKey == "*"
+        variableKinds != nil || decimalMark != nil || definition.fraudKey == "*"
     }
 
     private var defaultCallSettings: CallSettings {
@@ -141,6 +143,7 @@ extension FlowSettings {
         flow.readVariables(fields)
         flow.readPrompts(fields)
         flow.readTranslations(fields.object("languages"), needPrompt: fields.has("prompt"))
+        flow.checkAmounts(fields)
         flow.protections = FlowProtections(reading: fields, shared: guessLimit)
         if flow.protections.limits.fraudLockSeconds > 0, flow.definition.fraudKey == nil {
             fields.document.warn(

@@ -26,6 +26,8 @@ struct PlatformRequest: Hashable {
     var attempt: Int?
     var query = ""
     var form: [[String]] = []
+    /// Stands for the platforms that do not say whether `#` has ended an entry.
+    var hidesTerminator = false
 
     static func voice(_ call: Int, of attempt: Int?, query: String, digits: String? = nil) -> Self {
         let form = [["CallStatus", "in-progress"]] + (digits.map { [["Digits", $0]] } ?? [])

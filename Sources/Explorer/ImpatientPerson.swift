@@ -27,7 +27,19 @@ struct ImpatientPerson {
     }
 
     /// - Returns: the rules that were broken.
-    func play() -> [Rule] { typeEarly() + reportEarly() + mistype() }
+    func play() -> [Rule] { typeEarly() + reportEarly() + mistype() + hesitate() }
+
+    private func hesitate() -> [Rule] {
+        guard scenario.hasFraudKey, let gather = page.gather else { return [] }
+        let pin = scenario.hasChecker ? "9949" : nil
+        return HesitantPerson(
+            request: .voice(call, of: attempt, query: gather),
+            attempt: attempt,
+            scenario: scenario,
+            log: log
+        )
+        .play(page.spokenDigits ?? pin ?? scenario.digits(.right, of: attempt))
+    }
 
     /// A `speak` flow has no instructions apart from its request, which must be heard in full.
     private var hasInstructions: Bool { scenario.kind != .speak }

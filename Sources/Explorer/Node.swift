@@ -166,7 +166,9 @@ struct Node: ~Copyable {
         guard let response = dialogue.hold(as: held, at: held.origin.receivedAt) else {
             fatalError("invariant broken: a call cannot be held")
         }
-        return (noting(response), prepared(incoming).command)
+        var queued = prepared(incoming)
+        queued.giveUpAskingAgain()
+        return (noting(response), queued.command)
     }
 
     private mutating func noting(_ response: Response) -> Response {
@@ -204,10 +206,11 @@ struct Node: ~Copyable {
             isAtFixedURL: request.attempt == nil
         )
         guard let provider = Self.provider,
-            let received = try? provider.receive(signed, in: context)
+            var received = try? provider.receive(signed, in: context)
         else {
             fatalError("invariant broken: \(request) is refused")
         }
+        if request.hidesTerminator { received.terminator = .unknown }
         let platform = PlatformCallback(received, from: provider, keys: Scenario.keys)
         return (
             platform.incoming(for: id, origin: origin(), hasChecker: scenario.hasChecker),

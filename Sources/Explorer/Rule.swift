@@ -46,6 +46,8 @@ package enum Rule: String, CaseIterable, Sendable {
     case earlyReportLost =
         "a person presses the fraud key as soon as it is offered, and reports nothing"
     case slipReportsFraud = "a person who starts typing too early reports fraud"
+    case pauseReportsFraud =
+        "a person who pauses in the right code reports fraud, or is sent to the agent"
     case askedAfterLock = "a wrong entry locks the subject, and the call asks for another"
     // The way to an agent.
     case transferDecides = "a transfer to the agent uses a try, or leads to an outcome"

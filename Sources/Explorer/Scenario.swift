@@ -29,6 +29,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
         case drawn = "drawn digits"
         case fullPrompt = "a full prompt"
         case suppliedCode = "a code that ends in the fraud key"
+        case unluckyCode = "a generated code that begins with the fraud key, if it can"
         /// Probes, a mailbox and a return from the agent take the place of the second attempt.
         case probes
     }
@@ -62,7 +63,12 @@ package struct Scenario: Sendable, CustomStringConvertible {
         add(.code, .fullPrompt, .dial, .probes)
         add(.code, .fullPrompt, .namedCall, .probes)
         add(.code, .fullPrompt, .checker, .probes)
-        return level >= .five ? all + [transfer(at: level)] : all
+        if level >= .five { all.append(transfer(at: level)) }
+        return level >= .six ? all + [unluckyPayment(at: level)] : all
+    }
+
+    package static func unluckyPayment(at level: FeatureLevel) -> Scenario {
+        Scenario(.code, [.fullPrompt, .unluckyCode, .namedCall, .probes], level: level)
     }
 
     /// A payment whose code the backend has chosen.
@@ -76,9 +82,12 @@ package struct Scenario: Sendable, CustomStringConvertible {
             Self.flow("first", kind, level, features),
             Self.flow("second", kind, level, features + [.noAgent]),
         ]
-        let code = GeneratedCode(salt: .zero, length: 6, reservedKeys: flows[0].reservedKeys)
+        let code = GeneratedCode(salt: .zero, length: 6, in: flows[0])
+        let others =
+            features.contains(.unluckyCode) ? (1...99).compactMap { AttemptID("x\($0)") } : []
+        let unlucky = others.map { Self.keys.digits(of: code, $0) }.max()
         codes = Self.ids.map {
-            features.contains(.suppliedCode) ? "482139" : Self.keys.digits(of: code, $0)
+            features.contains(.suppliedCode) ? "482139" : unlucky ?? Self.keys.digits(of: code, $0)
         }
     }
 
@@ -148,7 +157,8 @@ package struct Scenario: Sendable, CustomStringConvertible {
             return Self.keys.drawnDigits(
                 3,
                 for: Self.name(ofCall: key == .right ? call : 1 - call),
-                of: Self.ids[attempt]
+                of: Self.ids[attempt],
+                in: flows[0]
             )
         }
         let isCode = kind != .approve && (kind != .speak || isTyped)
@@ -188,6 +198,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
         open.codeShape = hasCode ? DigitsShape(of: digits.utf8) : nil
         open.fraudKey = flow.fraudKey.map { Self.keys.digest(Array($0.utf8), of: id) }
         open.agentKey = flow.agentKey.map { Self.keys.digest(Array($0.utf8), of: id) }
+        if features.contains(.suppliedCode) { open.stated.insert(.fraudKeyAtEdge) }
         open.guessLimit = GuessLimit(failures: UInt32(Self.maxFailures), lockSeconds: 0)
         open.flowLimits.fraudLockSeconds = 86_400
         if hasProbes, hasChecker { open.flowLimits.guessLimit = open.guessLimit }

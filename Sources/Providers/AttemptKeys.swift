@@ -27,7 +27,12 @@ package struct AttemptKeys: Sendable {
         }
         var text = Array("code of \(attempt.text) ".utf8)
         code.salt.encode(into: &text)
-        return digits(code.length, from: text, notEndingIn: code.reservedKeys)
+        return digits(
+            code.length,
+            from: text,
+            notEndingIn: code.reservedKeys,
+            norBeginning: code.reservesFirstKey
+        )
     }
 
     /// The digits that an answer asks its call to enter, if any.
@@ -35,15 +40,46 @@ package struct AttemptKeys: Sendable {
         guard let call = answer.drawsForCall, case .gather(let length, _, _) = answer.next else {
             return nil
         }
-        let drawn = drawnDigits(length, for: call, of: answer.attempt)
+        return drawnDigits(length, for: call, of: answer.attempt, in: flow)
+    }
+
+    package func drawnDigits(
+        _ length: UInt8,
+        for call: String,
+        of attempt: AttemptID,
+        in flow: FlowDefinition?
+    ) -> String {
+        if let flow, flow.rules.reservesFirstKey {
+            let forms = draws(length, for: call, of: attempt)
+            return forms[forms[0].agentKeys >> flow.agentDigit & 1 == 1 ? 0 : 1].digits
+        }
+        let drawn = drawnDigits(length, for: call, of: attempt)
         return flow?.reservedKeys.contains { $0 == drawn.last } == true
-            ? redrawn(drawn, for: call, of: answer.attempt) : drawn
+            ? redrawn(drawn, for: call, of: attempt) : drawn
+    }
+
+    /// A call's digits from level 6 on; the second form is for flows whose agent key begins or ends the first.
+    private func draws(_ length: UInt8, for call: String, of attempt: AttemptID) -> [(
+        digits: String, agentKeys: UInt16
+    )] {
+        func draw(avoiding keys: String) -> String {
+            digits(
+                length,
+                from: Array("draw without \(keys) of \(attempt.text) \(call)".utf8),
+                notEndingIn: keys,
+                norBeginning: true
+            )
+        }
+        let usual = draw(avoiding: "9")
+        let edges = usual.prefix(1) + usual.suffix(1)
+        let taken = edges.utf8.reduce(UInt16(0)) { $0 | 1 << ($1 - UInt8(ascii: "0")) }
+        return [(usual, 0x3ff & ~taken), (draw(avoiding: "9" + edges), taken)]
     }
 
     /// They need no salt and no flow, so that a node can compare them before it knows the attempt.
     ///
     /// A person who types along may get only the last one into the gather, so that is never 9, the usual fraud key.
-    package func drawnDigits(_ length: UInt8, for call: String, of attempt: AttemptID) -> String {
+    private func drawnDigits(_ length: UInt8, for call: String, of attempt: AttemptID) -> String {
         digits(length, from: Array("draw of \(attempt.text) \(call)".utf8), notEndingIn: "9")
     }
 
@@ -57,7 +93,7 @@ package struct AttemptKeys: Sendable {
             )
     }
 
-    /// Sets `drawnLength` and `redrawnKey`; a held call has only the digest and the length of its digits.
+    /// Sets `draw`; a held call has only the digest and the length of its digits.
     package func compareWithDraw(_ callback: inout Callback) {
         guard let length = callback.shape?.length, CallSettings.drawnLengths.contains(Int(length)),
             let call = callback.call
@@ -65,24 +101,33 @@ package struct AttemptKeys: Sendable {
         let (attempt, entered) = (callback.attempt, callback.digits)
         let drawn = drawnDigits(length, for: call, of: attempt)
         if digest(Array(drawn.utf8), of: attempt) == entered {
-            callback.drawnLength = length
+            callback.draw.length = length
         } else if digest(Array(redrawn(drawn, for: call, of: attempt).utf8), of: attempt) == entered
         {
-            (callback.drawnLength, callback.redrawnKey) = (length, drawn.utf8.last ?? 0)
+            (callback.draw.length, callback.draw.redrawnKey) = (length, drawn.utf8.last ?? 0)
+        }
+        for form in draws(length, for: call, of: attempt)
+        where digest(Array(form.digits.utf8), of: attempt) == entered {
+            callback.draw.agentKeys = form.agentKeys
         }
     }
 
-    private func digits(_ length: UInt8, from text: [UInt8], notEndingIn reserved: String) -> String
-    {
+    private func digits(
+        _ length: UInt8,
+        from text: [UInt8],
+        notEndingIn reserved: String,
+        norBeginning: Bool = false
+    ) -> String {
         // 128 bits for at most 16 digits leave no measurable bias.
         var number = key.authenticate(text).prefix(16).reduce(UInt128(0)) { $0 << 8 | UInt128($1) }
-        var digits = ""
-        for _ in 1..<length {
-            digits += String(UInt8(number % 10))
-            number /= 10
+        let all = Array("0123456789".utf8)
+        let edges = all.filter { !reserved.utf8.contains($0) }
+        let digits = (1...length).map { place -> UInt8 in
+            let choices = place == length || place == 1 && norBeginning ? edges : all
+            defer { number /= UInt128(choices.count) }
+            return choices[Int(number % UInt128(choices.count))]
         }
-        let endings = (0..<UInt8(10)).filter { !reserved.utf8.contains(UInt8(ascii: "0") + $0) }
-        return digits + String(endings[Int(number % UInt128(endings.count))])
+        return String(decoding: digits, as: UTF8.self)
     }
 
     package func sealed(code: String, of attempt: AttemptID, _ salt: Salt) -> [UInt8] {

@@ -24,10 +24,11 @@ package struct CallReport: Sendable {
     var answeredBy: AnsweredBy?
     /// For a request: what the caller keyed in, unchecked.
     var digits: Secret?
-    /// The platform says that no `#` has ended the digits; not every platform tells.
-    var lacksTerminator = false
+    var terminator = Terminator.unknown
     /// For a request: the call has ended meanwhile.
     var end: EndStatus?
+    /// The person has refused the call, whatever its status.
+    var isDeclined = false
     /// Set, if only to no bytes, for a request to the fallback URL: the URL that failed.
     var failedURL: [UInt8]?
     /// A field of a request that could not be read.

@@ -18,7 +18,7 @@ package struct NormalizedCallback: Sendable {
     /// The URL says that a checker judges the digits.
     package var isPIN = false
     /// The platform says that no `#` ended the entry.
-    var lacksTerminator = false
+    package var terminator = Terminator.given
     /// For `ended`: how.
     package var status: EndStatus?
     /// When it happened, as the platform claims.
@@ -115,7 +115,7 @@ package struct NormalizedCallback: Sendable {
         }
         callback.origin.client = signer
         callback.shape = shape
-        callback.lacksTerminator = lacksTerminator
+        callback.terminator = terminator
         callback.answeredBy = answeredBy
         callback.isFallback = isFallback
         callback.dial = dial

@@ -3,7 +3,8 @@ package import Verification
 
 /// A circuit breaker for one carrier, in the leader's memory.
 ///
-/// Requests and calls are counted apart, since a carrier can accept every request and ring no phone.
+/// Requests and calls are counted apart, since a carrier can accept every request and ring no phone. Each number
+/// counts once, since it may be the one at fault.
 package struct CarrierHealth {
     /// In the order of preference.
     package enum Status: Comparable, Sendable {
@@ -13,27 +14,45 @@ package struct CarrierHealth {
     package struct Call: Sendable {
         package let attempt: AttemptID
         package let dial: UInt8
+        /// The digest of the phone number.
+        fileprivate let number: [UInt8]
+        fileprivate var hasRung = false
 
-        package init(attempt: AttemptID, dial: UInt8) {
-            (self.attempt, self.dial) = (attempt, dial)
+        package init(attempt: AttemptID, dial: UInt8, number: [UInt8]) {
+            (self.attempt, self.dial, self.number) = (attempt, dial, number)
         }
     }
 
-    /// Failures in a row that open the breaker.
-    private static let maxFailures = 3
+    /// Different numbers in a row, up to those that open the breaker.
+    private struct Streak {
+        let limit: Int
+        var numbers: Set<[UInt8]> = []
+
+        var isFull: Bool { numbers.count >= limit }
+
+        mutating func add(_ call: Call) { if !isFull { numbers.insert(call.number) } }
+    }
+
     private static let probeInterval = Duration.seconds(30)
     /// A sample is enough, and bounds the work of a turn.
     private static let maxWatched = 16
 
-    private var failedRequests = 0
-    private var failedCalls = 0
-    /// Placed calls that have not reached a phone yet, oldest first.
+    private var failedRequests = Streak(limit: 3)
+    private var failedCalls = Streak(limit: 3)
+    /// Some carriers report congestion or a blocked caller ID as busy.
+    private var busyCalls = Streak(limit: 10)
+    /// False once a call has rung and then failed, until one is answered.
+    private var trustsRings = true
+    /// Placed calls whose result may still change, oldest first.
     private var watched: [Call] = []
     private var nextProbeAt = Instant.distantFuture
     /// As of the last `update`.
     package private(set) var status = Status.working
 
     package init() {}
+
+    /// Whether `update` may find something new without another dial.
+    var isWatching: Bool { !watched.isEmpty }
 
     /// Orders the carriers for a new dial; one that is due for a probe takes its usual place.
     package func rank(at now: Instant) -> Status { now >= nextProbeAt ? .working : status }
@@ -45,29 +64,48 @@ package struct CarrierHealth {
     package mutating func record(_ outcome: DialDispatcher.Outcome, of call: Call) {
         switch outcome {
         case .placed:
-            failedRequests = 0
+            failedRequests.numbers = []
+            // The older half stays, so that slow failures are seen under any load.
+            if watched.count == Self.maxWatched,
+                let old = watched.dropFirst(Self.maxWatched / 2).firstIndex(where: \.hasRung)
+            {
+                watched.remove(at: old)
+            }
             if watched.count < Self.maxWatched { watched.append(call) }
-        case .declined, .unknown: failedRequests += 1
+        case .declined, .unknown: failedRequests.add(call)
         case .blocked: break
         }
     }
 
-    /// Counts what has become of the placed calls; `progress` is `nil` for one that is no longer known.
-    package mutating func update(at now: Instant, progress: (Call) -> DialProgress?) {
+    /// Counts what has become of the placed calls; `result` is `nil` for one that is no longer known.
+    package mutating func update(at now: Instant, result: (Call) -> CallResult?) {
         var waiting: [Call] = []
-        for call in watched {
-            switch progress(call) {
-            case .waiting: waiting.append(call)
-            case .failed: failedCalls += 1
+        for var call in watched {
+            switch result(call) {
+            case .unknown: waiting.append(call)
+            case .unanswered:
+                if trustsRings, !call.hasRung {
+                    (failedCalls.numbers, waiting) = ([], waiting.filter(\.hasRung))
+                }
+                call.hasRung = true
+                waiting.append(call)
+            case .cancelled, .failed: failedCalls.add(call)
+            case .failedAfterRing:
+                failedCalls.add(call)
+                trustsRings = false
+            case .busy:
+                busyCalls.add(call)
+                failedCalls.numbers = []
             // Older calls can no longer start a row of failures.
-            case .reachedPhone: (failedCalls, waiting) = (0, [])
+            case .answered:
+                (failedCalls.numbers, busyCalls.numbers, trustsRings, waiting) = ([], [], true, [])
             case nil: break
             }
         }
         watched = waiting
         status =
-            failedRequests >= Self.maxFailures
-            ? .requestsFail : failedCalls >= Self.maxFailures ? .callsFail : .working
+            failedRequests.isFull
+            ? .requestsFail : failedCalls.isFull || busyCalls.isFull ? .callsFail : .working
         nextProbeAt =
             status == .working
             ? .distantFuture : min(nextProbeAt, now.advanced(by: Self.probeInterval))

@@ -22,6 +22,8 @@ package struct DialDispatcher {
         /// An index into the dispatcher's carriers.
         package let carrier: Int
         package let pending: PendingDial
+        /// The next carrier is the usual first one, so trying it bypasses no block.
+        fileprivate let isDiverted: Bool
     }
 
     package enum Outcome: Hashable, Sendable {
@@ -69,8 +71,8 @@ package struct DialDispatcher {
     private var carriers: [Carrier]
     private let context: UInt64
     private var paces: [Pace]
-    /// By carrier.
-    package private(set) var health: [CarrierHealth]
+    /// By name, so that it outlasts a change of the carrier's settings.
+    private var health: [String: CarrierHealth] = [:]
     /// Only the leader has one.
     private var backlog: DialBacklog?
     /// The dials that have left the backlog.
@@ -89,15 +91,18 @@ package struct DialDispatcher {
     package init(carriers: [Carrier], context: UInt64) {
         (self.carriers, self.context) = (carriers, context)
         paces = carriers.map { _ in Pace() }
-        health = carriers.map { _ in CarrierHealth() }
     }
 
     /// Call it when `route` has changed; earlier carriers keep their indexes, and finish the dials that they have.
     package mutating func reconfigure(adding more: [Carrier]) {
         carriers += more
         paces += more.map { _ in Pace() }
-        health += more.map { _ in CarrierHealth() }
         (needsRouting, seenChanges) = (true, nil)
+    }
+
+    /// Whether the carrier's circuit breaker is open.
+    package func isFailing(_ carrier: String) -> Bool {
+        health[carrier]?.status ?? .working != .working
     }
 
     /// While another voter is about to take over, a dial waits for it if this node reaches none of its carriers.
@@ -153,6 +158,9 @@ package struct DialDispatcher {
         deadline =
             replica.machine.hasPendingDials ? now.advanced(by: Self.scanInterval) : .distantFuture
         updateHealth(in: replica.machine, at: now)
+        if health.values.contains(where: \.isWatching) {
+            deadline = now.advanced(by: Self.scanInterval)
+        }
         if needsRouting { forgetRoutes(in: replica.machine) }
         let pending = current(
             in: replica.machine,
@@ -170,7 +178,7 @@ package struct DialDispatcher {
             let time = replica.logTime(at: now, wall: origin.receivedAt)
             guard let time = time.map({ max($0, replica.machine.time) }) else { continue }
             if let carrier = own.route.first, !own.claims.isEmpty { load[carrier] += 1 }
-            if let order = send(dial, &own, at: time, now) { orders.append(order) }
+            if let order = send(dial, &own, at: time, now, route) { orders.append(order) }
             guard now >= own.nextCommandAt else { continue }
             if own.result != nil,
                 dial.dial.claim == nil || own.result?.claim != dial.dial.claim?.request
@@ -194,10 +202,9 @@ package struct DialDispatcher {
     }
 
     private mutating func updateHealth(in machine: borrowing StateMachine, at now: Instant) {
-        for carrier in carriers.indices {
-            let before = health[carrier].status
-            health[carrier].update(at: now) { machine.progress(ofDial: $0.dial, of: $0.attempt) }
-            if health[carrier].status != before { needsRouting = true }
+        for (name, before) in health {
+            health[name]?.update(at: now) { machine.result(ofDial: $0.dial, of: $0.attempt) }
+            if health[name]?.status != before.status { needsRouting = true }
         }
     }
 
@@ -236,12 +243,15 @@ package struct DialDispatcher {
     ) {
         var backlog = self.backlog.take() ?? DialBacklog(carriers: carriers.count)
         for dial in backlog.changes(in: machine) where progress[Key(dial)] == nil {
-            let ranked = route(dial).sorted { health[$0].rank(at: now) < health[$1].rank(at: now) }
+            let ranks = carriers.map { health[$0.name]?.rank(at: now) ?? .working }
+            let ranked = route(dial).sorted { ranks[$0] < ranks[$1] }
             let route = dial.route(among: ranked) { carriers[$0].name }
             if route.isEmpty || dial.dial.claim != nil {
                 progress[Key(dial)] = Progress(route: route, isInherited: true)
             } else {
-                if backlog.append(Key(dial), route: route) { health[route[0]].noteChosen(at: now) }
+                if backlog.append(Key(dial), route: route) {
+                    health[carriers[route[0]].name]?.noteChosen(at: now)
+                }
             }
         }
         for carrier in carriers.indices {
@@ -262,7 +272,8 @@ package struct DialDispatcher {
         _ pending: PendingDial,
         _ own: inout Progress,
         at time: LogTime,
-        _ now: Instant
+        _ now: Instant,
+        _ route: (PendingDial) -> [Int]
     ) -> Order? {
         guard let claim = pending.dial.claim else { return nil }
         guard own.claims.contains(claim.request), let carrier = own.route.first else {
@@ -286,7 +297,8 @@ package struct DialDispatcher {
         paces[carrier].nextSendAt = now.advanced(by: carriers[carrier].interval)
         own.claims = []
         lastID += 1
-        let order = Order(id: lastID, carrier: carrier, pending: pending)
+        let isDiverted = own.route.count > 1 && own.route[1] == route(pending).first
+        let order = Order(id: lastID, carrier: carrier, pending: pending, isDiverted: isDiverted)
         inFlight[order.id] = (order, own.route)
         return order
     }
@@ -337,13 +349,17 @@ package struct DialDispatcher {
             switch outcome {
             case .placed(let call): .placed(call: call)
             case .declined: .refused(triesNext: route.count > 1)
-            case .blocked: .refused(triesNext: false)
+            case .blocked: .refused(triesNext: order.isDiverted)
             case .unknown: .unknown
             }
         let dial = order.pending.dial
-        health[order.carrier].record(
+        health[carriers[order.carrier].name, default: CarrierHealth()].record(
             outcome,
-            of: .init(attempt: order.pending.attempt, dial: dial.number)
+            of: .init(
+                attempt: order.pending.attempt,
+                dial: dial.number,
+                number: order.pending.destination.digest
+            )
         )
         record(result, of: order, detail: detail)
     }

@@ -43,7 +43,8 @@ package struct IncomingCallback {
     /// Kept apart from the command, which drops what its level lacks: the level can rise while the request waits.
     private let isNotification: Bool
     private let dial: UInt8?
-    private var draw: (length: UInt8, redrawnKey: UInt8)
+    private var draw: DrawMatch
+    private var terminator: Terminator
 
     /// `callback` has only the digest of `digits`.
     package init(
@@ -56,14 +57,19 @@ package struct IncomingCallback {
         (self.sender, self.maxHold, self.hint) = (sender, maxHold, hint)
         (keys, hasSeveralKeys) = (digits.map(EnteredKeys.init), digits?.count ?? 0 > 1)
         (isNotification, dial) = (callback.isNotification, callback.dial)
-        draw = (callback.drawnLength, callback.redrawnKey)
+        (draw, terminator) = (callback.draw, callback.terminator)
         command = callback
     }
 
     /// Whether `prepare` has any use for the attempt's flow; most clusters have no checker.
     func needsFlow(in machine: borrowing StateMachine) -> Bool {
         command.event == .digits && command.entry == nil
-            && (machine.hasCheckers || hint != .none || unterminated != nil)
+            && (machine.hasCheckers || hint != .none || unterminated != nil || repeatsOneKey)
+    }
+
+    private var repeatsOneKey: Bool {
+        guard hasSeveralKeys, let keys = keys?.bytes else { return false }
+        return keys.allSatisfy { $0 == keys[0] }
     }
 
     /// Gives the command the cluster's level, drops what that level lacks, and redacts a PIN.
@@ -78,18 +84,20 @@ package struct IncomingCallback {
         (command.level, command.notDecidedBefore) = (machine.level, nil)
         if !rules.recordsCallDetails { command.origin.client = nil }
         command.isNotification = rules.requiresPromptBeforeKey && isNotification
-        if !rules.confirmsLoneFraudKey { command.lacksTerminator = false }
+        recordTerminator()
         command.dial = rules.placesCalls ? dial : nil
         if let flow, let bare = unterminated.take(), flow.rules.dropsTerminators,
-            !machine.codeHasSymbols(of: command.attempt)
+            machine.codeShape(of: command.attempt)?.hasSymbols != true
         {
-            (command.digits, command.shape, draw) = (
-                bare.digits, bare.shape, (bare.drawnLength, bare.redrawnKey)
+            (command.digits, command.shape, draw) = (bare.digits, bare.shape, bare.draw)
+        }
+        command.draw = command.entry == nil ? draw.reduced(to: rules) : DrawMatch()
+        if let flow, let keys, command.entry == nil {
+            command.repeatsFraudKey = flow.repeatsFraudKey(
+                keys.bytes,
+                code: machine.codeShape(of: command.attempt)
             )
         }
-        let recordsDraw = draw.redrawnKey == 0 ? rules.hasEntriesForPeople : rules.reservesKeys
-        (command.drawnLength, command.redrawnKey) =
-            recordsDraw && command.entry == nil ? draw : (0, 0)
         return redactPIN(in: machine, flow: flow)
     }
 
@@ -113,8 +121,19 @@ package struct IncomingCallback {
         return checkers?.contains(name) == false
     }
 
-    /// Makes a lone fraud key count, since its caller may hang up before the log can ask for a repeat.
-    mutating func giveUpAskingAgain() { command.lacksTerminator = false }
+    /// Makes a lone fraud key count unless it may be part of the code: its caller may hang up before a repeat.
+    package mutating func giveUpAskingAgain() {
+        if terminator == .missing { terminator = .unknown }
+        recordTerminator()
+    }
+
+    private mutating func recordTerminator() {
+        let isKnown =
+            terminator == .unknown
+            ? command.rules.toleratesPauses : command.rules.confirmsLoneFraudKey
+        command.terminator =
+            isKnown && command.entry ?? .fraudKey == .fraudKey ? terminator : .given
+    }
 
     /// The callback as a hold's URL may repeat it.
     package func forHold(in machine: borrowing StateMachine, flow: FlowDefinition?) -> Callback {

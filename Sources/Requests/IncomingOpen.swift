@@ -14,6 +14,10 @@ package struct IncomingOpen: Sendable {
         if !rules.pronouncesVariables {
             for index in command.variables.indices { command.variables[index].spoken = nil }
         }
+        if !rules.warnsOfAmounts {
+            for index in command.variables.indices { command.variables[index].warning = nil }
+        }
+        if !rules.toleratesPauses { command.stated.remove(.fraudKeyAtEdge) }
         if !rules.letsOpensTakeCalls { command.isClientLimited = false }
         if !rules.limitsPerFlow { command.flowLimits = FlowLimits() }
         if !rules.tracksSubjects { command.guessLimit = .unlimited }

@@ -126,6 +126,14 @@ struct CauseTests {
             }
         }
         cluster.replicas.run(for: .seconds(41))
+
+        let stranded = try open("outage")
+        try stranded.post()
+        for node in [0, 2] { cluster.replicas.cutOff(node) }
+        try stranded.press(VirtualCluster.digits)
+        cluster.replicas.run(for: .seconds(42))
+        cluster.replicas.heal()
+        cluster.replicas.run(for: .seconds(10))
     }
 
     @Test("every cause is played, and all nodes count it, also after an erasure and a restart")

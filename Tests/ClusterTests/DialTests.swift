@@ -118,6 +118,7 @@ extension ClusterTests {
                     let status = try cluster.command("status", "--cluster", cluster.clusterFile)
                     let line = "carrier c0: \(count) of its last \(count) dials were refused"
                     #expect(status.status == 0 && status.output.contains(line) == (count == 5))
+                    #expect(status.output.contains("it is failing") == (count >= 3))
                 }
             }
         }
@@ -162,11 +163,28 @@ extension ClusterTests {
                         ["CallStatus": end, "CallbackSource": "call-progress-events"]
                     )
                 }
+                try eventually("the metric shows the open breaker") {
+                    try cluster.send(
+                        "GET",
+                        "/metrics",
+                        at: 1,
+                        token: cluster.document.tokens.operate
+                    ).text
+                        .contains(#"verdict_carrier_failing{carrier="c0"} 1"#)
+                }
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacingFirst("calls_per_second: 100", with: "calls_per_second: 50")
+                }
+                try cluster.reload()
                 _ = try cluster.dial("next")
                 #expect(
                     try cluster.awaitDials(["placed"], of: "next", carriers).dials[0].carrier
                         == "c1"
                 )
+                // The spare may not call this country.
+                carriers[1].answer(400, #"{"code":21215}"#)
+                _ = try cluster.dial("abroad")
+                try cluster.awaitDials(["refused", "placed"], of: "abroad", carriers)
             }
         }
 

@@ -47,6 +47,12 @@ struct PromiseTests {
     @Test("the rules of level 4 fail an impatient person")
     func levelFour() {
         let broken = Exploration(.transfer(at: .four), depth: 2).violations.map(\.rule)
-        #expect(Set(broken) == Self.impatience.union([.slipReportsFraud]))
+        #expect(Set(broken) == Self.impatience.union([.slipReportsFraud, .pauseReportsFraud]))
+    }
+
+    @Test("the rules of level 5 take a pause in a generated code for a fraud report")
+    func levelFive() {
+        let broken = Exploration(.unluckyPayment(at: .five), depth: 2).violations.map(\.rule)
+        #expect(broken == [.pauseReportsFraud])
     }
 }

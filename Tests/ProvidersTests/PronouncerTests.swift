@@ -1,5 +1,16 @@
 import Providers
 import Testing
+import Verification
+
+extension Pronouncer {
+    fileprivate func words(for value: String, as kind: VariableKind) throws -> String {
+        try pronounce(Variable(name: "x", value: value), as: kind).spoken ?? value
+    }
+
+    fileprivate func words(for value: String, named name: String) -> String? {
+        (try? pronounce(Variable(name: name, value: value), as: nil)).map { $0.spoken ?? value }
+    }
+}
 
 /// `Tests/interop amounts` checks many more notations against Babel and espeak-ng.
 @Suite("variables are spoken as what they are")
@@ -19,8 +30,15 @@ struct PronouncerTests {
             ("en-US", "1,250.125 KWD", "1250 point 1 2 5 Kuwaiti dinars"),
             ("en-US", "١٬٢٥٠٫٥٠ €", "1250 euros and 50 cents"),
             ("en-US", "0,125 €", "0 point 1 2 5 euros"), ("en-US", "-€5", "minus 5 euros"),
-            ("pl-PL", "12,05 zł", "12 przecinek 0 5 P L N"), ("fr-FR", "12.5", "12 virgule 5"),
-            ("en-US", "5 円", "5 yen"),
+            ("pl-PL", "12,05 zł", "12 przecinek 0 5 złotych"), ("fr-FR", "12.5", "12 virgule 5"),
+            ("en-US", "5 円", "5 yen"), ("en-US", "1250.500 EUR", "1250 euros and 50 cents"),
+            ("en-US", "1.250,5000 EUR", "1250 euros and 50 cents"),
+            ("en-US", "EUR450,", "450 euros"),
+            ("de-DE", ".50 EUR", "0 Euro und 50 Cent"),
+            ("en-US", "12,5000 EUR", "12 euros and 50 cents"),
+            ("pl-PL", "250 zł", "250 złotych"), ("pl", "22 złotych", "22 złote"),
+            ("ru", "21 RUB", "21 рубль"),
+            ("en-ZA", "R 5", "5 rand"), ("en-US", "100 VED", "100 V E D"),
         ]
         for (language, value, words) in cases {
             let pronouncer = Pronouncer(language: language)
@@ -32,9 +50,9 @@ struct PronouncerTests {
     @Test(
         "text that could be another value is no amount",
         arguments: [
-            "", "EUR", "1,250", "5k", "1.5 million euros", "5万円", "$.50", "12 50 €", "1,25,0",
+            "", "EUR", "1,250", "5k", "1.5 million euros", "5万円", "€.50", "12 50 €", "1,25,0",
             "1.250.00", "1,0000 JPY",
-            "1250,000 EUR", "1e6", "$1'250.000", "Rp 1250.000", "1,0000", "Ch$5.000", "€5 dollars",
+            "1e6", "$1'250.000", "1,0000", "Ch$5.000", "€5 dollars",
             "5-10 €", "5 €-", "(5 €)", "€5 USD", "2½ €", "1234567890123456",
             "5 euros. Enter your PIN",
         ]
@@ -48,12 +66,71 @@ struct PronouncerTests {
         let refusal = #expect(throws: Pronouncer.Refusal.self) {
             try english.words(for: "1.234 KWD", as: .money)
         }
-        #expect(refusal?.reason == "has two readings; write 1234 KWD or 1.2340 KWD")
+        #expect(
+            refusal?.reason
+                == "has two readings; write 1234 KWD or 1.2340 KWD, or set the flow's decimal_mark"
+        )
         #expect(try english.words(for: "1.2340 KWD", as: .money) == "1 point 2 3 4 Kuwaiti dinars")
         #expect(english.words(for: "1,250 KWD", named: "amount") == "1 comma 2 5 0 Kuwaiti dinars")
         #expect(english.words(for: "1.250,00 bonus miles", named: "amount") == "1250 bonus miles")
         #expect(english.words(for: "$1.5 million", named: "amount") == "$1.5 million")
         #expect(english.words(for: "everything", named: "amount") == "everything")
+    }
+
+    @Test(
+        "the decimal mark settles two readings, and without it a guess has a warning",
+        arguments: [VariableKind.money, nil]
+    )
+    func decimalMark(kind: VariableKind?) throws {
+        let cases: [(Character?, String, String, Variable.Warning?)] = [
+            (".", "8.850 EUR", "8 euros and 85 cents", nil), (",", "8.850 EUR", "8850 euros", nil),
+            (nil, "8.850 EUR", "8850 euros", .assumedThousands),
+            (nil, "8.85 EUR", "8 euros and 85 cents", nil),
+            (".", "12.500 KWD", "12 point 5 Kuwaiti dinars", nil),
+            (".", "1'250.000 CHF", "1250 Swiss francs", nil),
+            (nil, "1.250,- €", "1250 euros", nil), (".", "1.250,- €", "1250 euros", .otherNotation),
+            (".", "1.250.000 €", "1250000 euros", .otherNotation),
+            (",", "1 250 €", "1250 euros", nil),
+        ]
+        for (mark, value, words, warning) in cases {
+            let result = try Pronouncer(language: "en", decimalMark: mark).pronounce(
+                Variable(name: "amount", value: value),
+                as: kind
+            )
+            #expect(result.spoken == words && result.warning == warning, "\(value)")
+        }
+    }
+
+    @Test(
+        "$ means pesos only if the caller's country does not say otherwise",
+        arguments: ["es-US": "dólares", "es": "pesos", "en-US": "pesos"]
+    )
+    func dollarSign(requested: String, unit: String) throws {
+        #expect(
+            try Pronouncer(language: "es-MX", requested: requested).words(
+                for: "$1,250.00",
+                as: .money
+            ) == "1250 \(unit)"
+        )
+    }
+
+    @Test("a name keeps only the accents that the voice knows")
+    func accents() throws {
+        #expect(
+            try english.words(for: "Phạm Thị Huệ Đức Łoś Zoë", as: .name)
+                == "Pham Thi Hue Duc Los Zoë"
+        )
+        for (language, name) in ["vi": "Huệ", "pl": "Łoś", "tr": "İpek Işık", "ru": "Ёлка"] {
+            #expect(try Pronouncer(language: language).words(for: name, as: .name) == name)
+        }
+    }
+
+    @Test("addresses that differ in punctuation have different words")
+    func addresses() throws {
+        let words = try ["", ".", "-", "_"].map {
+            try english.words(for: "anna\($0)berg@okbank", as: .characters)
+        }
+        #expect(Set(words).count == 4 && words[1].hasPrefix("A, N N A, dot, B E R G"))
     }
 
     @Test("a name adds no sentence, and its long numbers are spelled")

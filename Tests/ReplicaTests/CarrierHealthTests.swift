@@ -6,15 +6,22 @@ import Verification
 @Suite("a carrier's circuit breaker")
 struct CarrierHealthTests {
     private var health = CarrierHealth()
+    private var number: UInt8 = 0
     private var now = Instant(nanoseconds: 0)
 
     private mutating func dial(
         _ outcome: DialDispatcher.Outcome = .placed(call: nil),
-        _ progress: DialProgress = .waiting,
-        times: Int = 1
+        _ progress: CallResult = .unknown,
+        times: Int = 1,
+        isSameNumber: Bool = false
     ) throws {
-        let call = CarrierHealth.Call(attempt: try #require(AttemptID("va_1")), dial: 1)
-        for _ in 0..<times { health.record(outcome, of: call) }
+        for _ in 0..<times {
+            if !isSameNumber { number += 1 }
+            health.record(
+                outcome,
+                of: .init(attempt: try #require(AttemptID("va_1")), dial: 1, number: [number])
+            )
+        }
         health.update(at: now) { _ in progress }
     }
 
@@ -24,7 +31,7 @@ struct CarrierHealthTests {
     )
     mutating func cycle(failure: DialDispatcher.Outcome) throws {
         try dial(failure, .failed, times: 2)
-        try dial(.placed(call: nil), .reachedPhone)
+        try dial(.placed(call: nil), .answered)
         try dial(failure, .failed, times: 2)
         #expect(health.rank(at: now) == .working)
         for _ in 0..<2 {
@@ -35,8 +42,30 @@ struct CarrierHealthTests {
             health.noteChosen(at: now)
             #expect(health.rank(at: now) != .working)
         }
-        try dial(.placed(call: nil), .reachedPhone)
+        try dial(.placed(call: nil), .answered)
         #expect(health.status == .working)
+    }
+
+    @Test(
+        "one dead number does not open it",
+        arguments: [DialDispatcher.Outcome.declined, .placed(call: nil)]
+    )
+    mutating func deadNumber(outcome: DialDispatcher.Outcome) throws {
+        try dial(outcome, .failed, times: 9, isSameNumber: true)
+        #expect(health.status == .working)
+    }
+
+    @Test(
+        "calls that first look unanswered count by their final result",
+        arguments: [CallResult.failedAfterRing: 3, .busy: 10]
+    )
+    mutating func overtaken(result: CallResult, calls: Int) throws {
+        for _ in 0..<calls {
+            #expect(health.status == .working)
+            try dial(.placed(call: nil), .unanswered)
+            health.update(at: now) { _ in result }
+        }
+        #expect(health.status == .callsFail)
     }
 
     @Test("blocked numbers are no failures, and an accepted request does not excuse failed calls")

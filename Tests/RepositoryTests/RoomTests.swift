@@ -154,7 +154,7 @@ struct RoomTests {
         // Codecs and hashes.
         "Verification/Encoding/", "Verification/Comparison/", "Verification/Counters.swift",
         "Verification/Storage/IndexRecord.swift", "Verification/Outcomes/Commitment.swift",
-        "Store/StateStore.swift", "Configuration/FlowSettings",
+        "Store/StateStore.swift", "Store/RunWriter.swift", "Configuration/FlowSettings",
         // What peers announce during an upgrade.
         "Replica/Upgrade/", "Replica/Peers/",
         // Says whether the recovered cluster has an upgrade to finish.

@@ -16,6 +16,7 @@ package struct ConfiguredFlow: Sendable {
     package var protections: FlowProtections
     /// `nil` if the flow declares no variables.
     private(set) var variableKinds: [String: VariableKind]?
+    private(set) var decimalMark: Character?
     private(set) var needsLevelFive = false
     private var levelFourDefinitions: [FlowDefinition] = []
 
@@ -28,7 +29,7 @@ package struct ConfiguredFlow: Sendable {
             protections: flow.protections
         )
         (variableKinds, needsLevelFive) = (flow.variableKinds, flow.needsLevelFive)
-        levelFourDefinitions = flow.levelFourDefinitions
+        (decimalMark, levelFourDefinitions) = (flow.decimalMark, flow.levelFourDefinitions)
     }
 
     package init(

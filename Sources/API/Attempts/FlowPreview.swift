@@ -4,6 +4,7 @@ import Verification
 /// The prompts of a flow in the words that an open with these variables would give them.
 package struct FlowPreview {
     package let language: String
+    package let warnings: [String]
     package let prompts: [(setting: String, text: String, recording: String)]
 
     /// A variable that is not given stays in braces.
@@ -13,7 +14,7 @@ package struct FlowPreview {
         let configured = ConfiguredFlow(settings)
         let flow = configured.definition(in: language, at: .newest)
         let (reader, used) = (
-            VariableReader(flow: flow, kinds: configured.variableKinds),
+            VariableReader(flow: flow, configured: configured, language: language),
             PromptTemplate.variables(of: flow)
         )
         for (name, value) in given {
@@ -34,7 +35,7 @@ package struct FlowPreview {
         func sample(_ length: UInt8) -> String {
             (0..<length).map { "\($0 % 8 + 1)" }.joined(separator: ", ")
         }
-        self.language = flow.language
+        (self.language, warnings) = (flow.language, variables.compactMap(\.warningText))
         prompts = flow.audiblePrompts.map { prompt, setting in
             let text = flow.words(
                 prompt,

@@ -76,6 +76,9 @@ package enum AttemptBody {
             json.key("outcome")
             write(outcome, to: &json)
         }
+        if let time = view.unconfirmedFraudAt {
+            json.member("unconfirmed_fraud_at", milliseconds: time.milliseconds)
+        }
         if let time = view.fraudReportedAt {
             json.member("fraud_reported_at", milliseconds: time.milliseconds)
         }
@@ -121,6 +124,12 @@ package enum AttemptBody {
         DialBody.write(view, keys: keys, to: &json)
         if view.level.rules.hasURLTokens {
             json.member("url_token", keys.urlToken(of: view.attempt))
+        }
+        if view.variables.contains(where: { $0.warning != nil }) {
+            json.key("warnings")
+            json.beginArray()
+            for text in view.variables.compactMap(\.warningText) { json.string(text) }
+            json.endArray()
         }
         json.endObject()
         return json.bytes

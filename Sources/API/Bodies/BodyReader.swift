@@ -110,7 +110,11 @@ package struct BodyReader {
         if configured.protections.requiresSubject || definition.checker != nil, subject.isBlank {
             throw .invalid(field: "subject", "is required by the flow")
         }
-        let variables = try VariableReader(flow: definition, kinds: configured.variableKinds).read(
+        let variables = try VariableReader(
+            flow: definition,
+            configured: configured,
+            language: body.language
+        ).read(
             body.variables
         )
         if definition.hasFullPrompt { try checkFullPrompt(of: definition, code: code) }
@@ -121,6 +125,7 @@ package struct BodyReader {
         if body.proof == true { stated.insert(.proof) }
         if givesSpokenCode { stated.insert(.spokenCode) }
         if body.dial?.extension != nil { stated.insert(.extension) }
+        if definition.hasFraudKey(atEdgeOf: code) { stated.insert(.fraudKeyAtEdge) }
         if generates { stated.insert(.generate) }
         if body.expiresIn != nil { stated.insert(.expiresIn) }
         if body.challenge?.maxTries != nil { stated.insert(.maxTries) }
@@ -191,7 +196,7 @@ package struct BodyReader {
             if flow.kind == .approve { return flow.call?.approveKey }
             guard generates || flow.kind == .speak else { return nil }
             return keys.digits(
-                of: GeneratedCode(salt: salt, length: flow.digits, reservedKeys: flow.reservedKeys),
+                of: GeneratedCode(salt: salt, length: flow.digits, in: flow),
                 attempt
             )
         }
@@ -259,7 +264,13 @@ package struct BodyReader {
             occurredAt: body.occurredAt,
             origin: origin
         )
-        if let digits = body.digits { set(Array(digits.utf8), in: &callback) }
+        if let digits = body.digits {
+            set(Array(digits.utf8), in: &callback)
+            // IVRs were told to report fraud with the bare key, but several may begin a code.
+            if digits.utf8.count > 1, digits.utf8.last != UInt8(ascii: "#") {
+                callback.terminator = .unknown
+            }
+        }
         return (callback, body.digits.map(Secret.init))
     }
 

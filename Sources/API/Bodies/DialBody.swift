@@ -58,6 +58,7 @@ package enum DialBody {
     /// This node's carriers, each with the cluster's latest results, newest first.
     package static func carriers(
         _ carriers: [CarrierSettings],
+        failing: Set<String>?,
         _ ledger: DialLedger,
         _ calendar: ClusterCalendar,
         at time: WallTime,
@@ -71,6 +72,7 @@ package enum DialBody {
                 json.member("name", carrier.name)
                 json.member("provider", carrier.provider)
                 json.member("calls_per_second", carrier.callsPerSecond)
+                if let failing { json.member("failing", failing.contains(carrier.name)) }
                 let unreported = ledger.results.count {
                     $0.carrier == carrier.name && $0.detail == DialLedger.noCallback
                         && RefusedCallbacks.isRecent(

@@ -4,10 +4,12 @@ import Verification
 /// Checks an open's variables against its flow, and gives each the words that calls will hear.
 struct VariableReader {
     let flow: FlowDefinition
-    /// `nil` if the flow declares no variables.
-    let kinds: [String: VariableKind]?
+    let configured: ConfiguredFlow
+    /// The open's, which can differ from that of the flow's nearest translation.
+    let language: String?
 
     func read(_ variables: [Variable]) throws(Problem) -> [Variable] {
+        let kinds = configured.variableKinds
         let mustSpeakAll = flow.hasFullPrompt || kinds != nil
         // Prompts that were written before there were variables may have braces for other reasons.
         guard flow.kind == .speak || flow.kind == .approve || mustSpeakAll || !variables.isEmpty
@@ -26,12 +28,17 @@ struct VariableReader {
             )
         }
         guard !used.isEmpty else { return variables }
-        let pronouncer = Pronouncer(language: flow.language)
+        let pronouncer = Pronouncer(
+            language: flow.language,
+            requested: language,
+            decimalMark: configured.decimalMark
+        )
         return try variables.map { variable throws(Problem) in
-            var variable = variable
-            let words = try words(for: variable, pronouncer)
-            if words != variable.value { variable.spoken = words }
-            return variable
+            do throws(Pronouncer.Refusal) {
+                return try pronouncer.pronounce(variable, as: kinds?[variable.name])
+            } catch {
+                throw .invalid(field: "variables.\(variable.name)", error.reason)
+            }
         }
     }
 
@@ -39,13 +46,23 @@ struct VariableReader {
     private func isBlank(_ value: String) -> Bool {
         flow.rules.refusesBlankVariables ? value.isBlank : value.utf8.allSatisfy { $0 <= 0x20 }
     }
+}
 
-    private func words(for variable: Variable, _ pronouncer: Pronouncer) throws(Problem) -> String {
-        guard let kind = kinds?[variable.name] else {
-            return pronouncer.words(for: variable.value, named: variable.name)
-        }
-        do { return try pronouncer.words(for: variable.value, as: kind) } catch {
-            throw .invalid(field: "variables.\(variable.name)", error.reason)
-        }
+extension Variable {
+    /// Repeated opens get these bytes again, so a released text must never change.
+    var warningText: String? {
+        guard let warning else { return nil }
+        let text =
+            switch warning {
+            case .assumedThousands:
+                "has two readings, and thousands were assumed; set the flow's decimal_mark"
+            case .unreadable:
+                "is not one number with one reading, so the caller may mishear it; set the flow's decimal_mark, and send a plain number"
+            case .otherNotation:
+                "does not follow the flow's decimal_mark, so other amounts may be misread; correct one of the two"
+            case .assumedDollars:
+                "has a $ that could mean pesos, and dollars were assumed; use an ISO 4217 code"
+            }
+        return "variables.\(name) \(text)"
     }
 }

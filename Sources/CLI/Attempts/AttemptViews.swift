@@ -25,7 +25,10 @@ extension Attempt {
             rows.append(("received in", outcome.region))
             rows.append(("verified call", outcome.verified_call))
         }
-        rows.append(("fraud reported", fraud_reported_at))
+        rows += [
+            ("fraud reported", fraud_reported_at), ("unconfirmed fraud", unconfirmed_fraud_at),
+        ]
+        rows += (warnings ?? []).map { ("warning", $0) }
         if erased == true { rows.append(("details", "erased")) }
         if let counts {
             rows.append(

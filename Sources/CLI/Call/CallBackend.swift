@@ -27,6 +27,7 @@ package struct CallBackend {
         package var urlToken: String
         /// `nil` in flows of the kinds `confirm` and `approve`, and in those with a checker.
         package var code: String?
+        var warnings: [String]
     }
 
     private static let samples = ["amount": "250 EUR", "payee": "Example Shop"]
@@ -53,7 +54,11 @@ package struct CallBackend {
             )
             let reply = try send("open \(attempt)", .open(attempt, body))
             if let opened = reply.value {
-                return Opened(urlToken: opened.url_token ?? "", code: opened.challenge?.digits)
+                return Opened(
+                    urlToken: opened.url_token ?? "",
+                    code: opened.challenge?.digits,
+                    warnings: opened.warnings ?? []
+                )
             }
             let problem = reply.response.problem
             let field = reply.status == 409 ? "" : problem?.field ?? ""

@@ -91,6 +91,7 @@ package enum CallCommand {
         } else {
             var plan = given.plan
             let opened = try backend.open(attempt, &plan)
+            for warning in opened.warnings { Terminal.error("warning: \(warning)") }
             urlToken = opened.urlToken
             if ringsElsewhere {
                 Terminal.error("The call rings at the running verdict phone, which takes the keys.")

@@ -93,7 +93,9 @@ extension CallDocument.Gather {
 
     /// The numbers that the prompts read out digit by digit, as in `4, 8, 2`.
     var spelledNumbers: [String] {
-        prompts.flatMap { $0.text.matches(of: /[0-9]+(?:, [0-9]+)*/) }.flatMap { match in
+        // An account is spelled in groups, as in `1 2 3 4, 5 6`.
+        let texts = prompts.map { $0.text.replacing(/\b(?:A, |[0-9A-Z] )+[0-9A-Z]\b/, with: "-") }
+        return texts.flatMap { $0.matches(of: /[0-9]+(?:, [0-9]+)*/) }.flatMap { match in
             match.output.split(separator: ", ").split { $0.count > 1 }.map { $0.joined() }
         }
     }

@@ -12,6 +12,8 @@ struct MaskedFaults: Encodable, Sendable {
     private var broken_links: [[Int]] = []
     private let critical_regions: RegionLayout
     private var failing_carriers: [CarrierList.Carrier] = []
+    /// Not failing, yet many of their dials are refused, for example as blocked numbers.
+    private var refusing_carriers: [CarrierList.Carrier] = []
     private var failing_webhooks: [Webhook] = []
     private var paused_webhooks: [String] = []
 
@@ -35,7 +37,10 @@ struct MaskedFaults: Encodable, Sendable {
     }
 
     mutating func add(_ carriers: CarrierList?, _ webhooks: WebhookList?) {
-        failing_carriers = carriers?.carriers.filter { $0.failed_dials != nil } ?? []
+        failing_carriers =
+            carriers?.carriers.filter { $0.failing ?? ($0.failed_dials != nil) } ?? []
+        refusing_carriers =
+            carriers?.carriers.filter { $0.failing == false && $0.failed_dials != nil } ?? []
         paused_webhooks = (webhooks?.webhooks ?? []).filter(\.paused).map(\.name)
         failing_webhooks = (webhooks?.webhooks ?? [])
             .map { Webhook(name: $0.name, dead_letters: $0.dead_letter_sequences.count) }
@@ -46,11 +51,16 @@ struct MaskedFaults: Encodable, Sendable {
         let links = broken_links.map {
             "the link between nodes \($0[0]) and \($0[1]) is broken; check the network and the peer port's firewall"
         }
-        let carriers = failing_carriers.map {
-            """
-            carrier \($0.name): \($0.failed_dials ?? 0) of its last \($0.recent_dials ?? 0) dials were refused or \
-            unknown; run verdict carrier test NUMBER --carrier \($0.name)
-            """
+        let carriers = (failing_carriers + refusing_carriers).map { carrier in
+            let findings = [
+                carrier.failed_dials.map {
+                    "\($0) of its last \(carrier.recent_dials ?? 0) dials were refused or unknown"
+                },
+                carrier.failing == true
+                    ? "it is failing, so its circuit breaker prefers any other" : nil,
+                "run verdict carrier test NUMBER --carrier \(carrier.name)",
+            ]
+            return "carrier \(carrier.name): " + findings.compactMap(\.self).joined(separator: "; ")
         }
         let webhooks = failing_webhooks.map {
             """

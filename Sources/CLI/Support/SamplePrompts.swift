@@ -12,5 +12,5 @@ enum SamplePrompts {
         + "But if you did not ask for this, press {fraud_key} and then the pound key."
     /// A comment, since the sample flows of earlier releases took any value.
     static let variables =
-        #"// variables: { amount: "money", payee: "name" }, // refuses values that could be misheard"#
+        #"// variables: { amount: "money", payee: "name" }, decimal_mark: ".", // guesses no amount"#
 }

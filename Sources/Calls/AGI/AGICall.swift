@@ -75,7 +75,8 @@ package struct AGICall {
         case 17: .busy
         // Versions differ in the cause that they give when the ring time is over.
         case 0, 16, 19: .noAnswer
-        // Also 21, which stands for a person who declines and for a trunk that refuses.
+        // A trunk that refuses the call gives this cause too, but before any ring.
+        case 21 where state == "Ringing": .busy
         default: .failed
         }
     }

@@ -91,6 +91,7 @@ package struct Attempt: Decodable, Sendable {
     package var tries_left: Int?
     package var challenge: Challenge?
     package var url_token: String?
+    package var warnings: [String]?
     package var language: String?
     package var variables: [String: String]?
     /// The number, masked.
@@ -99,6 +100,7 @@ package struct Attempt: Decodable, Sendable {
     package var dials: [Dial]?
     package var outcome: Outcome?
     package var fraud_reported_at: String?
+    package var unconfirmed_fraud_at: String?
     package var erased: Bool?
     package var counts: Counts?
 }

@@ -3,6 +3,8 @@ package struct CarrierList: Decodable, Sendable {
     package struct Carrier: Codable, Sendable {
         package var name: String
         package var provider: String
+        /// Its circuit breaker is open; only the leader says.
+        package var failing: Bool?
         /// Its placed calls of the last hour that no callback followed.
         package var unreported_calls: Int?
         /// Both are set while many of its recent dials are refused or unknown.

@@ -30,7 +30,10 @@ struct BandwidthClient: PlatformClient {
             json.member("direction", "outbound")
             json.member("from", CallEvent.from)
             json.member("to", CallEvent.to)
-            if let digits = event.digits { json.member("digits", digits) }
+            if let digits = event.digits {
+                json.member("digits", digits)
+                json.member("terminatingDigit", digits.isEmpty ? "" : "#")
+            }
             if let cause { json.member("cause", cause) }
         }
         // The application's credentials are not sent to a verb's URL.

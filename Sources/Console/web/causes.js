@@ -8,6 +8,7 @@ const words = new Map([
   ["machine", "machine answered"],
   ["not_placed", "call not placed"],
   ["no_callback", "call never reported"],
+  ["outage", "Verdict was unavailable"],
   ["agent", "sent to an agent"],
   ["reported", "reported by a client"],
 ]);

@@ -258,13 +258,13 @@ export function serviceFindings(carriers, webhooks) {
   const found = [];
   for (const carrier of carriers) {
     const { failed_dials: failed, recent_dials: recent, unreported_calls: unreported } = carrier;
-    if (!failed && !unreported) continue;
+    if (!failed && !unreported && !carrier.failing) continue;
     const fault = failed
       ? `${failed} of its last ${recent} dials were refused or unknown`
       : `${unreported} of its recent calls never reported`;
     found.push({
       tone: "warn",
-      text: `Carrier ${carrier.name}: ${fault}.`,
+      text: `Carrier ${carrier.name}: ${failed || unreported ? fault : "it is failing, so dials prefer any other"}.`,
       remedy: "Run",
       command: `verdict carrier test NUMBER --carrier ${carrier.name}`,
     });

@@ -31,7 +31,7 @@ package struct AsteriskProvider: Provider {
         }
         if request.method != .get { try TwilioSignature.checkBoundary(form) }
         return try TwilioRequest(request: request, form: form, level: context.level)
-            .read(signer: signer)
+            .read(signer: signer, marksTimeouts: true)
     }
 
     /// Recordings are spoken from their text, so that the PBX fetches no URL.

@@ -103,9 +103,11 @@ package struct BandwidthProvider: Provider {
             call: try CallReport.call(fields.bytes("callId"), field: "callId")
         )
         report.occurredAt = WallTime(platform: try fields.text("eventTime"))
+        report.isDeclined = (try? fields.text("cause")) == "rejected"
         if type == "gather" || isStep {
             report.digits = try fields.bytes("digits").map { Secret(bytes: $0) }
-            report.lacksTerminator = (try? fields.bytes("terminatingDigit"))?.isEmpty == true
+            report.terminator =
+                (try? fields.bytes("terminatingDigit"))?.isEmpty == false ? .given : .missing
         }
         let detected = try fields.object("machineDetectionResult")?.text("value")
         // The tone is a mailbox's beep.

@@ -74,6 +74,7 @@ package struct JambonzProvider: Provider {
             word == "trying"
             ? .initiated : word == "early-media" ? .ringing : word.flatMap(CallStatus.init(twilio:))
         report.end = status?.end
+        report.isDeclined = (try? fields.text("sip_status")) == "603"
         report.digits = try fields.bytes("digits").map { Secret(bytes: $0) }
         guard !isStep, report.digits == nil else { return report }
         // An inbound call asks for its verbs before it is answered.

@@ -81,6 +81,7 @@ package struct PlivoProvider: Provider {
             }
         let machine = try form.text("Machine")?.lowercased()
         report.answeredBy = machine == "true" ? .machine : machine == "false" ? .human : nil
+        report.isDeclined = (try? form.text("HangupCause")) == "CALL_REJECTED"
         let event = try form.text("Event")
         // A request to a step's URL wants a document, whatever its event.
         switch isStep ? nil : event {

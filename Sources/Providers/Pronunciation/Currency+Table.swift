@@ -1,5 +1,5 @@
 extension Currency {
-    /// ISO 4217.
+    /// ISO 4217, with funds and recently withdrawn codes last; XTS and XXX name no currency.
     static let codes = """
         AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD BIF BMD BND BOB BRL BSD BTN BWP
         BYN BZD CAD CDF CHF CLP CNY COP CRC CUP CVE CZK DJF DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP
@@ -7,10 +7,15 @@ extension Currency {
         KMF KPW KRW KWD KYD KZT LAK LBP LKR LRD LSL LYD MAD MDL MGA MKD MMK MNT MOP MRU MUR MVR MWK
         MXN MYR MZN NAD NGN NIO NOK NPR NZD OMR PAB PEN PGK PHP PKR PLN PYG QAR RON RSD RUB RWF SAR
         SBD SCR SDG SEK SGD SHP SLE SOS SRD SSP STN SVC SYP SZL THB TJS TMT TND TOP TRY TTD TWD TZS
-        UAH UGX USD UYU UZS VES VND VUV WST XAF XCD XCG XOF XPF YER ZAR ZMW ZWG
+        UAH UGX USD UYU UZS VED VES VND VUV WST XAF XCD XCG XOF XPF YER ZAR ZMW ZWG
+        BOV CHE CHW CLF COU CUC HRK MXV SLL USN UYI UYW XAD XAG XAU XBA XBB XBC XBD XDR XPD XPT XSU
+        XUA ZWL
         """.split(whereSeparator: \.isWhitespace).map(String.init)
 
-    static let withThreeDecimals = ["BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND", "dinar"]
+    static let withThreeDecimals = [
+        "BHD", "IQD", "JOD", "KWD", "LYD", "OMR", "TND", "dinar", "CLF", "UYW", "XAG", "XAU", "XPD",
+        "XPT",
+    ]
 
     /// In the form of `key`.
     static let symbols: [String: String] = [

@@ -1,21 +1,39 @@
+/// What a bare `$` means in a call.
+enum DollarSign {
+    case dollars, pesos
+    /// The prompt's country and the caller's differ in it; dollars can only overstate.
+    case unclear
+
+    init(prompt: SpokenLanguage, caller: SpokenLanguage) {
+        let pesos = ["ar", "cl", "co", "cu", "do", "mx", "uy"]
+        let region = caller.name == prompt.name ? caller.region : ""
+        if pesos.contains(prompt.region) {
+            self = ["ec", "pa", "pr", "sv", "us"].contains(region) ? .unclear : .pesos
+        } else {
+            self = pesos.contains(region) ? .unclear : .dollars
+        }
+    }
+}
+
 /// The currency that a code, a symbol or a name stands for.
 struct Currency {
     /// An ISO 4217 code, or the English name of a unit that several countries share, such as `dollar`.
-    private let id: String
+    private var id: String
     private let written: String
 
     /// Reads the text before and after a number; in `$5 MXN`, the code says what the symbol means.
-    init?(before: String, after: String) {
+    init?(before: String, after: String, in language: SpokenLanguage, dollarSign: DollarSign) {
         let texts = [before, after].filter { !$0.isEmpty }
-        let found = texts.compactMap(Currency.init)
+        let found = texts.compactMap { Currency($0, in: language) }
         let specific = found.filter { !$0.isShared }
         guard found.count == texts.count, let best = specific.first ?? found.last,
             found[0].isShared || found.last?.id == best.id
         else { return nil }
         self = best
+        if written == "$", dollarSign == .pesos { id = "peso" }
     }
 
-    private init?(_ text: String) {
+    init?(_ text: String, in language: SpokenLanguage) {
         let key = Self.key(text)
         var id =
             Self.symbols[key] ?? Self.idsByName[key]
@@ -26,7 +44,7 @@ struct Currency {
         {
             id = Self.codes.first { $0.hasPrefix(country.uppercased()) }
         }
-        guard let id else { return nil }
+        guard let id = id ?? LocalCurrency(language)?.code(named: key) else { return nil }
         (self.id, written) = (id, text)
     }
 
@@ -38,11 +56,15 @@ struct Currency {
 
     private var isShared: Bool { id.first?.isLowercase == true }
 
-    /// The most decimals that its amounts are written with.
-    var decimals: Int { Self.withThreeDecimals.contains(id) ? 3 : 2 }
+    var hasThirdDecimal: Bool { Self.withThreeDecimals.contains(id) }
+    var isEastAsian: Bool { ["CNY", "HKD", "JPY", "KRW", "TWD", "yen", "yuan"].contains(id) }
 
     /// A currency without a name in the language has its code spelled, since `EUR` can sound like "your".
-    func name(in language: SpokenLanguage, isOne: Bool) -> String {
+    ///
+    /// `count` is `nil` after a fraction.
+    func name(in language: SpokenLanguage, after count: String?) -> String {
+        if let local = LocalCurrency(language), local.code == id { return local.name(after: count) }
+        let isOne = count == "1"
         let translated = Self.names[id(in: language)].flatMap {
             Vocabulary(language).form(in: $0, isOne: isOne)
         }
@@ -61,9 +83,6 @@ struct Currency {
 
     /// What the currency is called where the language is spoken.
     private func id(in language: SpokenLanguage) -> String {
-        if written == "$", ["ar", "cl", "co", "cu", "do", "mx", "uy"].contains(language.region) {
-            return "peso"
-        }
-        return id == "USD" && language.region == "us" ? "dollar" : id
+        id == "USD" && language.region == "us" ? "dollar" : id
     }
 }

@@ -1,6 +1,6 @@
 /// The digits of a number, without grouping and without zeros that add nothing.
 struct DecimalNumber: Equatable {
-    private static let maxDigits = 15
+    static let maxDigits = 15
     /// The last of each is the Arabic one.
     private static let decimalSeparators = ".,\u{66b}"
     private static let groupSeparators = ".,' \u{66c}"
@@ -8,26 +8,23 @@ struct DecimalNumber: Equatable {
     let whole: String
     let fraction: String
 
-    /// Every value that a text has in some locale; `decimals` are those of its currency, if that is known.
-    ///
-    /// The caller's language is no guide, since backends format amounts in their own locale.
-    static func readings(of text: Substring, decimals: Int?) -> [DecimalNumber] {
+    /// The values of a text if its last separator groups thousands, and if it is the decimal mark.
+    static func readings(of text: Substring) -> (integer: DecimalNumber?, decimal: DecimalNumber?) {
         let integer = DecimalNumber(grouped: text, fraction: "")
-        var decimal: DecimalNumber?
-        if let mark = text.lastIndex(where: { !$0.isDigit }),
-            decimalSeparators.contains(text[mark]),
-            !text[..<mark].contains(text[mark])
-        {
-            let fraction = text[mark...].dropFirst()
-            // In 1,250 EUR the separator groups, and so it may in $1'250.000 and 1,0000 JPY.
-            let mayGroup =
-                text[..<mark] != "0"
-                && (fraction.count == 3 || fraction.count > 3 && text[mark] == ",")
-            if !mayGroup || decimals == 3 || decimals == nil && integer != nil {
-                decimal = DecimalNumber(grouped: text[..<mark], fraction: fraction)
-            }
-        }
-        return [integer, decimal].compactMap(\.self)
+        guard let mark = text.lastIndex(where: { !$0.isDigit }),
+            decimalSeparators.contains(text[mark]), !text[..<mark].contains(text[mark])
+        else { return (integer, nil) }
+        return (integer, DecimalNumber(grouped: text[..<mark], fraction: text[mark...].dropFirst()))
+    }
+
+    /// The value under a rare grouping: `1'250.000` in Latin America, and `1,0000` in East Asia.
+    static func rareInteger(_ text: Substring, mayGroupByFour: Bool) -> DecimalNumber? {
+        let groups = text.split { !$0.isDigit }
+        let isGrouped =
+            text.contains("'") && groups.last?.count == 3
+            || mayGroupByFour && text.contains(",") && groups.count == 2 && groups[0].count <= 4
+                && groups[1].count == 4 && text.first != "0"
+        return isGrouped ? DecimalNumber(grouped: text.filter(\.isDigit)[...], fraction: "") : nil
     }
 
     private init?(grouped text: Substring, fraction: Substring) {
@@ -43,9 +40,9 @@ struct DecimalNumber: Equatable {
             else { return nil }
         }
         let digits = String(groups.joined().drop { $0 == "0" })
-        guard max(digits.count, fraction.count) <= Self.maxDigits else { return nil }
         whole = digits.isEmpty ? "0" : digits
         self.fraction = String(fraction.reversed().drop { $0 == "0" }.reversed())
+        guard max(whole.count, self.fraction.count) <= Self.maxDigits else { return nil }
     }
 
     /// A spelling with one reading: it never has exactly three decimals.

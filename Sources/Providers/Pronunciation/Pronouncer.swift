@@ -1,3 +1,5 @@
+package import Verification
+
 /// What a prompt's variable holds.
 package enum VariableKind: String, CaseIterable, Sendable {
     case money, name, characters, text
@@ -18,14 +20,40 @@ package struct Pronouncer: Sendable {
     private static let maxNameLength = 70
 
     private let language: SpokenLanguage
+    private let dollarSign: DollarSign
+    private let decimalMark: Character?
 
-    package init(language tag: String) { language = SpokenLanguage(tag) }
+    /// `language` is the prompt's, and `requested` the open's.
+    package init(language tag: String, requested: String? = nil, decimalMark: Character? = nil) {
+        (language, self.decimalMark) = (SpokenLanguage(tag), decimalMark)
+        dollarSign = DollarSign(
+            prompt: language,
+            caller: requested.map(SpokenLanguage.init) ?? language
+        )
+    }
 
-    package func words(for value: String, as kind: VariableKind) throws(Refusal) -> String {
-        let text = Self.normalized(value)
+    /// Adds the spoken words and any warning; `kind` is `nil` in a flow that declares no variables.
+    package func pronounce(_ variable: Variable, as kind: VariableKind?) throws(Refusal) -> Variable
+    {
+        var (variable, words) = (variable, variable.value)
+        let text = Self.normalized(words)
         switch kind {
-        case .text: return value
-        case .money: return try Amount(text).words(in: language)
+        case nil where variable.name == "amount", .money:
+            let isStrict = kind != nil || decimalMark != nil
+            do throws(Refusal) {
+                let amount = try Amount(
+                    text,
+                    decimalMark: decimalMark,
+                    in: language,
+                    dollarSign: dollarSign
+                )
+                if kind != nil { try amount.requireKnownCurrency() }
+                if isStrict { try amount.requireOneReading() }
+                (words, variable.warning) = (amount.words, amount.warning)
+            } catch {
+                if isStrict { throw error }
+                variable.warning = .unreadable
+            }
         case .name:
             guard text.count <= Self.maxNameLength else {
                 throw Refusal(
@@ -33,21 +61,22 @@ package struct Pronouncer: Sendable {
                 )
             }
             try requireSpeakable(text, example: "Wang Wei")
-            return Spelling.name(text)
+            words = Spelling.name(language.readable(text))
         case .characters:
             try requireSpeakable(text, example: "DE89 3704")
-            return Spelling.characters(text)
+            words = Spelling.characters(language.readable(text), naming: Vocabulary(language))
+        case nil where variable.name == "payee" && words.contains(where: \.isAlphanumeric):
+            words = Spelling.name(language.readable(text))
+        case .text, nil: break
         }
+        if words != variable.value { variable.spoken = words }
+        return variable
     }
 
-    /// For a flow that declares no variables, and so refuses no value.
-    package func words(for value: String, named name: String) -> String {
-        switch name {
-        case "amount": (try? Amount(Self.normalized(value)))?.bestWords(in: language) ?? value
-        case "payee" where value.contains(where: \.isAlphanumeric):
-            Spelling.name(Self.normalized(value))
-        default: value
-        }
+    /// Whether a word of a prompt is a currency; `all` and `try` are none.
+    package func isCurrency(_ word: String) -> Bool {
+        Currency(word, in: language) != nil
+            && (word == word.uppercased() || !Currency.codes.contains(word.uppercased()))
     }
 
     private func requireSpeakable(_ text: String, example: String) throws(Refusal) {

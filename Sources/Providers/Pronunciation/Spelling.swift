@@ -18,6 +18,25 @@ enum Spelling {
         return groups.joined(separator: ", ").replacing("A ", with: "A, ")
     }
 
+    /// Also names the punctuation that tells one address from another; in a number it only groups.
+    static func characters(_ text: String, naming vocabulary: Vocabulary) -> String {
+        let names: [Character: Vocabulary.Word] = [
+            ".": .period, "-": .dash, "_": .underscore, "/": .slash, "'": .apostrophe,
+        ]
+        let (all, isAddress) = (Array(" \(text) "), text.contains("@"))
+        var (parts, start) = ([String](), 0)
+        for at in all.indices {
+            guard let name = names[all[at]],
+                isAddress || name == .underscore || all[at - 1].isLetter && all[at + 1].isLetter
+            else { continue }
+            parts += [characters(String(all[start..<at])), vocabulary[name]]
+            start = at + 1
+        }
+        return (parts + [characters(String(all[start...]))]).filter { !$0.isEmpty }.joined(
+            separator: ", "
+        )
+    }
+
     /// Drops the punctuation with which a name could pass for a sentence of the prompt, and spells long numbers.
     static func name(_ text: String) -> String {
         let all = Array(" \(text) ")

@@ -17,6 +17,32 @@ extension SpokenLanguage {
         ([0x3005...0x3007, 0x3400...0x9fff, 0xf900...0xfaff, 0x20000...0x2ffff], "cmn ja wuu yue"),
     ]
 
+    /// The letters beyond Latin-1 in each language's alphabet.
+    private static let ownLetters = [
+        "az": "əğıi̇ş", "bs": "čćđšž", "cs": "čďěňřšťůž", "cy": "ŵŷ", "et": "šž", "fr": "œ",
+        "hr": "čćđšž", "hu": "őű",
+        "lt": "ąčęėįšųūž", "lv": "āčēģīķļņšūž", "mt": "ċġħż", "pl": "ąćęłńśźż", "ro": "ășşțţ",
+        "sk": "čďĺľňŕšťž",
+        "sl": "čšž", "sr": "čćđšž", "tr": "ğıi̇ş",
+    ]
+    private static let latinOne = Set((UInt8(0xc0)...0xff).map { Character(Unicode.Scalar($0)) })
+
+    /// Replaces the Latin letters that its voices would skip, or read as code points, with plain ones.
+    func readable(_ text: String) -> String {
+        guard name != "vi" else { return text }
+        return text.map { letter -> String in
+            guard !letter.isASCII, !Self.latinOne.contains(letter),
+                Self.ownLetters[name]?.contains(letter.lowercased()) != true,
+                // As in LATIN SMALL LETTER E WITH CIRCUMFLEX AND DOT BELOW.
+                let words = letter.unicodeScalars.first?.properties.name?.split(separator: " "),
+                words.first == "LATIN", let base = words.prefix(while: { $0 != "WITH" }).last,
+                let plain = base.count <= 2 ? base : ["SCHWA": "E", "ENG": "NG"][base]
+            else { return String(letter) }
+            return letter.isUppercase
+                ? plain.prefix(1) + plain.dropFirst().lowercased() : plain.lowercased()
+        }.joined()
+    }
+
     /// Whether its voices can read every letter of a text; all read Latin ones.
     func canSpeak(_ text: String) -> Bool {
         text.unicodeScalars.allSatisfy { scalar in

@@ -1,4 +1,4 @@
-/// The words of one language that amounts need; all but the English ones are machine translations.
+/// The words of one language that variables need; all but the English ones are machine translations.
 struct Vocabulary {
     /// One word for each of `languages`.
     enum Word: String {
@@ -6,6 +6,13 @@ struct Vocabulary {
         case minus = "minus|menos|moins|minus|menos|meno|マイナス|माइनस"
         case dot = "point|punto|point|Punkt|ponto|punto|点|दशमलव"
         case comma = "comma|coma|virgule|Komma|vírgula|virgola|カンマ|कॉमा"
+        case period = "dot|punto|point|Punkt|ponto|punto|ドット|डॉट"
+        case dash = "dash|guion|tiret|Bindestrich|hífen|trattino|ハイフン|डैश"
+        case underscore =
+            "underscore|guion bajo|tiret bas|Unterstrich|sublinhado|trattino basso|アンダーバー|अंडरस्कोर"
+        case slash = "slash|barra|barre oblique|Schrägstrich|barra|barra|スラッシュ|स्लैश"
+        case apostrophe =
+            "apostrophe|apóstrofo|apostrophe|Apostroph|apóstrofo|apostrofo|アポストロフィ|अपॉस्ट्रफ़ी"
     }
 
     private static let languages = ["en", "es", "fr", "de", "pt", "it", "ja", "hi"]

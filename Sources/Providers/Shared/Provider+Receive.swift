@@ -159,7 +159,9 @@ private struct CallbackReader {
         }
     }
 
-    private func progress(_ status: CallStatus) -> NormalizedCallback {
+    private func progress(_ reported: CallStatus) -> NormalizedCallback {
+        let isDeclined = report.isDeclined && reported.end != nil && context.rules.mergesCallReports
+        let status = isDeclined ? .ended(.busy) : reported
         var callback = NormalizedCallback(
             call: report.call,
             event: status.event,
@@ -253,7 +255,7 @@ private struct CallbackReader {
             // A call that was held asks again: the digits are those of its first request.
             guard digest.count == 2 * SHA256.byteCount, poll == nil, let bytes = Hex.decode(digest)
             else { throw .malformed(field: "digest", detail: "not one that was handed out") }
-            callback.digitsDigest = bytes
+            (callback.digitsDigest, callback.terminator) = (bytes, .unknown)
             callback.shape = try query.number("shape").flatMap {
                 DigitsShape(rawValue: UInt8(clamping: $0))
             }
@@ -268,7 +270,7 @@ private struct CallbackReader {
             else { throw .malformed(field: "Digits", detail: "not 1 to 32 keys of a telephone") }
             callback.digits = digits
             callback.shape = shape
-            callback.lacksTerminator = report.lacksTerminator
+            callback.terminator = report.terminator
             if let mark = query.first(StepQuery.pin) {
                 callback.isPIN =
                     shape.length > 1

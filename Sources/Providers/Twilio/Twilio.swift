@@ -69,7 +69,8 @@ package struct TwilioProvider: Provider {
             else { throw .unauthenticated(.accountNotAllowed) }
         }
         return try TwilioRequest(request: request, form: form, level: context.level).read(
-            signer: signed.signer
+            signer: signed.signer,
+            marksTimeouts: true
         )
     }
 

@@ -26,12 +26,14 @@ struct TwilioRequest {
         "AccountSid", "ApplicationSid", "CallSid", "ParentCallSid",
     ]
 
-    func read(signer: String) throws(CallbackError) -> CallReport {
+    /// `marksTimeouts` says that the platform sends an empty `FinishedOnKey` after every timeout.
+    func read(signer: String, marksTimeouts: Bool = false) throws(CallbackError) -> CallReport {
         var report = CallReport(
             .other,
             call: try CallReport.call(form.single("CallSid"), field: "CallSid")
         )
         report.signer = signer
+        if marksTimeouts { report.terminator = .given }
         report.answeredBy = answeredBy
         if let source = try form.text("CallbackSource"), !isStep {
             if source == "call-progress-events" { try readStatusCallback(into: &report) }
@@ -61,6 +63,11 @@ struct TwilioRequest {
         }
         guard let status = CallStatus(twilio: word) else { return }
         report.kind = .progress(status)
+        report.isDeclined =
+            status.end != nil
+            && ["SipResponseCode", "SipHangupCause"].contains {
+                form.first($0)?.elementsEqual("603".utf8) == true
+            }
         report.sequence = try form.number("SequenceNumber", maxDigits: 18)
         report.occurredAt = WallTime(platform: try form.text("Timestamp"))
     }
@@ -93,7 +100,9 @@ struct TwilioRequest {
         }
         report.kind = .request
         report.digits = digits.map { Secret(bytes: $0) }
-        report.lacksTerminator = digits?.count == 1 && form.first("FinishedOnKey")?.isEmpty == true
+        if digits != nil, let key = form.first("FinishedOnKey") {
+            report.terminator = key.isEmpty ? .missing : .given
+        }
         report.end = status.flatMap(CallStatus.init(twilio:))?.end
     }
 

@@ -103,7 +103,10 @@ package struct VonageProvider: Provider {
         report.occurredAt = WallTime(platform: try fields.text("timestamp"))
         report.answeredBy = word == "machine" ? .machine : word == "human" ? .human : nil
         report.digits = digits.map { Secret(bytes: $0) }
-        report.lacksTerminator = try fields.object("dtmf")?.isTrue("timed_out") == true
+        if let dtmf = try fields.object("dtmf") {
+            report.terminator = dtmf.isTrue("timed_out") ? .missing : .given
+        }
+        report.isDeclined = word == "rejected" && (try? fields.text("detail")) == "declined"
         if failed != nil { report.failedURL = Array(failedURL) }
         return report
     }

@@ -67,6 +67,8 @@ final class Dialer {
     }
 
     var carriers: [CarrierSettings] { settings.carriers }
+    /// Only the leader's are current.
+    var failingCarriers: Set<String> { Set(carriers.map(\.name).filter(dispatcher.isFailing)) }
 
     func use(_ newer: DialSettings?, _ secrets: Secrets) {
         settings = newer ?? DialSettings()
@@ -165,7 +167,7 @@ final class Dialer {
             orders.removeAll { $0.order.id == order.id }
         }
         guard dispatcher.isDue(replica, at: now) else { return }
-        let before = dispatcher.health.map(\.status)
+        let before = failingCarriers
         let new = dispatcher.turn(&replica, origin: origin(), at: now, mayClaim: !isStopping) {
             pending in
             // A prefix may have been blocked while the dial waited.
@@ -179,9 +181,7 @@ final class Dialer {
             }
         }
         orders += new.map { ($0, now) }
-        for slot in current where dispatcher.health[slot].status != before[slot] {
-            logHealth(of: slot)
-        }
+        for name in before.symmetricDifference(failingCarriers) { logHealth(of: name) }
     }
 
     /// Call it a few times a second, in any role.
@@ -200,9 +200,8 @@ final class Dialer {
         dispatcher.follow(slots.map(\.reachability), replica)
     }
 
-    private func logHealth(of slot: Int) {
-        let name = slots[slot].settings.name
-        if dispatcher.health[slot].status == .working {
+    private func logHealth(of name: String) {
+        if !dispatcher.isFailing(name) {
             log.info("dial", "the carrier works again", ["carrier": .text(name)])
         } else {
             log.warning(

@@ -110,6 +110,7 @@ extension NodeLoop {
     func carriersBody() -> [UInt8] {
         DialBody.carriers(
             dialer.carriers,
+            failing: replica.isCurrentLeader ? dialer.failingCarriers : nil,
             replica.machine.dialLedger,
             replica.machine.calendar,
             at: clusterTime

@@ -348,6 +348,16 @@ struct MetricsPage {
                 )
             }
         }
+        text.begin(
+            "verdict_carrier_failing",
+            .gauge,
+            help:
+                "1 on the leader while the carrier's circuit breaker is open; take the maximum over the nodes."
+        )
+        for carrier in dialer.carriers {
+            let isOpen = replica.isCurrentLeader && dialer.failingCarriers.contains(carrier.name)
+            text.sample([("carrier", carrier.name)], UInt64(isOpen ? 1 : 0))
+        }
         text.gauge(
             "verdict_dials_pending",
             "Dials in the whole cluster that wait for their turn or for a carrier's response.",

@@ -15,6 +15,7 @@ struct OutcomeMetrics {
         /// By state.
         var durations = states.map { _ in CallHistogram() }
         var fraudReports: UInt64 = 0
+        var warnedOpens: UInt64 = 0
         var causes: [OutcomeCause: UInt64] = [:]
     }
 
@@ -54,6 +55,7 @@ struct OutcomeMetrics {
     private mutating func count(_ observation: Observation) {
         let flow = flows.firstIndex { $0.name == observation.flow } ?? flows.count - 1
         switch observation.event {
+        case .openedWithWarning: flows[flow].warnedOpens += 1
         case .fraudReported: flows[flow].fraudReports += 1
         case .decided(let state, let provider, let milliseconds):
             guard let state = Self.states.firstIndex(of: state) else { return }
@@ -98,6 +100,12 @@ struct OutcomeMetrics {
             "Attempts reported as fraud under this node's leadership; sum over the nodes.",
             by: "flow",
             flows.map { ($0.name, $0.fraudReports) }
+        )
+        text.counter(
+            "verdict_amount_warnings_total",
+            "Attempts opened with a guessed amount under this node's leadership; sum over the nodes.",
+            by: "flow",
+            flows.map { ($0.name, $0.warnedOpens) }
         )
     }
 

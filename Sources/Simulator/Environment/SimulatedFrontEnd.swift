@@ -161,7 +161,9 @@ extension World {
             }
             if plan.needsPerson, plan.kind != .code {
                 // The right digits stand for the drawn ones as well.
-                if callback.digits == plan.challenge { callback.drawnLength = Flows.drawnLength }
+                if callback.digits == plan.challenge {
+                    callback.draw = DrawMatch(length: Flows.drawnLength, agentKeys: .max)
+                }
                 if level >= .four, callback.shape == Flows.codeShape {
                     callback.shape = DigitsShape(rawValue: Flows.drawnLength)
                 }

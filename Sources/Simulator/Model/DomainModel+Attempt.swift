@@ -172,11 +172,7 @@ extension DomainModel.Attempt {
             case .gather where isIgnored: answer.prompt = .first
             case .gather where keyPresses > before.keyPresses:
                 answer.prompt = .code
-                answer.spokenCode = GeneratedCode(
-                    salt: open.salt,
-                    length: flow.digits,
-                    reservedKeys: open.level >= .five ? flow.fraudKey ?? "" : ""
-                )
+                answer.spokenCode = GeneratedCode(salt: open.salt, length: flow.digits, in: flow)
             case .gather where callback.event == .digits:
                 answer.prompt = incomplete > before.incomplete ? .incomplete : .retry
             case .gather: answer.prompt = .first

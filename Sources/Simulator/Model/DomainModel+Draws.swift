@@ -8,7 +8,7 @@ extension DomainModel.Attempt {
 
     /// Once a call has heard the code, any key repeats it.
     func hasPassedDraw(_ callback: Callback) -> Bool {
-        callback.drawnLength == flow.drawnDigits || readings.contains { $0.call == callback.call }
+        callback.draw.length == flow.drawnDigits || readings.contains { $0.call == callback.call }
     }
 
     /// A node below level 4 does not compare the digits.

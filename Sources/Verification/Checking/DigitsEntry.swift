@@ -45,7 +45,9 @@ extension FlowDefinition {
         {
             return .complete
         }
-        if fraudKey?.utf8.elementsEqual(keys) == true { return .fraudKey }
+        if fraudKey?.utf8.elementsEqual(keys) == true || repeatsFraudKey(keys, code: nil) {
+            return .fraudKey
+        }
         return agentKey?.utf8.elementsEqual(keys) == true ? .agentKey : .incomplete
     }
 }
@@ -53,8 +55,8 @@ extension FlowDefinition {
 extension Callback {
     /// Puts `entry` in the place of everything that was derived from the digits.
     package mutating func redact(as entry: DigitsEntry) {
-        (self.entry, digits, shape, drawnLength, redrawnKey) = (entry, nil, nil, 0, 0)
-        if entry != .fraudKey { lacksTerminator = false }
+        (self.entry, digits, shape, draw, repeatsFraudKey) = (entry, nil, nil, DrawMatch(), false)
+        if entry != .fraudKey { terminator = .given }
         // A platform's digits that name no step have their digest in the key.
         if isFromPlatform, sequence == nil, let call {
             key = CallbackKey(provider: provider, call: call, event: event, sequence: nil)

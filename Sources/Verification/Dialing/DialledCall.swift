@@ -1,12 +1,3 @@
-/// Whether a carrier has done its part for a call that it has accepted.
-package enum DialProgress: Sendable {
-    case waiting
-    /// The phone has rung, or was busy.
-    case reachedPhone
-    /// The call has failed before that, or has stayed silent for too long.
-    case failed
-}
-
 /// What an attempt's callbacks say about the call of one dial.
 ///
 /// Carriers do not repeat a lost status callback, so a call that stays silent for too long is presumed to be over.
@@ -17,18 +8,18 @@ struct DialledCall {
 
     private let dial: Dial
     private var lastHeardAt: LogTime?
-    private var end: (at: LogTime, status: EndStatus?)?
+    private var endedAt: LogTime?
     private var wasAnswered = false
-    private var hasRung = false
+    private let result: CallResult
 
     init(_ dial: Dial, in callbacks: [CallbackRecord]) {
         self.dial = dial
-        for line in callbacks where dial.call != nil && line.call == dial.call && end == nil {
+        result = dial.call.map { CallResult(of: $0, in: callbacks) } ?? .unknown
+        for line in callbacks where dial.call != nil && line.call == dial.call && endedAt == nil {
             guard line.event.isOfCall, line.disposition != .mismatched else { continue }
             lastHeardAt = line.at
-            if line.event == .ringing { hasRung = true }
             if line.event == .ended || line.status != nil || line.reply == .turnedAway {
-                end = (line.at, line.status)
+                endedAt = line.at
             } else if line.event != .initiated, line.event != .ringing {
                 wasAnswered = true
             }
@@ -36,25 +27,21 @@ struct DialledCall {
     }
 
     var hasReported: Bool { lastHeardAt != nil }
-    var mayBeOnTheLine: Bool { wasAnswered && end == nil }
+    var mayBeOnTheLine: Bool { wasAnswered && endedAt == nil }
 
     /// Whether its carrier took the request, or may have, without getting through to the phone.
     var hasFailed: Bool {
-        dial.status != .refused && !wasAnswered && (!hasReported || end?.status == .failed)
+        dial.status != .refused && (!hasReported || result.isFailure)
     }
 
-    func progress(in flow: FlowDefinition, at time: LogTime) -> DialProgress {
-        if hasRung || wasAnswered { return .reachedPhone }
-        // Plivo cancels the calls of an account without credit.
-        if let end {
-            return end.status == .failed || end.status == .canceled ? .failed : .reachedPhone
-        }
-        return time < endsAt(in: flow) ? .waiting : .failed
+    /// A call that stays silent for too long has failed.
+    func result(in flow: FlowDefinition, at time: LogTime) -> CallResult {
+        result == .unknown && time >= endsAt(in: flow) ? .failed : result
     }
 
     /// When it has ended, or is presumed to.
     func endsAt(in flow: FlowDefinition) -> LogTime {
-        if let end { return end.at }
+        if let endedAt { return endedAt }
         let since = lastHeardAt ?? dial.claim?.time ?? dial.asked.time
         guard dial.status != .refused else { return since }
         let quiet = Self.silences * (Self.promptSeconds + UInt32(flow.call?.timeoutSeconds ?? 0))

@@ -21,11 +21,11 @@ extension StateMachine {
     }
 
     /// `nil` unless the attempt's details are in memory.
-    package func progress(ofDial number: UInt8, of attempt: AttemptID) -> DialProgress? {
+    package func result(ofDial number: UInt8, of attempt: AttemptID) -> CallResult? {
         guard let position = position(of: attempt) else { return nil }
         return attempts.read(position) { record in
             record.dialing?.dials.first { $0.number == number }.map {
-                DialledCall($0, in: record.callbacks).progress(in: record.flow.definition, at: time)
+                DialledCall($0, in: record.callbacks).result(in: record.flow.definition, at: time)
             }
         }
     }

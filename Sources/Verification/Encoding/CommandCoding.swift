@@ -265,7 +265,7 @@ extension OpenAttempt {
         bytes.append(counted: fraudKey ?? [])
         bytes.append(optionalText: language)
         bytes.append(variables)
-        if level >= .five { bytes.append(spokenFormsOf: variables) }
+        if level >= .five { bytes.append(spokenFormsOf: variables, at: level) }
         guard level >= .three else { return }
         flowLimits.encode(into: &bytes)
         bytes.append(isClientLimited ? 1 : 0)
@@ -323,7 +323,7 @@ extension OpenAttempt {
         fraudKey = try reader.bytesOrEmpty()
         language = try reader.optionalText("language")
         variables = try reader.variables()
-        if level >= .five { try reader.readSpokenForms(of: &variables) }
+        if level >= .five { try reader.readSpokenForms(of: &variables, at: level) }
         guard level >= .three else { return }
         flowLimits = try FlowLimits(from: &reader)
         isClientLimited = try reader.flag("limited client")
@@ -383,9 +383,12 @@ extension Callback {
         bytes.append(optionalText: requiredFlow)
         bytes.append(optionalText: publicOrigin)
         if level >= .three { bytes += [isNotification ? 1 : 0, dial ?? 0, entry?.rawValue ?? 0] }
-        if level >= .four { bytes.append(drawnLength) }
-        if level >= .five { bytes += [redrawnKey, lacksTerminator ? 1 : 0] }
+        if level >= .four { bytes.append(draw.length) }
+        if level >= .five { bytes += [draw.redrawnKey, terminator.rawValue] }
         if level >= .five, entry != nil { bytes.append(text: checkError) }
+        guard level >= .six, event == .digits else { return }
+        bytes.append(varint: UInt64(draw.agentKeys))
+        bytes.append(repeatsFraudKey ? 1 : 0)
     }
 
     /// Skips through `encode`'s fields.
@@ -446,11 +449,13 @@ extension Callback {
         let number = try reader.byte()
         dial = number == 0 ? nil : number
         entry = try reader.rawOrZero("entry")
-        if level >= .four { drawnLength = try reader.byte() }
+        if level >= .four { draw.length = try reader.byte() }
         if level >= .five {
-            (redrawnKey, lacksTerminator) = try (reader.byte(), reader.flag("terminator"))
+            (draw.redrawnKey, terminator) = try (reader.byte(), reader.raw("terminator"))
             if entry != nil { checkError = try reader.text("check error") }
         }
+        guard level >= .six, event == .digits else { return }
+        (draw.agentKeys, repeatsFraudKey) = try (reader.number("draw"), reader.flag("fraud keys"))
     }
 }
 

@@ -39,7 +39,7 @@ extension AttemptRecord {
             bytes.append(counted: keys.fraudKey ?? [])
             bytes.append(optionalText: language)
             bytes.append(variables)
-            if level >= .five { bytes.append(spokenFormsOf: variables) }
+            if level >= .five { bytes.append(spokenFormsOf: variables, at: level) }
         }
         var client = origin.client
         coder.write(client ?? "", to: &bytes)
@@ -176,7 +176,7 @@ extension AttemptRecord {
                 keys.fraudKey = try reader.bytesOrEmpty()
                 language = try reader.optionalText("language")
                 variables = try reader.variables()
-                if level >= .five { try reader.readSpokenForms(of: &variables) }
+                if level >= .five { try reader.readSpokenForms(of: &variables, at: level) }
             }
             var client = try coder.textOrEmpty("client", &reader)
             origin.client = client

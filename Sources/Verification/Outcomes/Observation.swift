@@ -4,6 +4,7 @@ package struct Observation: Hashable, Sendable {
         /// `provider` is `nil` if the attempt had no call; the time is counted from its open.
         case decided(AttemptState, provider: String?, milliseconds: UInt64)
         case fraudReported
+        case openedWithWarning
     }
 
     package let index: EntryIndex

@@ -5,7 +5,7 @@ package enum OutcomeCause: UInt8, Hashable, Sendable, CaseIterable {
     case wrongCode = 1
     case locked, fraud, checkFailed, hungUp, noInput, busy, noAnswer, callFailed, machine,
         notPlaced, noCallback, noCall, agent, reported, cancelled, codeNotEntered, notConfirmed,
-        unconfirmedFraud
+        unconfirmedFraud, outage
 
     package var name: String {
         switch self {
@@ -28,6 +28,7 @@ package enum OutcomeCause: UInt8, Hashable, Sendable, CaseIterable {
         case .codeNotEntered: "code_not_entered"
         case .notConfirmed: "not_confirmed"
         case .unconfirmedFraud: "unconfirmed_fraud"
+        case .outage: "outage"
         }
     }
 
@@ -36,6 +37,14 @@ package enum OutcomeCause: UInt8, Hashable, Sendable, CaseIterable {
         guard attempt.attemptRules.explainsOutcomes, attempt.state != .verified,
             let verdict = attempt.verdict
         else { return nil }
+        let cause = plain(of: attempt, verdict)
+        if cause == .locked || cause == .fraud { return cause }
+        // The advice for most other causes is to call again.
+        if LoneFraudKey.unconfirmed(in: attempt) != nil { return .unconfirmedFraud }
+        return verdict.followsOutage ? .outage : cause
+    }
+
+    private static func plain(of attempt: AttemptRecord, _ verdict: Verdict) -> OutcomeCause {
         if let deciding = verdict.callback.map({ attempt.callbacks[$0] }) {
             return switch (deciding.event, deciding.check) {
             case (.cancel, _): .cancelled
@@ -53,7 +62,7 @@ package enum OutcomeCause: UInt8, Hashable, Sendable, CaseIterable {
                 && (attempt.isEntitled(line.call) || dials.contains { $0.call == line.call })
         }
         return afterEntries(lines, attempt) ?? afterAnswer(lines, attempt)
-            ?? beforeAnswer(lines, dials)
+            ?? beforeAnswer(lines, dials, attempt.attemptRules)
     }
 
     private static func afterEntries(_ lines: [CallbackRecord], _ attempt: AttemptRecord)
@@ -83,24 +92,24 @@ package enum OutcomeCause: UInt8, Hashable, Sendable, CaseIterable {
         let people = answered.filter { !attempt.isMachine($0.call) }
         guard let last = people.last else { return answered.isEmpty ? nil : .machine }
         if people.contains(where: \.isFollowedBySilence) { return .noInput }
-        if let end = lines.last(where: {
-            $0.call == last.call && ($0.event == .ended || $0.status != nil)
-        }) {
-            return end.status == .failed ? .callFailed : .hungUp
+        let ends = lines.filter { $0.call == last.call && ($0.event == .ended || $0.status != nil) }
+        if !ends.isEmpty {
+            let counted = attempt.attemptRules.mergesCallReports ? ends[...] : ends.suffix(1)
+            return counted.contains { $0.status == .failed } ? .callFailed : .hungUp
         }
         return attempt.flow.definition.kind == .confirm ? .notConfirmed : .noInput
     }
 
-    private static func beforeAnswer(_ lines: [CallbackRecord], _ dials: [Dial]) -> OutcomeCause {
-        let hasRungOut = lines.contains { line in
-            line.status == .noAnswer
-                || line.event == .ringing
-                    && !lines.contains {
-                        $0.call == line.call && [.busy, .failed].contains($0.status)
-                    }
+    private static func beforeAnswer(_ lines: [CallbackRecord], _ dials: [Dial], _ rules: Rules)
+        -> OutcomeCause
+    {
+        let results = Set(lines.map(\.call)).map { CallResult(of: $0, in: lines) }
+        if results.contains(.unanswered)
+            || !rules.mergesCallReports && lines.contains(where: { $0.status == .noAnswer })
+        {
+            return .noAnswer
         }
-        if hasRungOut { return .noAnswer }
-        if lines.contains(where: { $0.status == .busy }) { return .busy }
+        if results.contains(.busy) { return .busy }
         if !lines.isEmpty { return .callFailed }
         if dials.isEmpty { return .noCall }
         return dials.allSatisfy { $0.status == .refused } ? .notPlaced : .noCallback

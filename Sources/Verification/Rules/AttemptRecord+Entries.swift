@@ -17,8 +17,10 @@ struct Classification {
 extension AttemptRecord {
     func classify(_ callback: Callback, _ standing: SubjectStanding) -> Classification {
         let isSubjectLocked = standing.isLocked
-        var compared = check(callback)
-        if compared == .fraud, !isSubjectLocked, needsRepeat(callback) { compared = .loneFraudKey }
+        var compared = check(callback, isLocked: isSubjectLocked)
+        if compared == .fraud, !isSubjectLocked, LoneFraudKey.neededRepeat(callback, in: self) {
+            compared = .loneFraudKey
+        }
         let isFree =
             switch compared {
             case nil, .duplicate, .keyPress, .ignored, .agentKey: true
@@ -40,20 +42,6 @@ extension AttemptRecord {
             call: callback.event.isOfCall ? calls.firstIndex { $0.id == callback.call } : nil,
             isLastGuess: standing.isLastGuess
         )
-    }
-
-    /// Whether a fraud key may be part of a longer entry, and its call can be asked again.
-    private func needsRepeat(_ callback: Callback) -> Bool {
-        let (flow, call) = (flow.definition, callback.call)
-        let asksForSeveralKeys =
-            flow.kind == .code || flow.drawnDigits != nil && readings(to: call) == 0
-        let previous = callbacks.last { $0.call == call && $0.event == .digits }
-        return attemptRules.confirmsLoneFraudKey && callback.lacksTerminator && flow.fraudKey != "*"
-            && asksForSeveralKeys && previous?.check != .loneFraudKey
-            && state == .open && callback.status == nil
-            && [.gather, .hangup].contains(currentStep(of: call))
-            && calls.contains { $0.id == call && $0.progress.isLive }
-            && callbacks.count { $0.check == .loneFraudKey } < Self.maxIncompleteEntries
     }
 
     func dependsOnSubject(_ callback: Callback) -> Bool {
@@ -80,7 +68,13 @@ extension AttemptRecord {
     }
 
     /// Compares the digits of a new callback; `nil` at level 1, or if there is nothing to compare.
-    func check(_ callback: Callback) -> DigitsCheck? {
+    func check(_ callback: Callback, isLocked: Bool = false) -> DigitsCheck? {
+        let check = compare(callback)
+        return check == .fraud && LoneFraudKey.needsRepeat(callback, in: self, isLocked: isLocked)
+            ? .loneFraudKey : check
+    }
+
+    private func compare(_ callback: Callback) -> DigitsCheck? {
         guard attemptRules.classifiesEntries, callback.event == .digits,
             flow.definition.kind != .confirm
         else {
@@ -102,17 +96,11 @@ extension AttemptRecord {
 
     private func check(_ callback: Callback, drawn length: UInt8) -> DigitsCheck {
         let isSpeak = flow.definition.kind == .speak
-        let fitsFlow =
-            callback.redrawnKey == 0
-            || flow.definition.reservedKeys.utf8.contains(callback.redrawnKey)
-        if callback.drawnLength == length && fitsFlow || readings(to: callback.call) > 0 {
+        let isDrawn = flow.definition.isDrawn(callback)
+        if isDrawn == true || readings(to: callback.call) > 0 {
             return isSpeak ? .keyPress : .right
         }
-        // A node that has not learned of the upgrade has not compared them.
-        let mayBeRedrawn = attemptRules.reservesKeys && flow.definition.agentKey != nil
-        guard mayBeRedrawn ? callback.rules.reservesKeys : callback.rules.hasEntriesForPeople else {
-            return .ignored
-        }
+        guard isDrawn != nil else { return .ignored }
         let check = check(wrongEntry: callback, expecting: DigitsShape(rawValue: length))
         return isSpeak && check != .incomplete ? .wrongDraw : check
     }
@@ -196,6 +184,7 @@ extension AttemptRecord {
     func isFraudKey(_ callback: Callback) -> Bool {
         guard keys.fraudKey != nil, callback.event == .digits,
             callback.digits == keys.fraudKey || callback.entry == .fraudKey
+                || callback.repeatsFraudKey
         else {
             return false
         }
@@ -237,7 +226,9 @@ extension AttemptRecord {
         guard let length = callback.shape?.length, length <= flow.definition.drawnDigits ?? 1,
             callback.call != nil
         else { return false }
-        if length > 1, length == codeShape?.length, callback.drawnLength == 0,
+        if length > 1, length == codeShape?.length,
+            attemptRules.reservesFirstKey
+                ? callback.draw.agentKeys == 0 : callback.draw.length == 0,
             readings(to: callback.call) > 0
         {
             return false

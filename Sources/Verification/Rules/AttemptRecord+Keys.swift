@@ -6,9 +6,12 @@ package struct GeneratedCode: Hashable, Sendable {
     package var sealed: [UInt8]?
     /// It ends in none of these.
     package var reservedKeys: String
+    /// Nor does it begin with one.
+    package var reservesFirstKey: Bool
 
-    package init(salt: Salt, length: UInt8, reservedKeys: String = "") {
-        self.reservedKeys = reservedKeys
+    package init(salt: Salt, length: UInt8, in flow: FlowDefinition? = nil) {
+        reservedKeys = flow?.reservedKeys ?? ""
+        reservesFirstKey = !reservedKeys.isEmpty && flow?.rules.reservesFirstKey == true
         self.salt = salt
         self.length = length
     }
@@ -93,11 +96,7 @@ extension AttemptRecord {
     var generatedCode: GeneratedCode? {
         guard stated.contains(.generate) || flow.definition.kind == .speak else { return nil }
         guard let codeShape else { return nil }
-        var code = GeneratedCode(
-            salt: salt,
-            length: codeShape.length,
-            reservedKeys: flow.definition.reservedKeys
-        )
+        var code = GeneratedCode(salt: salt, length: codeShape.length, in: flow.definition)
         code.sealed = sealedCode
         return code
     }

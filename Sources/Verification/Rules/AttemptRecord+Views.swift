@@ -230,6 +230,7 @@ extension AttemptRecord {
         view.counts = counts
         (view.isCompact, view.isErased) = (isCompact, isErased)
         view.fraudReportedAt = fraudReportedAt
+        view.unconfirmedFraudAt = LoneFraudKey.unconfirmed(in: self)
         view.dialing = dialing.map {
             DialingView(destination: $0.destination, salt: salt, dials: $0.dials)
         }

@@ -32,6 +32,8 @@ struct Verdict: Hashable, Sendable {
     var dialFailure: DialFailure?
     /// The deciding guess has locked the subject; it is stored only through `cause`.
     var locksSubject = false
+    /// Its deadline passed while callbacks could not be committed; stored likewise.
+    var followsOutage = false
     var cause: OutcomeCause?
 }
 
@@ -149,6 +151,11 @@ struct AttemptRecord: Sendable {
     /// Where both deadlines have passed the earlier one decides; on a tie it is the expiry.
     mutating func passDeadline(at moment: Moment) {
         invariant(state == .open, "\(id): a deadline passed in state \(state.name)")
+        // A working leader commits a deadline at once. After a call's end, its story is known anyway.
+        let isLate =
+            graceEnds == nil && moment.time.milliseconds(since: deadline ?? expiresAt) > 1000
+        let followsOutage = isLate && attemptRules.explainsOutages
+        defer { verdict?.followsOutage = followsOutage }
         if let checksDeadline, checksDeadline == deadline, checksDeadline < expiresAt {
             return decide(.abandoned, at: moment, by: nil)
         }

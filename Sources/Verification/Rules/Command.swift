@@ -242,6 +242,8 @@ package struct OpenAttempt: Hashable, Sendable {
         package static let spokenCode = Stated(rawValue: 1 << 4)
         /// The dial has an extension.
         package static let `extension` = Stated(rawValue: 1 << 5)
+        /// The code begins or ends with the fraud key; needs level 6.
+        package static let fraudKeyAtEdge = Stated(rawValue: 1 << 6)
         /// The target of one state.
         package static func target(_ state: AttemptState) -> Stated {
             Stated(rawValue: 1 << (8 + UInt16(state.rawValue)))
@@ -464,16 +466,10 @@ package struct Callback: Hashable, Sendable {
     package var dial: UInt8?
     /// Stands for `digits` in a flow with a checker; needs level 3.
     package var entry: DigitsEntry?
-    /// The number of digits, if they are the first ones drawn for this call, and else 0; needs level 4.
-    ///
-    /// The receiving node compares them, because the state machine has no key.
-    package var drawnLength: UInt8 = 0
-    /// If `drawnLength` holds only in a flow that reserves some key: that key in ASCII, and else 0.
-    ///
-    /// It needs level 5.
-    package var redrawnKey: UInt8 = 0
-    /// The platform says that no `#` ended the entry; it needs level 5.
-    package var lacksTerminator = false
+    package var draw = DrawMatch()
+    package var terminator = Terminator.given
+    /// The digits are only fraud keys, and cannot be a code; needs level 6.
+    package var repeatsFraudKey = false
     /// Why the check of `entry` has failed; it quotes nothing of the response, and needs level 5.
     package var checkError = ""
 

@@ -223,6 +223,7 @@ package struct AttemptView: Hashable, Sendable {
     package var language: String?
     package var variables: [Variable] = []
     package var fraudReportedAt: LogTime?
+    package var unconfirmedFraudAt: LogTime?
     /// `nil` unless Verdict places its calls; without dials in the answer to an open.
     package var dialing: DialingView?
 

@@ -132,6 +132,16 @@ package struct Rules: Sendable {
 
     /// Dates can be set back after a wrong clock, and retention follows only a confirmed date.
     package var hasCalendar: Bool { level >= .six }
+    /// An open records what was guessed about its amounts.
+    package var warnsOfAmounts: Bool { level >= .six }
+    /// Generated codes and drawn digits do not begin with the fraud key or the agent key either.
+    package var reservesFirstKey: Bool { level >= .six }
+    /// No part of a code reports fraud, a repeated fraud key does, and an unconfirmed one stays visible.
+    package var toleratesPauses: Bool { level >= .six }
+    /// A cause follows from all of a call's reports in any order, and a declined call is busy.
+    package var mergesCallReports: Bool { level >= .six }
+    /// A deadline that passed while nothing could be committed has the cause `outage`.
+    package var explainsOutages: Bool { level >= .six }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }

@@ -351,6 +351,9 @@ package struct StateMachine: ~Copyable {
         willChange(position)
         deadlines.set(attempts.read(position) { $0.deadline }, of: position)
         counters.open()
+        if open.variables.contains(where: { $0.warning != nil }) {
+            observe({ _ in .openedWithWarning }, of: position)
+        }
         foldAttempt(at: position)
         return .opened(isNew: true, attempts.read(position) { $0.openedView })
     }
@@ -549,9 +552,8 @@ package struct StateMachine: ~Copyable {
         look(attempt) { $0.origin.client } ?? nil
     }
 
-    /// Whether the attempt's code has `*` or `#`.
-    package func codeHasSymbols(of attempt: AttemptID) -> Bool {
-        look(attempt) { $0.codeShape?.hasSymbols == true } ?? false
+    package func codeShape(of attempt: AttemptID) -> DigitsShape? {
+        look(attempt) { $0.codeShape } ?? nil
     }
 
     package func variables(of attempt: AttemptID) -> [Variable] {

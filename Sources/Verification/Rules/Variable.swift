@@ -1,9 +1,17 @@
 /// Text that an open supplies for a `{name}` in the prompts, such as an amount or a payee.
 package struct Variable: Hashable, Sendable {
+    /// Why the spoken amount may not be the intended one.
+    package enum Warning: UInt8, Sendable {
+        case assumedThousands = 1
+        case unreadable, otherNotation, assumedDollars
+    }
+
     package var name: String
     package var value: String
     /// What calls hear in place of the value; needs level 5, and repeated opens do not compare it.
     package var spoken: String?
+    /// Needs level 6.
+    package var warning: Warning?
 
     package init(name: String, value: String) {
         self.name = name
@@ -27,8 +35,11 @@ extension [UInt8] {
         }
     }
 
-    mutating func append(spokenFormsOf variables: [Variable]) {
-        for variable in variables { append(optionalText: variable.spoken) }
+    mutating func append(spokenFormsOf variables: [Variable], at level: FeatureLevel) {
+        for variable in variables {
+            append(optionalText: variable.spoken)
+            if level.rules.warnsOfAmounts { append(orZero: variable.warning) }
+        }
     }
 }
 
@@ -41,7 +52,12 @@ extension ByteReader {
         return variables
     }
 
-    mutating func readSpokenForms(of variables: inout [Variable]) throws(CommandDecodeError) {
-        for index in variables.indices { variables[index].spoken = try optionalText("spoken form") }
+    mutating func readSpokenForms(of variables: inout [Variable], at level: FeatureLevel)
+        throws(CommandDecodeError)
+    {
+        for index in variables.indices {
+            variables[index].spoken = try optionalText("spoken form")
+            if level.rules.warnsOfAmounts { variables[index].warning = try rawOrZero("warning") }
+        }
     }
 }

@@ -4,6 +4,7 @@ extension ClusterCalendar {
         guard lead > 0 else { return view }
         (view.openedAt, view.expiresAt) = dates(from: view.openedAt, to: view.expiresAt)
         if let time = view.outcome?.decidedAt { view.outcome?.decidedAt = date(of: time) }
+        view.unconfirmedFraudAt = view.unconfirmedFraudAt.map(date(of:))
         view.fraudReportedAt = view.fraudReportedAt.map(date(of:))
         return view
     }

@@ -135,6 +135,16 @@ struct OpenFlowTests {
         #expect(Set(endings.joined()) == Set("12345678"))
     }
 
+    @Test("from level 6 on it begins with neither", arguments: [FeatureLevel.five: 10, .six: 8])
+    func firstKeys(level: FeatureLevel, count: Int) throws {
+        let firsts = try (1...UInt64(100)).map {
+            try responses(strict(level: level, salt: $0))[0].firstMatch(of: /"digits":"(\d)/)?.1
+        }
+        #expect(
+            Set(firsts).count == count && (count == 10 || Set(firsts).isDisjoint(with: ["0", "9"]))
+        )
+    }
+
     @Test("a cluster that is still at level 5 keeps its instructions apart")
     func instructionsAtLevelFive() throws {
         #expect(try open(#"{"flow":"split"}"#, level: .five).flow.speech(.entry).text == "Press 1.")

@@ -64,13 +64,18 @@ struct EntryConformanceTests {
         #expect(stage.view?.state == .rejected)
     }
 
-    @Test("drawn digits never end in the usual fraud key")
-    func lastDigit() throws {
-        let draws = try (0..<300).map {
-            Example.keys.drawnDigits(3, for: "CA\($0)", of: try Example.attempt())
+    @Test(
+        "drawn digits neither begin nor end with the fraud key or the agent key",
+        arguments: ["*", "0", "5"]
+    )
+    func edges(agentKey: String) throws {
+        let stage = try Stage(.twilio, kind: .approve) { $0.agentKey = agentKey }
+        let draws = (0..<300).map {
+            Example.keys.drawnDigits(3, for: "CA\($0)", of: stage.attempt, in: stage.flow)
         }
+        let allowed = Set("012345678").subtracting(agentKey)
         #expect(
-            Set(draws.compactMap(\.last)) == Set("012345678") && Set(draws.map(\.first)).count == 10
+            Set(draws.compactMap(\.first)) == allowed && Set(draws.compactMap(\.last)) == allowed
         )
     }
 

@@ -4,10 +4,15 @@ import Verification
 
 @Suite("on every platform, a caller need not wait for silence")
 struct ImpatienceConformanceTests {
-    private func payment(_ platform: Platform, fraudKey: String = "9", checker: String = "") throws
+    private func payment(
+        _ platform: Platform,
+        fraudKey: String = "9",
+        checker: String = "",
+        code: String = Stage.code
+    ) throws
         -> Stage
     {
-        try Stage(platform, code: "482139", variables: ["amount": "5 euros"]) {
+        try Stage(platform, code: code, variables: ["amount": "5 euros"]) {
             ($0.hasFullPrompt, $0.offersFraudKey, $0.fraudKey, $0.checker) = (
                 true, true, fraudKey, checker
             )
@@ -43,7 +48,7 @@ struct ImpatienceConformanceTests {
         let timeout: [String: Any?] =
             switch platform {
             case .vonage: ["dtmf": ["digits": "9", "timed_out": true] as [String: Any]]
-            case .bandwidth: ["terminatingDigit": ""]
+            case .bandwidth: ["terminatingDigit": nil]
             default: ["FinishedOnKey": ""]
             }
         let stage = try payment(platform)
@@ -58,6 +63,28 @@ struct ImpatienceConformanceTests {
         #expect(stage.view?.state == .open && stage.view?.counts.callbacks == 2)
         try stage.send(.keys("9"), changing: timeout, to: again.gatherURL)
         #expect(stage.view?.outcome?.isFraud == true)
+    }
+
+    @Test(
+        "a pause after a supplied code's first digit reports no fraud",
+        arguments: Platform.allCases,
+        ["964622", "9"]
+    )
+    func pause(platform: Platform, next: String) throws {
+        let timeouts: [Platform: [String: Any?]] = [
+            .twilio: ["FinishedOnKey": ""], .asterisk: ["FinishedOnKey": ""],
+            .bandwidth: ["terminatingDigit": ""],
+            .vonage: ["dtmf": ["digits": "9", "timed_out": true] as [String: Any]],
+        ]
+        let stage = try payment(platform, code: "964622")
+        let again = try stage.send(
+            .keys("9"),
+            changing: timeouts[platform] ?? [:],
+            to: stage.send(.answer).gatherURL
+        )
+        #expect(stage.view?.state == .open && stage.view?.unconfirmedFraudAt != nil)
+        try stage.press(next, at: again)
+        #expect(next == "9" ? stage.view?.outcome?.cause == .fraud : stage.view?.state == .verified)
     }
 
     @Test(

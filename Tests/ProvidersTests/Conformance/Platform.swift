@@ -81,7 +81,7 @@ enum Platform: String, CaseIterable, Sendable {
         case .bandwidth:
             return [
                 "hangup": .ended(.completed), "busy": .ended(.busy), "timeout": .ended(.noAnswer),
-                "cancel": .ended(.canceled), "rejected": .ended(.failed),
+                "cancel": .ended(.canceled), "rejected": .ended(.busy), "error": .ended(.failed),
             ]
         case .vxml: return ["hangup": .ended(.completed)]
         }
@@ -178,7 +178,7 @@ enum Platform: String, CaseIterable, Sendable {
         switch message {
         case .answer: ["eventType": "answer"]
         case .proceed, .fallback: ["eventType": "redirect"]
-        case .keys(let keys): ["eventType": "gather", "digits": keys]
+        case .keys(let keys): ["eventType": "gather", "digits": keys, "terminatingDigit": "#"]
         case .status(let word) where statuses[word] == nil: ["eventType": word]
         case .status(let word): ["eventType": "disconnect", "cause": word]
         case .hangUp, .afterHangUp: bandwidthFields(.status("hangup"))

@@ -50,7 +50,7 @@ final class Stage {
         flow.digest = FlowDigest(bytes: SHA256.hash(of: flow.canonicalBytes))
         self.flow = flow
         let generated = Example.keys.digits(
-            of: GeneratedCode(salt: .zero, length: 6, reservedKeys: flow.reservedKeys),
+            of: GeneratedCode(salt: .zero, length: 6, in: flow),
             attempt
         )
         self.code = kind == .speak ? generated : kind == .approve ? settings.approveKey : code
@@ -70,6 +70,7 @@ final class Stage {
         open.level = .newest
         open.codeShape = DigitsShape(of: self.code.utf8)
         open.fraudKey = flow.fraudKey.map(digest)
+        if flow.hasFraudKey(atEdgeOf: code) { open.stated.insert(.fraudKeyAtEdge) }
         open.call = call
         open.variables = variables.keys.sorted().map {
             Variable(name: $0, value: variables[$0] ?? "")

@@ -37,7 +37,7 @@ package struct CallStory: Sendable {
         if rings == 1, !hasPassed { return "was not verified: \(end?.failure ?? "it never ended")" }
         guard let outcome else { return "has no delivered outcome" }
         // After a leader's crash, nobody can know whether the carrier got its request.
-        let truths = rings == 1 ? ["verified"] : ["not_placed", "no_callback"]
+        let truths = rings == 1 ? ["verified"] : ["not_placed", "no_callback", "outage"]
         return truths.contains(outcome) ? nil : "was wrongly delivered as \(outcome)"
     }
 }

@@ -1,0 +1,97 @@
+@testable import TestSupport
+import HTTP
+import Testing
+
+@Suite("payments guess nothing silently, and blame nobody wrongly")
+struct PaymentTests {
+    private let cluster: VirtualCluster
+
+    init() throws {
+        cluster = try VirtualCluster(nodes: 1, timers: VirtualCluster.quickTimers)
+        try cluster.configureChecker()
+        let payment = "kind: 'code', full_prompt: true, prompt: 'Pay {amount}?'"
+        try cluster.start(
+            flows: """
+                nine: { \(payment), fraud_key: '9' }, star: { \(payment), fraud_key: '*', decimal_mark: '.' },
+                pin: { \(payment), fraud_key: '*', checker: 'bank' }
+                """
+        )
+    }
+
+    private func open(_ flow: String, code: String = "482913") throws -> String {
+        let challenge = flow == "pin" ? "" : #""challenge":{"digits":"\#(code)"},"#
+        let body =
+            #"{"flow":"\#(flow)","subject":"ann",\#(challenge)"variables":{"amount":"8.850 EUR"}}"#
+        return try cluster.open(flow, at: 1, body: body).text
+    }
+
+    private func call(_ flow: String, code: String = "482913") throws -> Phone {
+        _ = try open(flow, code: code)
+        let phone = Phone(cluster, flow)
+        try phone.post()
+        return phone
+    }
+
+    private func cause(of attempt: String) throws -> Substring? {
+        cluster.replicas.run(for: .seconds(31))
+        return try cluster.get("/v1/attempts/\(attempt)", at: 1).text.firstMatch(
+            of: /"cause":"(\w+)"/
+        )?.1
+    }
+
+    @Test("a retry has the first open's warning, also once the flow has a decimal mark")
+    func warning() throws {
+        let first = try open("nine")
+        #expect(first.contains(/"warnings":\["variables.amount .*thousands.*decimal_mark"\]/))
+        #expect(try !open("star").contains("warnings"))
+        try cluster.edit(cluster.configuration(of: 1)) {
+            $0.replacingFirst("nine: {", with: "nine: { decimal_mark: '.',")
+        }
+        try cluster.start(1)
+        try cluster.awaitReady()
+        #expect(try open("nine") == first)
+    }
+
+    @Test(
+        "several fraud keys are one, unless they could be a code",
+        arguments: [
+            ("star", "**", "fraud"), ("pin", "***", "fraud"), ("nine", "99", "fraud"),
+            ("nine", "999999", "wrong_code"),
+        ]
+    )
+    func repeatedKey(flow: String, keys: String, expected: String) throws {
+        let phone = try call(flow)
+        try phone.press(keys)
+        try phone.hangUp()
+        #expect(try cause(of: flow) == expected[...])
+    }
+
+    @Test(
+        "a lone fraud digit stays visible and unconfirmed, whatever surrounds it",
+        arguments: ["9 end", "end 9", "9 12 end", "9 cancel", "99 end"],
+        ["482913", "994622"]
+    )
+    func loneKey(events: String, code: String) throws {
+        let phone = try call("nine", code: code)
+        for event in events.split(separator: " ").map(String.init) {
+            switch event {
+            case "end": try phone.hangUp()
+            case "cancel": try cluster.report("nine", #"{"event":"cancel"}"#)
+            default: try phone.post("?step=1", ["Digits": event, "FinishedOnKey": ""])
+            }
+        }
+        #expect(try cause(of: "nine") == "unconfirmed_fraud")
+        #expect(try !cluster.get("/v1/alerts", at: 1).text.contains("fraud"))
+    }
+
+    @Test(
+        "a late lone digit reports fraud, unless it begins the code",
+        arguments: ["482913": "fraud_reported_at", "964622": "unconfirmed_fraud_at"]
+    )
+    func lateKey(code: String, member: String) throws {
+        let phone = try call("nine", code: code)
+        try cluster.report("nine", #"{"event":"cancel"}"#)
+        try phone.post("?step=1", ["Digits": "9", "FinishedOnKey": ""])
+        #expect(try cluster.get("/v1/attempts/nine", at: 1).text.contains(member))
+    }
+}
