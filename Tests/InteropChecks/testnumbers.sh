@@ -26,4 +26,17 @@ rm -rf .verdict
     until grep -qs 'Waiting for calls' unchecked.log; do kill -0 $! && sleep 0.1 || exit 1; done
     ./verdict attempt open unchecked --flow pin --subject ann --expires-in 15 --dial +15005550205
     same "$(timeout 60 ./verdict feed --follow --limit 1 | awk '/^[0-9]/ { print $3 }')" expired
+
+    # The account's "4, 5" is not the drawn digits, and each command shows the guessed amount.
+    flow='wire: {kind: "approve", drawn_digits: 2, prompt: "Enter {drawn_digits} to pay {amount} to {account}.",'
+    sed -i "s/^  flows: {/& $flow variables: {amount: 'money', account: 'characters'}},/" .verdict/node-1.json5
+    ./verdict reload
+    values=(--var account=123456 --var 'amount=8.850 EUR')
+    {
+        ./verdict attempt open wire --flow wire --dial +15005550200 "${values[@]}"
+        ./verdict call --flow wire "${values[@]}" </dev/null
+        ./verdict flow preview wire --config .verdict/node-1.json5 "${values[@]}"
+    } >wire.log 2>&1
+    same "$(grep -c 'thousands were assumed' wire.log)" 3
+    same "$(timeout 60 ./verdict feed --follow --limit 3 | awk '$5 == "wire" { print $3 }')" verified
 )

@@ -8,6 +8,7 @@ import random
 import re
 import subprocess
 from decimal import Decimal
+from pathlib import Path
 from urllib.parse import urlencode
 from xml.etree import ElementTree
 
@@ -36,23 +37,27 @@ SAMPLES = [
     ("en-US", "amount", "12,05 €", "twelve euros and five cents"),
     ("fr-FR", "amount", "€3,000.50", "trois mille euros et cinquante centimes"),
     ("en-US", "payee", "DE89370400", "dee ee eight nine three seven zero four zero zero"),
+    ("en-US", "payee", "Phạm Thị Huệ", "Pham Thi Hue"),
 ]
 
 
 class Payments:
     def __init__(self, cluster):
         self.cluster, self.connection, self.numbers = cluster, cluster.connection(1), itertools.count()
+        self.response, self.warned = {}, 0
 
-    def speak(self, value, variable="amount", language="en-US"):
+    def speak(self, value, variable="amount", language="en-US", flow=None):
         """Returns the words that a Twilio call gets, or None if the open is refused."""
         attempt = f"va_{next(self.numbers)}"
-        body = {"flow": variable, "language": language, "variables": {variable: value}}
+        body = {"flow": flow or variable, "language": language, "variables": {variable: value}}
 
         def opened():
             status, text = self.cluster.exchange(self.connection, "PUT", f"/v1/attempts/{attempt}", body, "ingest")
             return status not in (409, 503) and (status, json.loads(text))
 
         status, response = wait_until("the open is answered", opened)
+        self.response = response
+        self.warned += "warnings" in response
         if status >= 400:
             assert (status, response["field"]) == (400, f"variables.{variable}"), response
             return None
@@ -94,6 +99,43 @@ def check_notations(payments):
     assert len(refused) <= 0.05 * len(results)
 
 
+def printed_numbers():
+    """As SQL's DECIMAL of scale 0 to 6, Python and Node print them."""
+    generator = random.Random(2)
+    values = [Decimal(generator.randrange(10 ** (size + 2))).scaleb(-2) for size in (0, 1, 2, 3, 4, 6, 9, 12)]
+    values += map(Decimal, ("8.85", "-8.85", "500", "1000", "0", "1e-7", "1e21"))
+    texts = [f"{value:.{scale}f}" for value in values for scale in range(7)]
+    # Oracle leaves out the zero.
+    texts += [text[1:] for text in texts if text.startswith("0.")]
+    floats = [float(value) * factor for value in values for factor in (1, 1.1)] + [0.1 + 0.2]
+    texts += [str(value.normalize()) for value in values] + [repr(value) for value in floats]
+    script = f"for (const x of {floats}) console.log(x, x.toFixed(3), x.toPrecision(4))"
+    return sorted({*texts, *subprocess.check_output(["node", "-e", script], text=True).split()})
+
+
+def check_programs(payments):
+    numbers = printed_numbers()
+    for flow in ("amount", "undeclared", "point", "undeclared-point", "comma"):
+        has_mark, refused, before = flow.endswith(("point", "comma")), 0, payments.warned
+        for number, currency in zip(numbers, itertools.cycle(("EUR", "KWD", "JPY"))):
+            text = f"{number.replace('.', ',') if flow == 'comma' else number} {currency}"
+            words = payments.speak(text, flow=flow)
+            if words is None:
+                refused += 1
+                causes = "exponent|15 digits" + ("" if has_mark else "|two readings")
+                assert flow != "undeclared" and re.search(causes, payments.response["detail"]), (flow, text)
+            elif "warnings" in payments.response:
+                assert not has_mark, (flow, text)
+            else:
+                assert value_of(words, currency) == Decimal(number), (flow, text, words)
+        print(f"{flow}: {len(numbers)} printed numbers, {refused} refused, {payments.warned - before} warned of")
+
+
+def check_currencies(payments):
+    table = json.loads(Path("/usr/share/iso-codes/json/iso_4217.json").read_text())["4217"]
+    assert {row["alpha_3"] for row in table if not payments.speak(f"100 {row['alpha_3']}")} == {"XTS", "XXX"}
+
+
 def phonemes(text, language):
     """Without stress, length and pauses, in which a number differs from its words."""
     command = ["espeak-ng", "-q", "--ipa", "-v", language.lower(), "--", text]
@@ -107,13 +149,20 @@ def main():
             prompt = {"prompt": f"{{{variable}}}"}
             languages = dict.fromkeys(("de-DE", "es-MX", "fr-FR"), prompt)
             flows[variable] = prompt | {"kind": "approve", "variables": {variable: kind}, "languages": languages}
+        flows["undeclared"] = {"kind": "approve", "prompt": "{amount}"}
+        flows["undeclared-point"] = flows["undeclared"] | {"decimal_mark": "."}
+        flows["point"], flows["comma"] = (flows["amount"] | {"decimal_mark": mark} for mark in ".,")
         cluster.configure({"flows: {": f"flows: {json.dumps(flows)[:-1]},"})
         cluster.start(*NODES)
         payments = Payments(cluster)
         check_notations(payments)
+        check_programs(payments)
+        check_currencies(payments)
         for language, variable, value, expected in SAMPLES:
             heard, right = (phonemes(text, language) for text in (payments.speak(value, variable, language), expected))
             assert heard == right != phonemes(value, language), (value, heard, right)
+        pages = [cluster.exchange(cluster.connection(node), "GET", "/metrics", None, "operate")[1] for node in NODES]
+        assert sum(map(int, re.findall(r"verdict_amount_warnings_total\{.*?\} (\d+)", str(pages)))) == payments.warned
 
 
 if __name__ == "__main__":

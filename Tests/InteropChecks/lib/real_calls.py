@@ -186,6 +186,20 @@ def payer_who_types_along(pbx, phone):
         assert (hearing.find(request, rest) is not None) == (amount == "1250"), amount
 
 
+def flow_of_the_manual():
+    return re.search(r"^pay: \{.*?^\},", Path("docs/build/approve-a-payment.md").read_text(), re.M | re.S)[0]
+
+
+def amount_from_a_bank_file(pbx, phone):
+    pbx.open("bank-file", "pay", phone, subject="payer", variables={"amount": "8.850 EUR", "payee": "Shop"})
+    phone.answer()
+    prompt = re.search(r'prompt: "(.*)"', flow_of_the_manual())[1]
+    phone.hear_request(prompt.format(amount="8 euros and 85 cents", payee="Shop"))
+    phone.type(trial_checker.RIGHT + "#")
+    phone.await_end()
+    assert pbx.state("bank-file") == "verified"
+
+
 def fraud_key_during_the_instructions(pbx, phone):
     begin_transfer(pbx, phone, "unasked")
     phone.type("9#")
@@ -333,11 +347,12 @@ def unanswered_calls(pbx, phone):
     phone.await_ring()
     phone.await_end()
     assert pbx.end_of("no-answer") == "no_answer"
-    answer_invite(pbx, "declined", DECLINING, 30990, b"603 Decline")
-    assert pbx.end_of("declined") == "failed"
+    answer_invite(pbx, "forbidden", DECLINING, 30990, b"403 Forbidden")
+    answer_invite(pbx, "declined", DECLINING, 30990, b"180 Ringing", b"603 Decline")
+    assert (pbx.end_of("forbidden"), pbx.end_of("declined")) == ("failed", "busy")
 
 
-def answer_invite(pbx, attempt, number, port, status):
+def answer_invite(pbx, attempt, number, port, *statuses):
     """Dials through a scripted trunk, and returns the request that it has got."""
     with socket.socket(type=socket.SOCK_DGRAM) as line:
         line.bind(("127.0.0.1", port))
@@ -345,7 +360,8 @@ def answer_invite(pbx, attempt, number, port, status):
         pbx.pay(attempt, SimpleNamespace(number=number))
         invite, sender = line.recvfrom(65536)
         headers = b"".join(re.findall(rb"^(?:Via|From|To|Call-ID|CSeq):.*\n", invite, re.MULTILINE))
-        line.sendto(b"SIP/2.0 " + status + b"\r\n" + headers + b"Content-Length: 0\r\n\r\n", sender)
+        for status in statuses:
+            line.sendto(b"SIP/2.0 " + status + b"\r\n" + headers + b"Content-Length: 0\r\n\r\n", sender)
         pbx.end_of(attempt)
         return invite
 
@@ -513,9 +529,9 @@ def main():
     together += [long_target, hostile_text, silence_and_agent, inbound_pin, unanswered_calls]
     together += [mailbox_with_tones, person_with_drawn_digits, carrier_test, extension]
     together += [payer_who_types_along, fraud_key_during_the_instructions, only_the_last_digit_arrives, doubled_key]
-    together.append(repeated_open_and_failover)
+    together += [amount_from_a_bank_file, repeated_open_and_failover]
     with local_pbx() as pbx, trial_checker.checker(pbx.cluster), backend(pbx) as backend_url:
-        pbx.cluster.configure({"flows: {": FLOWS})
+        pbx.cluster.configure({"flows: {": FLOWS + flow_of_the_manual()})
         numbers = [f"+120255501{60 + n}" for n in range(len(together) - 1)] + [FAILING_OVER]
         phones = [pbx.phone(number) for number in numbers]
         inbound = numbers[together.index(inbound_pin)]
