@@ -1885,6 +1885,7 @@ components:
         dial_extension: { type: string, description: One asterisk for each character of the extension. }
         dials: { type: array, items: { $ref: "#/components/schemas/Dial" }, description: With dial; always one pending dial. }
         url_token: { type: string, description: The parameter t of a platform's first URL; absent at feature level 1. }
+        warnings: { type: array, items: { type: string }, description: What was guessed about amounts; absent if nothing. }
     Erased:
       type: object
       required: [erased]
@@ -1936,6 +1937,9 @@ components:
             call: { type: string }
             region: { type: string }
             verified_call: { type: string, description: The one call that may go to the verified target. }
+        unconfirmed_fraud_at:
+          $ref: "#/components/schemas/Time"
+          description: The first lone fraud digit, which may be a slip; absent after a report.
         fraud_reported_at:
           $ref: "#/components/schemas/Time"
           description: The first fraud report, even one after the decision.
@@ -1989,6 +1993,7 @@ components:
               name: { type: string }
               provider: { type: string }
               calls_per_second: { type: integer }
+              failing: { type: boolean, description: Its circuit breaker is open; present only at the leader. }
               unreported_calls:
                 type: integer
                 description: Placed calls in results that ended as no_callback in the last hour; absent if none.

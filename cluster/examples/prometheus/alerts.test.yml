@@ -683,6 +683,14 @@ tests:
       - {eval_time: 25m, expr: *firing, exp_samples: [{labels: '{carrier="main"}', value: 1}]}
       - {eval_time: 45m, expr: *firing, exp_samples: []}
 
+  - name: "VerdictCarrierFailing: an open circuit breaker counts"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_carrier_failing{carrier="main",job="verdict",instance="a"}', values: 1x5}
+      - {series: 'verdict_carrier_failing{carrier="spare",job="verdict",instance="a"}', values: 0x5}
+    promql_expr_test:
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{carrier="main"}', value: 1}]}
+
   - name: "VerdictDialsUnknown: a small share counts, and refusals or a single timeout do not"
     interval: 1m
     input_series:

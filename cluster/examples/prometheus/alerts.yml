@@ -184,10 +184,11 @@ groups:
           sum by (job, carrier) (increase(verdict_dials_total{status=~"refused|unknown"}[15m]))
             / sum by (job, carrier) (increase(verdict_dials_total[15m])) > 0.25
           and sum by (job, carrier) (increase(verdict_dials_total{status=~"refused|unknown"}[15m])) >= 5
+          or max by (job, carrier) (verdict_carrier_failing) == 1
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the dials through {{ $labels.carrier }} are refused or unknown."
+          summary: "The carrier {{ $labels.carrier }} is failing, or refuses many dials."
           runbook_url: docs/operate/troubleshoot-calls.md#calls-are-not-placed
 
       # An unknown dial has no failover, so a smaller share matters.
