@@ -84,7 +84,7 @@ extension ReplicaNode {
         // Until level 3 a node can be rolled back, and the older release expects its whole log.
         if let seconds = configuration.logSeconds, machine.clusterRules.hasUpkeep {
             let today = machine.calendar.trustedDate(at: machine.time)
-            mark = max(mark, machine.calendar.cutoff(for: today.back(bySeconds: seconds)))
+            mark = max(mark, machine.calendar.time(of: today.back(bySeconds: seconds)))
         }
         return Timestamp(milliseconds: mark.milliseconds)
     }

@@ -22,6 +22,7 @@ struct CalendarKeeper {
     private var date = LogTime(milliseconds: 0)
     /// The calendar's `earliest`, plus the time that this node has seen pass without entries.
     private var earliest = LogTime(milliseconds: 0)
+    private var confirmed: LogTime?
     private var observedAt: Instant
     /// The earliest date that an observation of the current window implies for now.
     private var least = LogTime(milliseconds: .max)
@@ -47,6 +48,9 @@ struct CalendarKeeper {
         date = time.back(byMilliseconds: calendar.lead)
         let ahead = date.milliseconds(since: ceiling ?? date)
         (excess, aheadFor) = ahead > LogClock.slack ? (ahead, aheadFor + step) : (0, 0)
+        if confirmed != calendar.confirmed {
+            (confirmed, earliest) = (calendar.confirmed, calendar.earliest)
+        }
         let counted = max(calendar.earliest, earliest.advanced(byMilliseconds: min(step, 1000)))
         earliest = min(counted, max(date, agreed))
 
