@@ -19,6 +19,7 @@ package struct NormalizedCallback: Sendable {
     package var isPIN = false
     /// The platform says that no `#` ended the entry.
     package var terminator = Terminator.given
+    var repeatsFraudKey = false
     /// For `ended`: how.
     package var status: EndStatus?
     /// When it happened, as the platform claims.
@@ -115,7 +116,7 @@ package struct NormalizedCallback: Sendable {
         }
         callback.origin.client = signer
         callback.shape = shape
-        callback.terminator = terminator
+        (callback.terminator, callback.repeatsFraudKey) = (terminator, repeatsFraudKey)
         callback.answeredBy = answeredBy
         callback.isFallback = isFallback
         callback.dial = dial

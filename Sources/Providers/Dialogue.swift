@@ -202,6 +202,10 @@ package struct Dialogue {
             if let step = received.sequence { query.append(("step", "\(step)")) }
             query.append(("digest", Hex.string(digits)))
             if let shape = received.shape { query.append(("shape", "\(shape.rawValue)")) }
+            if flow.rules.toleratesPauses, flow.fraudKey != nil, received.terminator == .given {
+                query.append((StepQuery.pound, "1"))
+            }
+            if callback?.repeatsFraudKey == true { query.append((StepQuery.fraudKeys, "1")) }
         }
         // Without the attempt, one of its own URLs cannot be told from a target.
         if callback != nil, let hash = received.failedURLHash {

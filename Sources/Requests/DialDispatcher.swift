@@ -22,7 +22,7 @@ package struct DialDispatcher {
         /// An index into the dispatcher's carriers.
         package let carrier: Int
         package let pending: PendingDial
-        /// The next carrier is the usual first one, so trying it bypasses no block.
+        /// The usual first carrier is still to come, so a substitute's block is not final.
         fileprivate let isDiverted: Bool
     }
 
@@ -297,7 +297,8 @@ package struct DialDispatcher {
         paces[carrier].nextSendAt = now.advanced(by: carriers[carrier].interval)
         own.claims = []
         lastID += 1
-        let isDiverted = own.route.count > 1 && own.route[1] == route(pending).first
+        let isDiverted =
+            own.route.count > 1 && route(pending).first.map(own.route.dropFirst().contains) == true
         let order = Order(id: lastID, carrier: carrier, pending: pending, isDiverted: isDiverted)
         inFlight[order.id] = (order, own.route)
         return order

@@ -84,7 +84,6 @@ package struct IncomingCallback {
         (command.level, command.notDecidedBefore) = (machine.level, nil)
         if !rules.recordsCallDetails { command.origin.client = nil }
         command.isNotification = rules.requiresPromptBeforeKey && isNotification
-        recordTerminator()
         command.dial = rules.placesCalls ? dial : nil
         if let flow, let bare = unterminated.take(), flow.rules.dropsTerminators,
             machine.codeShape(of: command.attempt)?.hasSymbols != true
@@ -98,6 +97,9 @@ package struct IncomingCallback {
                 code: machine.codeShape(of: command.attempt)
             )
         }
+        // No prompt asks for several, so even with `#` they may be the end of a code.
+        if command.repeatsFraudKey, terminator == .given { terminator = .unknown }
+        recordTerminator()
         return redactPIN(in: machine, flow: flow)
     }
 

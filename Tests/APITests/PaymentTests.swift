@@ -66,6 +66,29 @@ struct PaymentTests {
         #expect(try cause(of: flow) == expected[...])
     }
 
+    @Test("the last two digits of a code are no report, even with #")
+    func endOfCode() throws {
+        let phone = try call("nine", code: "482199")
+        for keys in ["99", "482199"] { try phone.press(keys) }
+        #expect(try cluster.attempt("nine").state == "verified")
+    }
+
+    @Test("a held report counts at another node", arguments: ["9": "994622", "99": "482913"])
+    func heldReport(keys: String, code: String) throws {
+        try withCluster(timers: "request_hold_ms: 600") { cluster in
+            try cluster.replicas.elect(1)
+            let body =
+                #"{"flow":"transfer","subject":"ann","challenge":{"digits":"\#(code)"},"variables":{"amount":"5","payee":"X"}}"#
+            try #require(try cluster.open("va_1", at: 1, body: body).status == 201)
+            let phone = Phone(cluster, "va_1")
+            try phone.post()
+            cluster.replicas.cutOff(0)
+            let query = try #require(phone.press(keys).text.firstMatch(of: /\?step=[^<#]+/)).0
+            try Phone(cluster, "va_1", at: 2).post(String(query).replacing("&amp;", with: "&"))
+            #expect(try cluster.attempt("va_1", at: 2).state == "rejected")
+        }
+    }
+
     @Test(
         "a lone fraud digit stays visible and unconfirmed, whatever surrounds it",
         arguments: ["9 end", "end 9", "9 12 end", "9 cancel", "99 end"],

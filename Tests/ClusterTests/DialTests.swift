@@ -148,7 +148,7 @@ extension ClusterTests {
         )
         func failedCalls() throws {
             try withCluster(nodes: 1, starts: false) { cluster in
-                let carriers = try [FakeCarrier(201), FakeCarrier(201)]
+                let carriers = try [FakeCarrier(201), FakeCarrier(201), FakeCarrier(429)]
                 try cluster.configure(carriers)
                 try cluster.startAll()
                 let ends = ["busy", "no-answer", "failed"].flatMap { [$0, $0, $0] }
@@ -184,7 +184,7 @@ extension ClusterTests {
                 // The spare may not call this country.
                 carriers[1].answer(400, #"{"code":21215}"#)
                 _ = try cluster.dial("abroad")
-                try cluster.awaitDials(["refused", "placed"], of: "abroad", carriers)
+                try cluster.awaitDials(["refused", "refused", "placed"], of: "abroad", carriers)
             }
         }
 

@@ -30,8 +30,8 @@ rm -rf .verdict
     # The account's "4, 5" is not the drawn digits, and each command shows the guessed amount.
     flow='wire: {kind: "approve", drawn_digits: 2, prompt: "Enter {drawn_digits} to pay {amount} to {account}.",'
     sed -i "s/^  flows: {/& $flow variables: {amount: 'money', account: 'characters'}},/" .verdict/node-1.json5
-    ./verdict reload
-    values=(--var account=123456 --var 'amount=8.850 EUR')
+    ./verdict reload "$(grep -oP '"pid" *: *\K[0-9]+' .verdict/cluster.json)"
+    values=(--variable account=123456 --variable 'amount=8.850 EUR')
     {
         ./verdict attempt open wire --flow wire --dial +15005550200 "${values[@]}"
         ./verdict call --flow wire "${values[@]}" </dev/null

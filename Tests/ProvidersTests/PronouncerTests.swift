@@ -91,6 +91,8 @@ struct PronouncerTests {
             (nil, "1.250,- €", "1250 euros", nil), (".", "1.250,- €", "1250 euros", .otherNotation),
             (".", "1.250.000 €", "1250000 euros", .otherNotation),
             (",", "1 250 €", "1250 euros", nil),
+            (",", "Rs. 1,250/-", "1250 rupees", .otherNotation),
+            (".", "12,3456", "123456", .otherNotation),
         ]
         for (mark, value, words, warning) in cases {
             let result = try Pronouncer(language: "en", decimalMark: mark).pronounce(

@@ -264,13 +264,7 @@ package struct BodyReader {
             occurredAt: body.occurredAt,
             origin: origin
         )
-        if let digits = body.digits {
-            set(Array(digits.utf8), in: &callback)
-            // IVRs were told to report fraud with the bare key, but several may begin a code.
-            if digits.utf8.count > 1, digits.utf8.last != UInt8(ascii: "#") {
-                callback.terminator = .unknown
-            }
-        }
+        if let digits = body.digits { set(Array(digits.utf8), in: &callback) }
         return (callback, body.digits.map(Secret.init))
     }
 

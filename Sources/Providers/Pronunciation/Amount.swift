@@ -41,7 +41,8 @@ struct Amount {
             }
         }
         // 12,- and 12/- have no cents, nor has SWIFT's 12,
-        if [",-", ".-", ":-", "/-", ",", ", "].contains(suffix.prefix(2)) {
+        let isWhole = [",-", ".-", ":-", "/-", ",", ", "].contains(suffix.prefix(2))
+        if isWhole {
             let mark = suffix.removeFirst()
             if ".,".contains(mark), DecimalNumber.readings(of: number + "\(mark)0").decimal != nil {
                 number += "\(mark)0"
@@ -54,7 +55,7 @@ struct Amount {
         (self.text, isNegative, self.number, self.language) = (text, sign != nil, number, language)
         (before, after) = (Self.joined([String(prefix)]), Self.joined([String(suffix)]))
         currency = Currency(before: before, after: after, in: language, dollarSign: dollarSign)
-        read(with: decimalMark)
+        read(with: decimalMark, isWhole: isWhole && currency?.hasThirdDecimal != true)
         guard !readings.isEmpty || number.allSatisfy({ $0.isDigit || ".,".contains($0) }) else {
             throw number.lowercased().contains("e")
                 ? .init("must be one number without an exponent, such as 1250.50 EUR")
@@ -64,7 +65,7 @@ struct Amount {
         if dollarSign == .unclear, before + after == "$" { warning = warning ?? .assumedDollars }
     }
 
-    private mutating func read(with mark: Character?) {
+    private mutating func read(with mark: Character?, isWhole: Bool) {
         let (usual, decimal) = DecimalNumber.readings(of: number)
         let rare =
             decimal == nil || currency?.hasThirdDecimal == true
@@ -72,7 +73,9 @@ struct Amount {
         readings = [usual ?? rare, decimal].compactMap(\.self)
         guard let separator = number.last(where: { !$0.isDigit }) else { return }
         if let mark, readings.count == 2 {
-            readings = [readings[separator == mark ? 1 : 0]]
+            let isDecimal = separator == mark && !isWhole
+            readings = [readings[isDecimal ? 1 : 0]]
+            if !isDecimal, separator == mark || usual == nil { warning = .otherNotation }
         } else if let mark, (separator == mark) != (decimal != nil) {
             warning = .otherNotation
         } else if let usual, decimal != nil, currency?.hasThirdDecimal == false {

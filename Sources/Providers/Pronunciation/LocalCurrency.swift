@@ -1,21 +1,27 @@
 /// What a country calls its own currency, where `Currency.names` has no word; all are machine translations.
 struct LocalCurrency {
     /// By language, or language and region: the code, and the forms after 1, after 2 to 4, and after other numbers.
+    ///
+    /// A name that several countries share says whose it is, since a caller can get another country's translation.
     private static let rows = [
-        "af": "ZAR rand", "ar-ae": "AED درهم", "ar-bh": "BHD دينار", "ar-eg": "EGP جنيه",
-        "ar-jo": "JOD دينار",
-        "ar-kw": "KWD دينار", "ar-ma": "MAD درهم", "ar-om": "OMR ريال", "ar-qa": "QAR ريال",
-        "ar-sa": "SAR ريال",
-        "bg": "EUR евро", "bn-bd": "BDT টাকা", "bn-in": "INR টাকা", "ca": "EUR euro euros",
-        "cmn": "CNY 元",
-        "cmn-tw": "TWD 元", "cs": "CZK koruna koruny korun", "cy": "GBP punt",
+        "af": "ZAR rand", "ar-ae": "AED درهم_إماراتي", "ar-bh": "BHD دينار_بحريني",
+        "ar-eg": "EGP جنيه",
+        "ar-jo": "JOD دينار_أردني",
+        "ar-kw": "KWD دينار_كويتي", "ar-ma": "MAD درهم_مغربي", "ar-om": "OMR ريال_عماني",
+        "ar-qa": "QAR ريال_قطري",
+        "ar-sa": "SAR ريال_سعودي",
+        "bg": "EUR евро", "bn-bd": "BDT টাকা", "bn-in": "INR রুপি", "ca": "EUR euro euros",
+        "cmn": "CNY 元人民币",
+        "cmn-tw": "TWD 新台幣", "cs": "CZK koruna koruny korun", "cy": "GBP punt",
         "da": "DKK krone kroner",
         "el": "EUR ευρώ", "en-ke": "KES shilling shillings", "en-ng": "NGN naira",
-        "en-nz": "NZD dollar dollars",
-        "en-ph": "PHP peso pesos", "en-sg": "SGD dollar dollars", "en-za": "ZAR rand",
-        "es-ar": "ARS peso pesos",
-        "es-cl": "CLP peso pesos", "es-co": "COP peso pesos", "es-pe": "PEN sol soles",
-        "es-uy": "UYU peso pesos",
+        "en-nz": "NZD New_Zealand_dollar New_Zealand_dollars",
+        "en-ph": "PHP Philippine_peso Philippine_pesos",
+        "en-sg": "SGD Singapore_dollar Singapore_dollars", "en-za": "ZAR rand",
+        "es-ar": "ARS peso_argentino pesos_argentinos",
+        "es-cl": "CLP peso_chileno pesos_chilenos",
+        "es-co": "COP peso_colombiano pesos_colombianos", "es-pe": "PEN sol soles",
+        "es-uy": "UYU peso_uruguayo pesos_uruguayos",
         "et": "EUR euro eurot", "fi": "EUR euro euroa", "fil": "PHP piso", "he": "ILS שקל שקלים",
         "hr": "EUR euro eura", "hu": "HUF forint", "id": "IDR rupiah", "is": "ISK króna krónur",
         "ko": "KRW 원",
@@ -32,11 +38,11 @@ struct LocalCurrency {
     init?(_ language: SpokenLanguage) {
         guard let row = Self.rows["\(language.name)-\(language.region)"] ?? Self.rows[language.name]
         else { return nil }
-        let words = row.split(separator: " ").map(String.init)
+        let words = row.split(separator: " ").map { String($0.replacing("_", with: " ")) }
         (code, forms, self.language) = (words[0], Array(words.dropFirst()), language.name)
     }
 
-    func code(named name: String) -> String? { forms.contains(name) ? code : nil }
+    func code(named name: String) -> String? { forms.map(Currency.key).contains(name) ? code : nil }
 
     func name(after count: String?) -> String {
         var number = count.flatMap { Int($0) } ?? 0

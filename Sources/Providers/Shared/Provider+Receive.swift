@@ -255,7 +255,10 @@ private struct CallbackReader {
             // A call that was held asks again: the digits are those of its first request.
             guard digest.count == 2 * SHA256.byteCount, poll == nil, let bytes = Hex.decode(digest)
             else { throw .malformed(field: "digest", detail: "not one that was handed out") }
-            (callback.digitsDigest, callback.terminator) = (bytes, .unknown)
+            callback.digitsDigest = bytes
+            callback.terminator = query.count(StepQuery.pound) > 0 ? .given : .unknown
+            callback.repeatsFraudKey =
+                query.count(StepQuery.fraudKeys) > 0 && context.rules.toleratesPauses
             callback.shape = try query.number("shape").flatMap {
                 DigitsShape(rawValue: UInt8(clamping: $0))
             }

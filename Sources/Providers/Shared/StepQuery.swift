@@ -15,6 +15,11 @@ enum StepQuery {
     ///
     /// Its value is `1`, or `not` and the fraud key.
     static let pin = "verdict_pin"
+    /// What a held entry's digest does not tell: `#` ended it, and it is several fraud keys.
+    ///
+    /// The token leaves them out, so that older nodes accept it; whoever has the URL can report fraud anyway.
+    static let pound = "verdict_pound"
+    static let fraudKeys = "verdict_fraud_keys"
     private static let names = [
         "step", "silent", "poll", "digest", "shape", "held", failed, call, agent, pin,
     ]
