@@ -531,7 +531,7 @@ def main():
     together += [payer_who_types_along, fraud_key_during_the_instructions, only_the_last_digit_arrives, doubled_key]
     together += [amount_from_a_bank_file, repeated_open_and_failover]
     with local_pbx() as pbx, trial_checker.checker(pbx.cluster), backend(pbx) as backend_url:
-        pbx.cluster.configure({"flows: {": FLOWS + flow_of_the_manual()})
+        pbx.cluster.configure({"flows: {": FLOWS + flow_of_the_manual().replace('"trial"', '"bank"')})
         numbers = [f"+120255501{60 + n}" for n in range(len(together) - 1)] + [FAILING_OVER]
         phones = [pbx.phone(number) for number in numbers]
         inbound = numbers[together.index(inbound_pin)]
