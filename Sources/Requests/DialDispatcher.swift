@@ -22,8 +22,6 @@ package struct DialDispatcher {
         /// An index into the dispatcher's carriers.
         package let carrier: Int
         package let pending: PendingDial
-        /// The usual first carrier is still to come, so a substitute's block is not final.
-        fileprivate let isDiverted: Bool
     }
 
     package enum Outcome: Hashable, Sendable {
@@ -178,7 +176,7 @@ package struct DialDispatcher {
             let time = replica.logTime(at: now, wall: origin.receivedAt)
             guard let time = time.map({ max($0, replica.machine.time) }) else { continue }
             if let carrier = own.route.first, !own.claims.isEmpty { load[carrier] += 1 }
-            if let order = send(dial, &own, at: time, now, route) { orders.append(order) }
+            if let order = send(dial, &own, at: time, now) { orders.append(order) }
             guard now >= own.nextCommandAt else { continue }
             if own.result != nil,
                 dial.dial.claim == nil || own.result?.claim != dial.dial.claim?.request
@@ -272,8 +270,7 @@ package struct DialDispatcher {
         _ pending: PendingDial,
         _ own: inout Progress,
         at time: LogTime,
-        _ now: Instant,
-        _ route: (PendingDial) -> [Int]
+        _ now: Instant
     ) -> Order? {
         guard let claim = pending.dial.claim else { return nil }
         guard own.claims.contains(claim.request), let carrier = own.route.first else {
@@ -297,9 +294,7 @@ package struct DialDispatcher {
         paces[carrier].nextSendAt = now.advanced(by: carriers[carrier].interval)
         own.claims = []
         lastID += 1
-        let isDiverted =
-            own.route.count > 1 && route(pending).first.map(own.route.dropFirst().contains) == true
-        let order = Order(id: lastID, carrier: carrier, pending: pending, isDiverted: isDiverted)
+        let order = Order(id: lastID, carrier: carrier, pending: pending)
         inFlight[order.id] = (order, own.route)
         return order
     }
@@ -350,7 +345,7 @@ package struct DialDispatcher {
             switch outcome {
             case .placed(let call): .placed(call: call)
             case .declined: .refused(triesNext: route.count > 1)
-            case .blocked: .refused(triesNext: order.isDiverted)
+            case .blocked: .refused(triesNext: false)
             case .unknown: .unknown
             }
         let dial = order.pending.dial

@@ -148,7 +148,7 @@ extension ClusterTests {
         )
         func failedCalls() throws {
             try withCluster(nodes: 1, starts: false) { cluster in
-                let carriers = try [FakeCarrier(201), FakeCarrier(201), FakeCarrier(429)]
+                let carriers = try [FakeCarrier(201), FakeCarrier(201)]
                 try cluster.configure(carriers)
                 try cluster.startAll()
                 let ends = ["busy", "no-answer", "failed"].flatMap { [$0, $0, $0] }
@@ -181,10 +181,6 @@ extension ClusterTests {
                     try cluster.awaitDials(["placed"], of: "next", carriers).dials[0].carrier
                         == "c1"
                 )
-                // The spare may not call this country.
-                carriers[1].answer(400, #"{"code":21215}"#)
-                _ = try cluster.dial("abroad")
-                try cluster.awaitDials(["refused", "refused", "placed"], of: "abroad", carriers)
             }
         }
 
