@@ -199,6 +199,7 @@ private struct DeploymentPlan {
                   prompt: "\(SamplePrompts.request)",
                   entry_prompt: "\(SamplePrompts.approveKeys)",
                   \(SamplePrompts.variables)
+                  \(SamplePrompts.decimalMark)
                   max_attempts: { count: 5, seconds: 600 }, fraud_lock_seconds: 86400,
                 },
                 // Open it with challenge.generate, and show the code to the payer.
@@ -207,6 +208,7 @@ private struct DeploymentPlan {
                   prompt: "\(SamplePrompts.request)",
                   entry_prompt: "\(SamplePrompts.transferKeys)",
                   \(SamplePrompts.variables)
+                  \(SamplePrompts.decimalMark)
                   max_attempts: { count: 5, seconds: 600 }, max_failures: 5, lock_seconds: 900,
                   fraud_lock_seconds: 86400,
                 },

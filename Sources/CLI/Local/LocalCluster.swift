@@ -91,6 +91,7 @@ package struct LocalCluster {
                   prompt: "\(SamplePrompts.request)",
                   entry_prompt: "\(SamplePrompts.approveKeys)",
                   \(SamplePrompts.variables)
+                  \(SamplePrompts.decimalMark)
                   languages: {
                     "de-DE": {
                       prompt: "\(SamplePrompts.germanRequest)",
@@ -109,6 +110,7 @@ package struct LocalCluster {
                   prompt: "\(SamplePrompts.request)",
                   entry_prompt: "\(SamplePrompts.transferKeys)",
                   \(SamplePrompts.variables)
+                  \(SamplePrompts.decimalMark)
                   languages: {
                     "de-DE": {
                       prompt: "\(SamplePrompts.germanRequest)",

@@ -12,5 +12,6 @@ enum SamplePrompts {
         + "But if you did not ask for this, press {fraud_key} and then the pound key."
     /// A comment, since the sample flows of earlier releases took any value.
     static let variables =
-        #"// variables: { amount: "money", payee: "name" }, decimal_mark: ".", // guesses no amount"#
+        #"// variables: { amount: "money", payee: "name" }, // refuses values that could be misheard"#
+    static let decimalMark = #"// decimal_mark: ".", // if your backend writes 12.50, not 12,50"#
 }
