@@ -1,5 +1,5 @@
 extension Currency {
-    /// ISO 4217, with funds and recently withdrawn codes last; XTS and XXX name no currency.
+    /// ISO 4217 without its two placeholders; funds and recently withdrawn codes are last.
     static let codes = """
         AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD BIF BMD BND BOB BRL BSD BTN BWP
         BYN BZD CAD CDF CHF CLP CNY COP CRC CUP CVE CZK DJF DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP

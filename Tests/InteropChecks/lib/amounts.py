@@ -133,7 +133,8 @@ def check_programs(payments):
 
 def check_currencies(payments):
     table = json.loads(Path("/usr/share/iso-codes/json/iso_4217.json").read_text())["4217"]
-    assert {row["alpha_3"] for row in table if not payments.speak(f"100 {row['alpha_3']}")} == {"XTS", "XXX"}
+    # These two stand for a test and for no currency.
+    assert {row["numeric"] for row in table if not payments.speak(f"100 {row['alpha_3']}")} == {"963", "999"}
 
 
 def phonemes(text, language):
