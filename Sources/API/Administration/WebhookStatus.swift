@@ -1,7 +1,7 @@
-import Configuration
+package import Configuration
 internal import HTTP
 internal import Raft
-internal import Verification
+package import Verification
 
 /// What the API and the metrics show of an endpoint: its committed state, and this node's tries.
 struct WebhookStatus: Sendable {

@@ -1,4 +1,3 @@
-package import API
 internal import HTTP
 internal import Raft
 package import Replica

@@ -1,4 +1,3 @@
-import Server
 import API
 import Testing
 
