@@ -138,7 +138,7 @@ let package = Package(
             "API",
             [
                 "Configuration", "Raft", "Verification", "Replica", "Requests", "Providers", "HTTP",
-                "Digest",
+                "Digest", "Journal",
             ],
             flags: inlinable + unchecked
         ),

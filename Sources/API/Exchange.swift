@@ -59,7 +59,7 @@ package final class Exchange {
     func mayWait(at now: Instant) -> Bool { waitsUntil.map { now < $0 } ?? false }
 
     /// For routes that span all flows: leaving items out would put gaps into the feed.
-    package func requireAllFlows() throws(Problem) {
+    func requireAllFlows() throws(Problem) {
         guard client?.flows != nil else { return }
         throw Problem(.forbidden, "this route covers all flows, but the client is limited to some")
     }

@@ -84,7 +84,7 @@ package final class FrontEnd {
 
     // MARK: 1. Route and authenticate
 
-    /// - Returns: the exchange, if it is an authorised request that the server has to serve.
+    /// - Returns: the exchange, if it is an authorised request for `Administration` or the server.
     package func receive(_ request: Request, on context: UInt64, _ replica: inout ReplicaNode)
         -> Exchange?
     {
@@ -98,7 +98,7 @@ package final class FrontEnd {
         do {
             exchange.client = try access.client(of: request, exchange, at: clocks)
             try ContentCoding.check(request)
-            if route.kind.owner == .server { return exchange }
+            guard route.kind.owner.isFrontEnd else { return exchange }
             if exchange.isBulkRead {
                 schedule((exchange, nil), &replica)
             } else {
@@ -126,7 +126,7 @@ package final class FrontEnd {
             case .queries:
                 query(try queries.firstStep(of: request, exchange, at: clocks), exchange, &replica)
             case .proofKeys: respond(exchange, renderer.proofKeys)
-            case .server: fatalError("invariant broken: \(exchange.route.kind) is the server's")
+            default: fatalError("invariant broken: \(exchange.route.kind) is not the front end's")
             }
         } catch {
             if error.status == 400 { metrics.malformed += 1 }

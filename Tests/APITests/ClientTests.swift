@@ -103,9 +103,6 @@ struct ClientTests {
             for attempt in ["va_other", "va_own"] { try open(attempt) }
             for node in [1, 2] { cluster.kill(node) }
             try cluster.start(3)
-            try eventually("node 3 listens", on: cluster.clock) {
-                try cluster.get("/livez", at: 3, token: nil).status == 200
-            }
             #expect(try send(as: "portal", "va_other").status == 503)
 
             // These wait at node 3 until it learns of the attempts.
@@ -193,9 +190,6 @@ struct ClientTests {
             }
             for node in [1, 2] { cluster.kill(node) }
             try cluster.start(3)
-            try eventually("node 3 listens", on: cluster.clock) {
-                try cluster.get("/livez", at: 3, token: nil).status == 200
-            }
             #expect(try cluster.report(as: "shop", "va_1", digits, at: 3).status == 503)
 
             // These wait at node 3 until it learns of the attempt.

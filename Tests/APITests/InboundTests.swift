@@ -225,9 +225,6 @@ struct InboundTests {
 
     private func startNode3(_ cluster: VirtualCluster) throws {
         try cluster.start(3)
-        try eventually("node 3 answers", on: cluster.clock) {
-            try cluster.get("/livez", at: 3, token: nil).status == 200
-        }
     }
 
 }

@@ -32,9 +32,6 @@ struct OutageTests {
                 ?? cut
         }
         try cluster.start(3)
-        try eventually("node 3 answers", on: cluster.clock) {
-            try cluster.get("/livez", at: 3, token: nil).status == 200
-        }
         _ = try cluster.leader(accordingTo: [1, 2], besides: 3)
     }
 

@@ -22,7 +22,7 @@ struct RoomTests {
             "API",
             [
                 "Configuration", "Raft", "Verification", "Replica", "Requests", "Providers", "HTTP",
-                "Digest",
+                "Digest", "Journal",
             ]
         ),
         ("Explorer", ["Requests", "Providers", "Verification", "HTTP", "Digest"]),

@@ -1,4 +1,3 @@
-import API
 import Server
 import Testing
 
@@ -56,6 +55,5 @@ struct ClusterBodyTests {
             text(body.bytes)
                 == #"{"leader":null,"term":4,"node":1,"level":1,"best_leader":2,"decision_ms":null,"best_decision_ms":112.333,"election_timeout_ms":null,"retention":{"details_seconds":34560000,"forget_after_seconds":null},"nodes":[{"node":1,"region":"us-east","role":"follower","disk":"reserve","commit_index":42,"applied_index":41,"reachable":true,"round_trip_ms":0.100,"http":"http://127.0.0.1:8101","condition":"healthy","directory":"00ff","starts":3,"refused":null,"intake":{"records":2,"bytes":340,"oldest_seconds":7},"clock_correction_ms":-3600250,"log_missing_entries":12,"version":null,"supported_level":null,"certificates":[{"use":"ca","expires_at":"2026-11-23T17:52:06.000Z"}]},{"node":2,"region":"eu-west","role":"unknown","disk":null,"commit_index":null,"applied_index":null,"reachable":false,"round_trip_ms":null,"http":"http://127.0.0.1:8102","condition":"unknown","directory":null,"starts":null,"refused":"its directory was emptied","intake":null,"clock_correction_ms":null,"log_missing_entries":null,"version":null,"supported_level":null,"certificates":null}],"configuration":{"cluster":"0b","peers":"0a"},"cluster":"bank","links":[{"from":1,"to":2,"up":true,"round_trip_ms":0.400},{"from":2,"to":1,"up":null,"round_trip_ms":null}]}"#
         )
-        #expect(text(HandOverBody.bytes(leader: 2, term: 5)) == #"{"leader":2,"term":5}"#)
     }
 }

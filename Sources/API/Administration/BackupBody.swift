@@ -1,11 +1,11 @@
 internal import HTTP
 internal import Raft
-package import Replica
+internal import Replica
 
 /// The body that says what has become of a backup.
 package enum BackupBody {
     /// The type of its files' and entries' bytes.
-    package static let octets = "application/octet-stream"
+    static let octets = "application/octet-stream"
 
     /// A backup's name in paths: its number as 16 hexadecimal digits.
     package static func name(_ id: UInt64) -> String {
@@ -14,12 +14,12 @@ package enum BackupBody {
     }
 
     /// - Returns: `nil` if the name is no backup's.
-    package static func id(_ name: String) -> UInt64? {
+    static func id(_ name: String) -> UInt64? {
         guard let id = UInt64(name, radix: 16), self.name(id) == name else { return nil }
         return id
     }
 
-    package static func bytes(
+    static func bytes(
         _ id: UInt64,
         node: UInt32,
         cluster: String,

@@ -1,8 +1,8 @@
 internal import HTTP
 
 /// The body that answers a hand-over: who leads now, and since which term.
-package enum HandOverBody {
-    package static func bytes(leader: UInt32, term: UInt64) -> [UInt8] {
+enum HandOverBody {
+    static func bytes(leader: UInt32, term: UInt64) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
         json.member("leader", leader)
@@ -13,13 +13,13 @@ package enum HandOverBody {
 }
 
 /// The body that answers the end of an upgrade: the level that is active now.
-package enum UpgradeBody {
-    package static func bytes(level: UInt8) -> [UInt8] { Array(#"{"level":\#(level)}"#.utf8) }
+enum UpgradeBody {
+    static func bytes(level: UInt8) -> [UInt8] { Array(#"{"level":\#(level)}"#.utf8) }
 }
 
 /// The body that answers a readmission: which directory stands for the node now.
-package enum ReadmissionBody {
-    package static func bytes(node: UInt32, directory: String) -> [UInt8] {
+enum ReadmissionBody {
+    static func bytes(node: UInt32, directory: String) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
         json.member("node", node)
@@ -30,8 +30,8 @@ package enum ReadmissionBody {
 }
 
 /// The body that answers the wish to build a node's state anew: what it does now.
-package enum RebuildBody {
-    package static func bytes(node: UInt32, condition: String) -> [UInt8] {
+enum RebuildBody {
+    static func bytes(node: UInt32, condition: String) -> [UInt8] {
         var json = JSONText()
         json.beginObject()
         json.member("node", node)

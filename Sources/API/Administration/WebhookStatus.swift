@@ -1,22 +1,32 @@
 package import Configuration
 internal import HTTP
 internal import Raft
+package import Replica
+internal import Requests
 package import Verification
 
-/// What the API and the metrics show of an endpoint: its committed state, and this node's tries.
-struct WebhookStatus: Sendable {
-    let settings: WebhookSettings
+/// What the API and the metrics show of an endpoint's committed state.
+package struct WebhookStatus: Sendable {
+    package let settings: WebhookSettings
     /// Nil until a leader has registered the endpoint.
-    let state: WebhookState?
-    let feedCount: UInt64
-    let delivered: UInt64
-    let failed: UInt64
-    let calendar: ClusterCalendar
+    package let state: WebhookState?
+    private let feedCount: UInt64
+    private let calendar: ClusterCalendar
     /// The end of a pause that the receiver has asked for, while it lasts.
     var pausedUntil: WallTime?
 
+    package init(_ settings: WebhookSettings, _ replica: borrowing ReplicaNode, at clocks: Clocks) {
+        self.settings = settings
+        state = replica.machine.webhook(settings.stateName)
+        feedCount = replica.machine.feed(settings.stream).count
+        calendar = replica.machine.calendar
+        pausedUntil = (state?.lastFailure?.pausedUntil).flatMap {
+            clocks.log.milliseconds < $0.milliseconds ? $0 : nil
+        }
+    }
+
     /// Items at or beyond the cursor.
-    var lag: UInt64 { feedCount - min(state?.cursor ?? feedCount, feedCount) }
+    package var lag: UInt64 { feedCount - min(state?.cursor ?? feedCount, feedCount) }
 
     /// The dispatcher counts in log time.
     private func date(of time: WallTime) -> UInt64 {

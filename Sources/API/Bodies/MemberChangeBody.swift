@@ -1,5 +1,5 @@
 package import Configuration
-package import HTTP
+internal import HTTP
 internal import Providers
 package import Raft
 internal import Replica
@@ -7,7 +7,7 @@ internal import Verification
 
 extension MemberChange {
     /// Reads the body that adds a member.
-    package init(adding request: Request) throws(Problem) {
+    init(adding request: Request) throws(Problem) {
         let object = try MemberChange.object(request, ["node", "region", "peer", "http", "public"])
         guard let number: UInt16 = try object.integer("node", expected: "a number from 1 to 65535"),
             number > 0
@@ -22,7 +22,7 @@ extension MemberChange {
     }
 
     /// Reads new addresses for a member; those that are left out stay.
-    package init(moving member: Member, _ request: Request) throws(Problem) {
+    init(moving member: Member, _ request: Request) throws(Problem) {
         var member = member
         try member.readAddresses(try MemberChange.object(request, ["peer", "http", "public"]))
         self = .setAddress(member)

@@ -1,10 +1,10 @@
 import Configuration
 import HTTP
 import Providers
-package import Raft
-package import Replica
+import Raft
+import Replica
 import Requests
-package import Verification
+import Verification
 
 /// Runs searches, feeds, summaries, evidence, unlocks and erasures through their reads and commits.
 struct Queries {
@@ -217,7 +217,7 @@ struct Queries {
 
 extension Exchange {
     /// Proposes an operator's command; its result comes under this exchange's context.
-    package func submit(_ command: Command, to replica: inout ReplicaNode, at now: Instant)
+    func submit(_ command: Command, to replica: inout ReplicaNode, at now: Instant)
         throws(Problem)
     {
         guard replica.isServing else { throw Problem(.notServing, replica) }

@@ -108,7 +108,20 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
     package var scopes: [Scope] { row.scopes }
     /// Whether a request may limit how long the node waits.
     var takesHoldLimit: Bool { row.takesHoldLimit }
-    enum Owner { case attempts, platforms, queries, proofKeys, server }
+    enum Owner {
+        /// `FrontEnd` serves these.
+        case attempts, platforms, queries, proofKeys
+        /// The components of `Administration`.
+        case backups, webhooks, nodes, members
+        case server
+
+        var isFrontEnd: Bool {
+            switch self {
+            case .attempts, .platforms, .queries, .proofKeys: true
+            default: false
+            }
+        }
+    }
 
     /// Who serves it once `FrontEnd` has authorised it.
     var owner: Owner {
@@ -120,7 +133,13 @@ package enum RouteKind: Int, Hashable, Sendable, CaseIterable {
             .confirmClock:
             .queries
         case .proofKeys: .proofKeys
-        default: .server
+        case .beginBackup, .showBackup, .endBackup, .backupFile, .backupLog: .backups
+        case .webhooks, .replayWebhook, .pauseWebhook, .resumeWebhook, .discardDeadLetters:
+            .webhooks
+        case .handOver, .readmit, .rebuild, .finishUpgrade: .nodes
+        case .members, .addMember, .promoteMember, .moveMember, .removeMember: .members
+        case .cluster, .carriers, .livez, .readyz, .routez, .metrics, .console, .consoleFile:
+            .server
         }
     }
     /// Whether its work grows with the size of its response, so that live calls go first.

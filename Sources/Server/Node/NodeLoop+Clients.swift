@@ -27,13 +27,15 @@ extension NodeLoop {
     }
 
     func resume(_ context: UInt64, _ event: RequestHandler.Event) {
-        if let request = admin.take(context) { return resume(request, event) }
-        frontEnd.resume(context, event, &replica)
+        guard let actions = administration.resume(context, event, &replica, at: frontEnd.clocks)
+        else { return frontEnd.resume(context, event, &replica) }
+        needsTurn = true
+        perform(actions)
     }
 
     func takeAbandoned() {
         while let context = http.nextAbandoned() {
-            admin.take(context)
+            administration.abandon(context)
             frontEnd.abandon(context, &replica)
         }
     }

@@ -21,7 +21,7 @@ extension NodeLoop {
                 )
                 peers.finishHandshake(refusal: refusal, identity: replica.greeting)
             case .probeReceived: peers.answerProbe(identity: replica.greeting)
-            case .probeEnded(let result): members.probeEnded(result)
+            case .probeEnded(let result): administration.probeEnded(result)
             case .connected(let peer): replica.peerConnected(peer, at: now)
             case .disconnected(let peer, let isBroken):
                 replica.peerDisconnected(peer, broken: isBroken, at: now)

@@ -23,8 +23,8 @@ final class NodeLoop {
     let tls: NodeTLS
     let keys: AttemptKeys
     let frontEnd: FrontEnd
-    var admin = AdminRequests()
-    var members = MemberOperations()
+    var administration: Administration
+    var members = MembershipWatch()
     let log: Log
     var metrics = Metrics()
     private var quorumLog = QuorumLog()
@@ -105,6 +105,7 @@ final class NodeLoop {
             stopwatch: Clock.monotonic
         )
         frontEnd = FrontEnd(configuration, secrets, host: host, at: clocks)
+        administration = Administration(configuration, secrets, frontEnd.metrics, host: host)
         peers = try PeerTransport(
             configuration,
             incarnation: incarnation,
@@ -218,7 +219,7 @@ final class NodeLoop {
         frontEnd.endWaits(isSweep: isSweep, &replica)
         if nextSweepAt <= now {
             startActions()
-            finishForwardedTransfers()
+            perform(administration.sweep(replica, at: now))
         }
         let hadPipelined = http.hasPipelined
         http.servePipelined(serve)
@@ -262,7 +263,7 @@ final class NodeLoop {
             }
             for done in finished { frontEnd.checked(done.callback, on: done.context, &replica) }
             frontEnd.resumeRetriesOfChecks(&replica)
-        case .changeMembers: driveMemberChange()
+        case .changeMembers: perform(administration.driveMemberChange(&replica, at: now))
         case .dispatchWebhooks: webhooks.dispatch(&replica, at: now, wall: wall)
         case .dispatchDials:
             dialer.dispatch(
@@ -352,7 +353,7 @@ final class NodeLoop {
         startActions()
         for read in reads { resume(read.context, .read(isReady: read.isReady)) }
         for load in loaded { resume(load.context, .loaded(isReady: load.isReady)) }
-        for piece in pieces { backupPieceIsRead(piece) }
+        for piece in pieces { perform(administration.chunkRead(piece, describe: describe)) }
     }
 
     private func takeSignals() {
@@ -390,13 +391,10 @@ final class NodeLoop {
 
     private func note(_ notice: Notice) {
         NoticeLog(log).write(notice, placement: replica.placementView)
+        perform(administration.notice(notice, replica, at: now))
         switch notice {
-        case .roleChanged(let change):
-            count(change)
-            finishForwardedTransfers()
-        case .transferEnded(let target, let succeeded):
-            transferIsUnderWay = false
-            transferEnded(to: target, succeeded: succeeded)
+        case .roleChanged(let change): count(change)
+        case .transferEnded: transferIsUnderWay = false
         case .installed, .digest(.startsAnew): end(.startsAnew)
         case .identity(.stopForRemoval): beginLeaving()
         case .logDamaged: metrics.logDamages += 1

@@ -32,7 +32,7 @@ struct MetricsPage {
         writeIntake(node.replica, wall: node.wall)
         writeIntegrity(node.replica, peers: node.peers)
         writePeers(node.replica)
-        writeWebhooks(node.webhookStatuses)
+        writeWebhooks(node.webhooks.endpoints, node.replica, at: node.frontEnd.clocks)
         writeDials(node.dialer, node.replica)
         writeChecks(node.checkers)
         writeCredentials()
@@ -305,7 +305,12 @@ struct MetricsPage {
         )
     }
 
-    private mutating func writeWebhooks(_ webhooks: [WebhookStatus]) {
+    private mutating func writeWebhooks(
+        _ endpoints: [WebhookEndpoint],
+        _ replica: borrowing ReplicaNode,
+        at clocks: Clocks
+    ) {
+        let webhooks = endpoints.map { WebhookStatus($0.settings, replica, at: clocks) }
         func gauge(_ name: String, _ help: String, _ value: (WebhookStatus) -> some MetricValue) {
             text.gauge(name, help, by: "webhook", webhooks.map { ($0.settings.name, value($0)) })
         }
@@ -327,7 +332,7 @@ struct MetricsPage {
             .counter,
             help: "Tries that this node made as the leader, by result."
         )
-        for webhook in webhooks {
+        for webhook in endpoints {
             let name = ("webhook", webhook.settings.name)
             text.sample([name, ("result", "delivered")], webhook.delivered)
             text.sample([name, ("result", "failed")], webhook.failed)

@@ -25,7 +25,6 @@ final class PeerTransport {
         /// The identity of the node that `probe` has asked, or why there is none.
         case probeEnded(Result<PeerIdentity, ProbeFailure>)
     }
-    struct ProbeFailure: Error { var reason: String }
     private enum Source {
         case link(PeerLink)
         case inbound(InboundPeer)

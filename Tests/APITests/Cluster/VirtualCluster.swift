@@ -10,7 +10,11 @@ import Verification
 /// Nodes in this process and in virtual time, with their configuration files in memory.
 final class VirtualCluster: TestCluster {
     /// The configurations of the nodes' latest starts.
-    private final class Started { var nodes: [NodeID: NodeConfiguration] = [:] }
+    private final class Started {
+        var nodes: [NodeID: NodeConfiguration] = [:]
+        var founders = Int.max
+        var level = Release.current.level
+    }
 
     let directory = "/cluster"
     let document: ClusterDocument
@@ -28,10 +32,17 @@ final class VirtualCluster: TestCluster {
         replicas = try Cluster(hasDirectories: true, size: count, starting: []) {
             [started] replica in
             guard let node = started.nodes[replica.raft.node] else { return }
-            replica.raft.membership = Membership(node.peers.map { Member($0, isVoter: true) })
+            let isFounder = { (peer: NodeConfiguration.Peer) in
+                peer.node.number <= started.founders
+            }
+            replica.raft.membership = Membership(
+                node.peers.filter { isFounder($0) || $0.node == node.node }
+                    .map { Member($0, isVoter: isFounder($0)) }
+            )
             (replica.release, replica.state.feedOrigin, replica.requestHold) = (
                 .current, 77, node.timers.requestHold
             )
+            replica.release.level = started.level
             replica.limits.feedPage = 4
             replica.state.retention = node.state.retention
             // Its reports announce the release.
@@ -46,6 +57,18 @@ final class VirtualCluster: TestCluster {
                 timers: timers
             )
         }
+    }
+
+    /// Nodes with higher numbers start as with `--join`.
+    var founders: Int {
+        get { started.founders }
+        set { started.founders = newValue }
+    }
+
+    /// The newest level of the nodes that start from now on.
+    var supportedLevel: FeatureLevel {
+        get { started.level }
+        set { started.level = newValue }
     }
 
     var clock: TestClock {
@@ -63,10 +86,14 @@ final class VirtualCluster: TestCluster {
 
     func secrets() throws -> Secrets { try Secrets(reading: file(secretsFile)) }
 
+    func settings(of node: Int) throws -> NodeConfiguration {
+        try NodeConfiguration(reading: file(configuration(of: node)))
+    }
+
     /// A node whose file has wrong peer addresses is cut off.
     func start(_ node: Int) throws {
         kill(node)
-        let settings = try NodeConfiguration(reading: file(configuration(of: node)))
+        let settings = try settings(of: node)
         started.nodes[settings.node] = settings
         if settings.peers.contains(where: { $0.address.host != "127.0.0.1" }) {
             replicas.cutOff(node - 1)
@@ -89,10 +116,14 @@ final class VirtualCluster: TestCluster {
     }
 
     func reload(_ node: Int) throws {
-        try nodes[node]?.frontEnd.reload(
-            NodeConfiguration(reading: file(configuration(of: node))),
-            secrets()
-        )
+        try nodes[node]?.frontEnd.reload(settings(of: node), secrets())
+    }
+
+    func probe(_ node: NodeID, at address: SocketAddress) -> Result<PeerIdentity, ProbeFailure> {
+        guard (try? member(Int(node.number)).peer) == "\(address)",
+            let greeting = replicas.look(Int(node.number) - 1, { $0.greeting }) ?? nil
+        else { return .failure(ProbeFailure(reason: "connection refused")) }
+        return .success(greeting)
     }
 
     func kill(_ node: Int) {

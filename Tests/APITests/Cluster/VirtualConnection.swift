@@ -59,5 +59,5 @@ final class VirtualConnection: TestConnection {
         node.deliver { frontEnd, _ in frontEnd.wake(context) }
     }
 
-    func resetWhenClosed() { node.deliver { $0.abandon(context, &$1) } }
+    func resetWhenClosed() { node.abandon(context) }
 }

@@ -7,13 +7,14 @@ import Replica
 import Requests
 import Verification
 
-/// A `FrontEnd` and its replica, driven in the server's order.
+/// A `FrontEnd`, an `Administration` and their replica, driven in the server's order.
 final class VirtualNode {
     let frontEnd: FrontEnd
     let process: Cluster.Process
     let sockets = VirtualSockets()
     /// What its connections to the checkers have found.
     var unreachableCheckers: [String] = []
+    private var administration: Administration
     private unowned let cluster: VirtualCluster
     private let index: Int
     private var nextSweepAt: Instant
@@ -35,6 +36,12 @@ final class VirtualNode {
         )
         let clocks = Clocks(now: nextSweepAt, wall: cluster.replicas.wall(index), process.replica)
         frontEnd = FrontEnd(configuration, try cluster.secrets(), host: host, at: clocks)
+        administration = Administration(
+            configuration,
+            try cluster.secrets(),
+            frontEnd.metrics,
+            host: host
+        )
         frontEnd.calls.follow(process.replica.raft.committedMembership)
         process.turn = { [unowned self] in turn() }
     }
@@ -56,11 +63,35 @@ final class VirtualNode {
         var forServer: Exchange?
         deliver { forServer = $0.receive(request, on: context, &$1) }
         guard let exchange = forServer else { return }
+        if let actions = administration.serve(
+            request,
+            exchange,
+            &process.replica,
+            at: frontEnd.clocks
+        ) {
+            return perform(actions)
+        }
         switch exchange.route.kind {
         case .readyz: frontEnd.respond(exchange, readiness)
         case .metrics: frontEnd.respond(exchange, .plain(metrics))
-        // Only the authorisation of the server's routes is under test.
-        default: frontEnd.respond(exchange, .plain(""))
+        default: frontEnd.respond(exchange, Response(status: 501))
+        }
+    }
+
+    func abandon(_ context: UInt64) {
+        administration.abandon(context)
+        deliver { $0.abandon(context, &$1) }
+    }
+
+    private func perform(_ actions: [Administration.Action]) {
+        for action in actions {
+            switch action {
+            case .respond(let exchange, let response): frontEnd.respond(exchange, response)
+            case .refuse(let exchange, let problem): frontEnd.refuse(exchange, problem)
+            case .probe(let node, let address):
+                administration.probeEnded(cluster.probe(node, at: address))
+                process.needsTurn = true
+            }
         }
     }
 
@@ -78,7 +109,9 @@ final class VirtualNode {
             case .resumeChecks:
                 frontEnd.noteUnreachable(checkers: unreachableCheckers, &process.replica)
                 frontEnd.resumeRetriesOfChecks(&process.replica)
-            case .changeMembers, .dispatchWebhooks, .dispatchDials: break
+            case .changeMembers:
+                perform(administration.driveMemberChange(&process.replica, at: now))
+            case .dispatchWebhooks, .dispatchDials: break
             case .runReplica: hasMore = process.replica.turn(at: now, wall: wall)
             case .carryOut: carryOut()
             }
@@ -87,6 +120,7 @@ final class VirtualNode {
         let isSweep = nextSweepAt <= now
         if isSweep { nextSweepAt = now.advanced(by: .milliseconds(250)) }
         frontEnd.endWaits(isSweep: isSweep, &process.replica)
+        if isSweep { perform(administration.sweep(process.replica, at: now)) }
         while frontEnd.serveBulkRead(&process.replica) {}
         frontEnd.wakeReaders(isSweep: isSweep, process.replica)
         while frontEnd.serveReader(&process.replica) {}
@@ -109,15 +143,26 @@ final class VirtualNode {
     private func carryOut() {
         let output = process.replica.takeOutput()
         cluster.replicas.startIO(output, of: index)
-        for done in output.completions {
-            frontEnd.resume(done.context, .completed(done.result), &process.replica)
+        for notice in output.notices {
+            perform(administration.notice(notice, process.replica, at: frontEnd.clocks.now))
         }
-        for read in output.reads {
-            frontEnd.resume(read.context, .read(isReady: read.isReady), &process.replica)
-        }
-        for load in output.loaded {
-            frontEnd.resume(load.context, .loaded(isReady: load.isReady), &process.replica)
-        }
+        for done in output.completions { resume(done.context, .completed(done.result)) }
+        for read in output.reads { resume(read.context, .read(isReady: read.isReady)) }
+        for load in output.loaded { resume(load.context, .loaded(isReady: load.isReady)) }
+        for chunk in output.backupPieces { perform(administration.chunkRead(chunk) { "\($0)" }) }
+    }
+
+    private func resume(_ context: UInt64, _ event: RequestHandler.Event) {
+        guard
+            let actions = administration.resume(
+                context,
+                event,
+                &process.replica,
+                at: frontEnd.clocks
+            )
+        else { return frontEnd.resume(context, event, &process.replica) }
+        process.needsTurn = true
+        perform(actions)
     }
 
     /// The values that these tests read, under the server's names.
