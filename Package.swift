@@ -231,7 +231,7 @@ let package = Package(
         ),
         tests(
             of: "Journal",
-            ["Journal", "Raft", "Digest"],
+            ["Journal", "Raft", "Digest", "TestSupport"],
             resources: [.copy("Fixtures")]
         ),
         tests(of: "Store", ["Store", "Raft", "Verification", "Journal", "TestSupport"]),

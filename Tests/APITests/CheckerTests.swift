@@ -10,26 +10,6 @@ import Verification
 private let (pin, wrongPIN) = ("48291357", "9081726")
 
 extension VirtualCluster {
-    /// Adds a checker under the name `bank`.
-    func configureChecker() throws {
-        for node in numbers {
-            try edit(configuration(of: node)) {
-                $0.replacingFirst(
-                    "flows: {",
-                    with:
-                        "checkers: { bank: { url: 'http://127.0.0.1:1/', timeout_ms: 9000 } }, flows: {"
-                )
-            }
-        }
-        let secret = "whsec_" + String(repeating: "abcd", count: 8)
-        try edit(secretsFile) {
-            $0.replacingFirst(
-                "digest_key:",
-                with: "checkers: { bank: { secrets: ['\(secret)'] } }, digest_key:"
-            )
-        }
-    }
-
     fileprivate func startWithChecker() throws {
         try configureChecker()
         try start(flows: "standing: { kind: 'code', checker: 'bank', digits: 8, min_digits: 4 }")
@@ -39,20 +19,8 @@ extension VirtualCluster {
 
     /// Fails if a file, a log or a response has a PIN or its digest.
     fileprivate func expectNoPIN(of attempts: [String], in responses: [Response]) throws {
-        let key = try AttemptKeys(secrets().digestKey)
-        var forms = [pin, wrongPIN].map { Array($0.utf8) }
-        for (digits, attempt) in forms.flatMap({ digits in attempts.map { (digits, $0) } }) {
-            let digest = Array(key.digest(digits, of: try #require(AttemptID(attempt))).prefix(8))
-            forms += [digest, Array(Hex.string(digest).utf8)]
-        }
-        var places = responses.map { Data($0.body) }
-        for node in numbers where isRunning(node) {
-            places.append(Data(try log(node).utf8))
-            places += replicas.members[node - 1].disk.files.values.map { Data($0) }
-        }
-        // Files are allocated ahead, and searching their zeros is slow.
-        for place in places.map({ $0.prefix(256 * 1024) }) {
-            #expect(!forms.contains { place.firstRange(of: Data($0)) != nil })
+        try expectAbsent(pins: [pin, wrongPIN], of: attempts, in: responses, secrets: secrets()) {
+            replicas.members[$0 - 1].disk.files.values.map { Data($0) }
         }
     }
 }

@@ -2,19 +2,6 @@
 import HTTP
 import Testing
 
-extension VirtualCluster {
-    fileprivate func report(
-        as client: String,
-        _ attempt: String,
-        _ body: String,
-        key: String? = nil,
-        at node: Int = 1
-    ) throws -> Response {
-        try send(as: client, "POST", "/v1/attempts/\(attempt)/callbacks", body, key: key, at: node)
-    }
-
-}
-
 @Suite("named clients")
 struct ClientTests {
     private let verified = #"{"event":"outcome","outcome":"verified"}"#
@@ -25,15 +12,7 @@ struct ClientTests {
     private func withClients(nodes: Int = 1, _ scenario: (VirtualCluster) throws -> Void) throws {
         let timers = VirtualCluster.quickTimers + (nodes > 1 ? ", request_hold_ms: 2000" : "")
         try withCluster(nodes: nodes, timers: timers, starts: false) { cluster in
-            try cluster.add(clients: [
-                "backend": "scopes: ['open']", "ivr": "scopes: ['report']",
-                "approver": "scopes: ['decide']", "oncall": "scopes: ['operate']",
-                "portal": "scopes: ['open', 'read']",
-                "shop": "scopes: ['open', 'report', 'decide', 'read'], flows: ['app']",
-                "former": "scopes: ['read'], expires_at: '2020-01-01T00:00:00Z'",
-            ])
-            for node in cluster.numbers { try cluster.start(node) }
-            try cluster.awaitReady()
+            try cluster.startWithClients()
             try scenario(cluster)
         }
     }

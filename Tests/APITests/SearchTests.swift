@@ -3,53 +3,6 @@ import Digest
 import HTTP
 import Testing
 
-/// Percent-encodes every byte.
-private func escaped(_ text: String) -> String { text.utf8.map { "%" + Hex.string([$0]) }.joined() }
-
-private struct Page: Decodable {
-    var attempts: [AttemptDocument]
-    var next: String?
-}
-
-private struct SubjectDocument: Decodable {
-    var subject: String
-    var failures: Int
-    var locked: Bool
-    var locked_until: String?
-}
-
-extension VirtualCluster {
-    /// The IDs on all pages of a search; each page comes from another node.
-    fileprivate func find(_ filter: String, limit: Int = 2) throws -> [String] {
-        var found: [String] = []
-        var cursor = ""
-        for number in 0..<200 {
-            let target = "/v1/attempts?\(filter)&limit=\(limit)\(cursor)"
-            let page: Page = try decode(get(target, at: numbers[number % numbers.count]))
-            found += page.attempts.map(\.attempt)
-            guard let next = page.next else { break }
-            #expect(page.attempts.count == limit)
-            cursor = "&cursor=\(next)"
-        }
-        return found
-    }
-
-    fileprivate func subject(_ name: String, at node: Int = 1) throws -> SubjectDocument {
-        try decode(get("/v1/subjects/\(escaped(name))", at: node))
-    }
-
-    fileprivate func start(subjects: String) throws {
-        for node in numbers {
-            try edit(configuration(of: node)) {
-                $0.replacingFirst("journal: {", with: "subjects: { \(subjects) }, journal: {")
-            }
-            try start(node)
-        }
-        try awaitReady()
-    }
-
-}
-
 @Suite("searches and the guess limit")
 struct SearchTests {
     private static let ada = #""subject":"ada","#
@@ -77,7 +30,7 @@ struct SearchTests {
                 try cluster.get("/v1/attempts?call=CA8", at: 3).text
                     == #"{"attempts":[],"next":null}"#
             )
-            let page: Page = try cluster.decode(first)
+            let page: SearchPage = try cluster.decode(first)
             let cursor = try #require(page.next)
             for query in [
                 "subject=bob&cursor=\(cursor)", "subject=ada&cursor=\(cursor.dropLast(2))",

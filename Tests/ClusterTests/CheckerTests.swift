@@ -12,22 +12,7 @@ private let (pin, wrongPIN) = ("48291357", "9081726")
 extension LocalCluster {
     /// Adds this checker under the name `bank`.
     func configure(checker: FakeChecker, timeout: Int = 9000, at some: [Int]? = nil) throws {
-        for node in some ?? numbers {
-            try edit(configuration(of: node)) {
-                $0.replacingFirst(
-                    "flows: {",
-                    with:
-                        "checkers: { bank: { url: '\(checker.url)', timeout_ms: \(timeout) } }, flows: {"
-                )
-            }
-        }
-        let secret = "whsec_" + String(repeating: "abcd", count: 8)
-        try edit(secretsFile) {
-            $0.replacingFirst(
-                "digest_key:",
-                with: "checkers: { bank: { secrets: ['\(secret)'] } }, digest_key:"
-            )
-        }
+        try configureChecker(url: checker.url, timeout: timeout, at: some)
     }
 
     fileprivate func start(_ checker: FakeChecker, timeout: Int = 9000) throws {
@@ -39,22 +24,12 @@ extension LocalCluster {
 
     /// Fails if a file, a log or a response has a PIN or its digest.
     fileprivate func expectNoPIN(of attempts: [String], in responses: [Response]) throws {
-        let key = try AttemptKeys(Secrets.load(secretsFile).digestKey)
-        var forms = [pin, wrongPIN].map { Array($0.utf8) }
-        for (digits, attempt) in forms.flatMap({ digits in attempts.map { (digits, $0) } }) {
-            let digest = Array(key.digest(digits, of: try #require(AttemptID(attempt))).prefix(8))
-            forms += [digest, Array(Hex.string(digest).utf8)]
-        }
-        var places = responses.map { Data($0.body) }
-        for node in numbers where isRunning(node) {
-            places.append(Data(try log(node).utf8))
-            places += try files(of: node).map {
+        let secrets = try Secrets.load(secretsFile)
+        try expectAbsent(pins: [pin, wrongPIN], of: attempts, in: responses, secrets: secrets) {
+            node in
+            try files(of: node).map {
                 try Data(contentsOf: URL(filePath: "\(dataDirectory(of: node))/\($0)"))
             }
-        }
-        // Files are allocated ahead, and searching their zeros is slow.
-        for place in places.map({ $0.prefix(256 * 1024) }) {
-            #expect(!forms.contains { place.firstRange(of: Data($0)) != nil })
         }
     }
 }

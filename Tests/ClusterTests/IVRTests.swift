@@ -2,19 +2,6 @@
 import HTTP
 import Testing
 
-extension LocalCluster {
-    fileprivate func post(_ target: String, form: String, at node: Int) throws -> Response {
-        try send(
-            "POST",
-            "/v1/attempts/" + target,
-            at: node,
-            token: document.tokens.ingest,
-            headers: [("Content-Type", "application/x-www-form-urlencoded")],
-            body: form
-        )
-    }
-}
-
 extension ClusterTests {
     @Suite("IVRs on the JSON API")
     struct IVR {

@@ -3,51 +3,7 @@ import Digest
 import HTTP
 import Testing
 
-/// Percent-encodes every byte.
-private func escaped(_ text: String) -> String { text.utf8.map { "%" + Hex.string([$0]) }.joined() }
-
-private struct Page: Decodable {
-    var attempts: [AttemptDocument]
-    var next: String?
-}
-
-private struct SubjectDocument: Decodable {
-    var subject: String
-    var failures: Int
-    var locked: Bool
-    var locked_until: String?
-}
-
 extension LocalCluster {
-    /// The IDs on all pages of a search; each page comes from another node.
-    fileprivate func find(_ filter: String, limit: Int = 2) throws -> [String] {
-        var found: [String] = []
-        var cursor = ""
-        for number in 0..<200 {
-            let target = "/v1/attempts?\(filter)&limit=\(limit)\(cursor)"
-            let page: Page = try decode(get(target, at: numbers[number % numbers.count]))
-            found += page.attempts.map(\.attempt)
-            guard let next = page.next else { break }
-            #expect(page.attempts.count == limit)
-            cursor = "&cursor=\(next)"
-        }
-        return found
-    }
-
-    fileprivate func subject(_ name: String, at node: Int = 1) throws -> SubjectDocument {
-        try decode(get("/v1/subjects/\(escaped(name))", at: node))
-    }
-
-    fileprivate func start(subjects: String) throws {
-        for node in numbers {
-            try edit(configuration(of: node)) {
-                $0.replacingFirst("journal: {", with: "subjects: { \(subjects) }, journal: {")
-            }
-            try start(node)
-        }
-        try awaitReady()
-    }
-
     /// Restarts all nodes from a checkpoint that has everything so far.
     fileprivate func restartFromCheckpoints() throws {
         let index = try commitIndex(at: leader())

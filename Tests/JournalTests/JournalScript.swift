@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Journal
 import Raft
 import Testing

@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Journal
 import Raft
 import Store
@@ -73,7 +74,7 @@ struct CheckpointTests {
             for (at, disk) in moments.disks.enumerated() {
                 for keepsNames in [false, true] {
                     for share in [0, 0.5, 1] {
-                        let left = disk.afterPowerCut(keepsNames: keepsNames, unsynced: share)
+                        let left = disk.afterPowerCut(.growth(share: share), keepsNames: keepsNames)
                         let found = try Life(on: left)
                         let canonical = found.canonical
                         let isLast = at == moments.disks.count - 1
@@ -84,7 +85,7 @@ struct CheckpointTests {
                         let isNew = !isEmpty && canonical == allowed[allowed.count - 1]
                         #expect(isLast ? isNew : isOld || isNew, "round \(round), moment \(at)")
                         // A start that is cut off itself finds the same again.
-                        let again = found.disk.afterPowerCut(keepsNames: false, unsynced: 0)
+                        let again = found.disk.afterPowerCut(.growth(share: 0), keepsNames: false)
                         let second = try Life(on: again).canonical
                         #expect(second == canonical, "round \(round), moment \(at), second start")
                         tried += 1
@@ -103,19 +104,19 @@ struct CheckpointTests {
             try life.live(0)
             #expect(life.checkpoint() == nil)
             try life.live(1)
-            life.disk.failsAt = life.disk.performed + at
+            life.disk.failsOnceAt = life.disk.performed + at
             let failure = life.checkpoint()
-            let reached = life.disk.failsAt.map { life.disk.performed > $0 } ?? false
-            life.disk.failsAt = nil
+            let reached = life.disk.failsOnceAt.map { life.disk.performed > $0 } ?? false
+            life.disk.failsOnceAt = nil
             if !reached { break }
             #expect(failure != nil, "operation \(at)")
             // The process may end there and then.
-            _ = try Life(on: life.disk.afterPowerCut(keepsNames: at % 2 == 0, unsynced: 0))
+            _ = try Life(on: life.disk.afterPowerCut(.growth(share: 0), keepsNames: at % 2 == 0))
             _ = try Life(on: life.disk)
             try life.live(2)
             #expect(life.checkpoint() == nil)
             let canonical = life.canonical
-            let found = try Life(on: life.disk.afterPowerCut(keepsNames: false, unsynced: 0))
+            let found = try Life(on: life.disk.afterPowerCut(.growth(share: 0), keepsNames: false))
             let foundCanonical = found.canonical
             #expect(foundCanonical == canonical, "operation \(at)")
             // Files of no use are gone with the next work.

@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Journal
 import Raft
 import Store
@@ -8,13 +9,13 @@ import Verification
 struct Life: ~Copyable {
     var machine: StateMachine
     var store: StateStore
-    var disk: StoreDisk
+    var disk: CrashDisk
     var index: UInt64
     /// Milliseconds of log time from one entry to the next.
     var pace: UInt64 = 1000
     private var written: [(item: EncodedRecords.Item, location: RecordLocation)] = []
     /// Called before each operation on the disk.
-    var watch: (StoreDisk) -> Void = { _ in }
+    var watch: (CrashDisk) -> Void = { _ in }
 
     static let flow = FlowDefinition(
         digest: FlowDigest(bytes: [1, 2, 3]),
@@ -33,13 +34,13 @@ struct Life: ~Copyable {
     init() {
         machine = StateMachine(hash: AttemptHash(key: 3))
         store = StateStore(cluster: "c", node: NodeID(1), manifest: nil, pieceSize: 512)
-        disk = StoreDisk()
+        disk = CrashDisk()
         index = 0
         apply(.defineFlow(Life.flow))
     }
 
     /// What a start finds on a disk.
-    init(on found: StoreDisk) throws {
+    init(on found: CrashDisk) throws {
         var disk = found
         var store = try StateStore.open(
             on: &disk,
@@ -151,7 +152,7 @@ struct Life: ~Copyable {
     private static func load(
         _ place: RecordPlace,
         _ store: StateStore,
-        _ disk: StoreDisk,
+        _ disk: CrashDisk,
         _ machine: inout StateMachine
     ) throws {
         let read = store.read(place.location, number: 1)
@@ -274,5 +275,5 @@ struct Life: ~Copyable {
 
 /// Filled while a disk is watched.
 final class Moments {
-    var disks: [StoreDisk] = []
+    var disks: [CrashDisk] = []
 }

@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Journal
 import Raft
 import Store
@@ -6,7 +7,7 @@ import Verification
 
 @Suite("the state of a replica that differed")
 struct EvidenceTests {
-    private func kept(_ disk: StoreDisk) throws -> StateInspection {
+    private func kept(_ disk: CrashDisk) throws -> StateInspection {
         var view = try #require(try KeptStateView(of: disk))
         return try StateInspection(&view)
     }

@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Journal
 import Raft
 import Store
@@ -7,7 +8,7 @@ import Verification
 @Suite("The list of runs that were fetched")
 struct FetchFileTests {
     /// Two runs of another node, the first of which is here as a whole and the second one in part.
-    private func fetched() throws -> (disk: StoreDisk, runs: [FetchedRun]) {
+    private func fetched() throws -> (disk: CrashDisk, runs: [FetchedRun]) {
         var life = Life()
         for attempts in [0..<20, 20..<40] {
             for attempt in attempts { try life.open(attempt) }
@@ -16,7 +17,7 @@ struct FetchFileTests {
         }
         let theirs = try #require(life.store.manifest).runs
         try #require(theirs.count == 2)
-        var disk = StoreDisk()
+        var disk = CrashDisk()
         var runs: [FetchedRun] = []
         for run in theirs {
             var ours = run
@@ -57,7 +58,7 @@ struct FetchFileTests {
         return (disk, runs)
     }
 
-    private func open(_ disk: inout StoreDisk) throws -> [FetchedRun] {
+    private func open(_ disk: inout CrashDisk) throws -> [FetchedRun] {
         try StateStore.open(on: &disk, cluster: "c", node: NodeID(1)).fetched
     }
 

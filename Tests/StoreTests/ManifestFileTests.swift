@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Journal
 import Raft
 import Store
@@ -21,8 +22,8 @@ struct ManifestFileTests {
         )
     }
 
-    private func disk(_ bytes: [UInt8]) throws -> StoreDisk {
-        var disk = StoreDisk()
+    private func disk(_ bytes: [UInt8]) throws -> CrashDisk {
+        var disk = CrashDisk()
         try disk.perform(.create(file: RunName.manifest, size: 0))
         try disk.perform(.write(file: RunName.manifest, offset: 0, bytes: bytes))
         return disk
@@ -61,16 +62,16 @@ struct ManifestFileTests {
             var cut = disk
             cut.flip(RunName.manifest, at: 5000 - 900)
             let first = cut.performed
-            cut.failsAt = first + operations
+            cut.failsOnceAt = first + operations
             _ = try? StateStore.open(on: &cut, cluster: "test", node: NodeID(1))
-            cut.failsAt = nil
+            cut.failsOnceAt = nil
             _ = try StateStore.open(on: &cut, cluster: "test", node: NodeID(1))
             #expect(try cut.read(RunName.manifest, at: 0, count: .max / 2) == content)
             #expect(cut.list() == [RunName.manifest])
         }
         // Where there is no room the other copy has to do.
         disk.flip(RunName.manifest, at: 5000 - 900)
-        disk.failsAt = disk.performed
+        disk.failsOnceAt = disk.performed
         let again = try StateStore.open(on: &disk, cluster: "test", node: NodeID(1))
         #expect(again.mended.isEmpty && again.manifest == store.manifest)
     }
@@ -101,7 +102,7 @@ struct ManifestFileTests {
 
 /// A disk whose first reads fail.
 private struct FailingDisk: Disk {
-    var disk: StoreDisk
+    var disk: CrashDisk
     var failures: Int
 
     func list() -> [String] { disk.list() }

@@ -175,8 +175,8 @@ private struct RandomLife: ~Copyable {
         try expectCheckpoint()
     }
 
-    private var diskAfterPowerCut: StoreDisk {
-        life.disk.afterPowerCut(keepsNames: false, unsynced: 0)
+    private var diskAfterPowerCut: CrashDisk {
+        life.disk.afterPowerCut(.growth(share: 0), keepsNames: false)
     }
 
     private func expectCheckpoint() throws {

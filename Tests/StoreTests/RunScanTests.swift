@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Journal
 import Raft
 import Store
@@ -7,7 +8,7 @@ import Verification
 @Suite("looking through a run")
 struct RunScanTests {
     private struct Example {
-        var disk: StoreDisk
+        var disk: CrashDisk
         var run: Run
         var list: [FooterEntry]
     }
@@ -30,7 +31,7 @@ struct RunScanTests {
     /// What is found, going on behind each damaged part.
     private func look(
         through run: Run,
-        on disk: StoreDisk,
+        on disk: CrashDisk,
         _ list: [FooterEntry],
         pieces: Int
     ) throws -> (damaged: [RunScan.Part], at: [Int], files: Set<String>, whole: [Int]) {

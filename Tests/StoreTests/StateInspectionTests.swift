@@ -1,3 +1,4 @@
+@testable import TestSupport
 import Journal
 import Raft
 import Store
@@ -37,7 +38,7 @@ struct StateInspectionTests {
 
     @Test("an empty directory has no checkpoint, and no damage")
     func empty() throws {
-        var disk = StoreDisk()
+        var disk = CrashDisk()
         let state = try StateInspection(&disk)
         #expect(state.manifest == nil && state.damage.isEmpty && state.digest == nil)
     }

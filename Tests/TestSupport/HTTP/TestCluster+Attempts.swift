@@ -41,6 +41,17 @@ extension TestCluster {
         )
     }
 
+    func post(_ target: String, form: String, at node: Int) throws -> Response {
+        try send(
+            "POST",
+            "/v1/attempts/" + target,
+            at: node,
+            token: document.tokens.ingest,
+            headers: [("Content-Type", "application/x-www-form-urlencoded")],
+            body: form
+        )
+    }
+
     func attempt(_ attempt: String, at node: Int = 1) throws -> AttemptDocument {
         try decode(get("/v1/attempts/\(attempt)", at: node))
     }
@@ -118,34 +129,6 @@ extension TestCluster {
             "targets":{"verified":"\(Phone.verifiedTarget)"}}
             """
         return try open(attempt, at: node, body: body)
-    }
-
-    static func token(of client: String) -> String { "planted-token-of-\(client)" }
-
-    /// Adds clients to the secrets file: their settings besides `tokens`, by name.
-    func add(clients: [String: String]) throws {
-        let entries = clients.map { "\($0): { tokens: ['\(Self.token(of: $0))'], \($1) }," }
-        try edit(secretsFile) {
-            $0.replacingFirst("digest_key:", with: "clients: { \(entries.joined()) }, digest_key:")
-        }
-    }
-
-    func send(
-        as client: String,
-        _ method: String,
-        _ target: String,
-        _ body: String? = nil,
-        key: String? = nil,
-        at node: Int = 1
-    ) throws -> Response {
-        try send(
-            method,
-            target,
-            at: node,
-            token: Self.token(of: client),
-            headers: key.map { [("Idempotency-Key", $0)] } ?? [],
-            body: body
-        )
     }
 
     func logLines(_ words: String..., at node: Int = 1) throws -> [Substring] {

@@ -17,6 +17,8 @@ struct CrashDisk: Disk {
     private(set) var performed = 0
     /// The operation of this number fails, and all after it.
     var failsAt: Int?
+    /// The operation of this number finds no space, and those after it go on.
+    var failsOnceAt: Int?
     /// No file can be made, and none can grow.
     var isFull = false
     /// It is full from the operation of this number on.
@@ -46,6 +48,7 @@ struct CrashDisk: Disk {
         if let failsAt, performed >= failsAt { throw DiskError(operation: "\(operation)", code: 5) }
         if let fullAt, performed >= fullAt { isFull = true }
         performed += 1
+        if performed - 1 == failsOnceAt { throw DiskError(operation: "\(operation)", code: 28) }
         switch operation {
         case .create(let file, let size):
             guard names[file] == nil else { throw DiskError(operation: "create \(file)", code: 17) }
@@ -97,6 +100,8 @@ struct CrashDisk: Disk {
         case all
         /// All but the newest write, and of that its first bytes.
         case lastWrite(prefix: Int)
+        /// Of each file with unsynced writes, its synced length and this share of what was added.
+        case growth(share: Double)
         /// Of each unsynced sector what the draws decide: the new bytes, or those before.
         case sectors(any: (Int) -> Bool)
     }
@@ -104,7 +109,7 @@ struct CrashDisk: Disk {
     /// The disk after a power cut.
     func afterPowerCut(_ survival: Survival, keepsNames: Bool) -> CrashDisk {
         var disk = self
-        disk.failsAt = nil
+        (disk.failsAt, disk.failsOnceAt) = (nil, nil)
         if !keepsNames { disk.names = durableNames }
         disk.durableNames = disk.names
         for id in files.indices {
@@ -119,6 +124,9 @@ struct CrashDisk: Disk {
                     for write in writes.dropLast() { bytes.lay(write.bytes, at: write.offset) }
                     bytes.lay(Array(last.bytes.prefix(prefix)), at: last.offset)
                 }
+            case .growth(let share):
+                let added = Int(Double(files[id].now.count - bytes.count) * share)
+                bytes = Array(files[id].now.prefix(bytes.count + max(0, added)))
             case .sectors(let any):
                 if !writes.isEmpty { bytes.extend(to: files[id].now.count) }
                 for write in writes {
@@ -187,17 +195,4 @@ extension [UInt8] {
         extend(to: offset + bytes.count)
         replaceSubrange(offset..<offset + bytes.count, with: bytes)
     }
-}
-
-/// SplitMix64: the tests' draws follow from a seed.
-struct Draws {
-    var state: UInt64
-    mutating func next() -> UInt64 {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var z = state
-        z = (z ^ z >> 30) &* 0xBF58_476D_1CE4_E5B9
-        z = (z ^ z >> 27) &* 0x94D0_49BB_1331_11EB
-        return z ^ z >> 31
-    }
-    mutating func below(_ bound: Int) -> Int { Int(next() % UInt64(bound)) }
 }
