@@ -47,18 +47,25 @@ package enum Base64 {
     ///   not zero.
     package static func decode(_ text: ArraySlice<UInt8>) -> [UInt8]? {
         guard text.count % 4 == 0 else { return nil }
-        var bytes: [UInt8] = []
-        bytes.reserveCapacity(text.count / 4 * 3)
+        var isValid = false
+        let bytes = [UInt8](atMost: text.count / 4 * 3) { isValid = decode(text.span, into: &$0) }
+        return isValid ? bytes : nil
+    }
+
+    private static func decode(_ text: Span<UInt8>, into bytes: inout OutputSpan<UInt8>) -> Bool {
+        let values = Self.values
         var group: UInt32 = 0
         var digits = 0
         var paddings = 0
-        for character in text {
+        for index in text.indices {
+            let character = text[index]
             if character == padding {
                 paddings += 1
-                guard paddings <= 2 else { return nil }
+                guard paddings <= 2 else { return false }
                 group <<= 6
             } else {
-                guard paddings == 0, let value = value(of: character) else { return nil }
+                let value = values[Int(character)]
+                guard paddings == 0, value < 64 else { return false }
                 group = group << 6 | UInt32(value)
             }
             digits += 1
@@ -67,17 +74,17 @@ package enum Base64 {
             if paddings < 2 {
                 bytes.append(UInt8(truncatingIfNeeded: group >> 8))
             } else if group & 0xff00 != 0 {
-                return nil
+                return false
             }
             if paddings < 1 {
                 bytes.append(UInt8(truncatingIfNeeded: group))
             } else if group & 0xff != 0 {
-                return nil
+                return false
             }
             group = 0
             digits = 0
         }
-        return bytes
+        return true
     }
 
     package static func decode(_ text: some StringProtocol) -> [UInt8]? {
@@ -96,14 +103,8 @@ package enum Base64 {
         }
     }
 
-    private static func value(of digit: UInt8) -> UInt8? {
-        switch digit {
-        case UInt8(ascii: "A")...UInt8(ascii: "Z"): digit - UInt8(ascii: "A")
-        case UInt8(ascii: "a")...UInt8(ascii: "z"): digit - UInt8(ascii: "a") + 26
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): digit - UInt8(ascii: "0") + 52
-        case UInt8(ascii: "+"): 62
-        case UInt8(ascii: "/"): 63
-        default: nil
-        }
+    /// By digit; 64 for a byte that is none.
+    private static let values = (0...UInt8.max).map { byte in
+        (0..<64).first { digit($0) == byte } ?? 64
     }
 }

@@ -122,7 +122,7 @@ extension HMACKey: CustomStringConvertible, CustomDebugStringConvertible, Custom
         -> [UInt8]
     {
         lock.withLock { _ in
-            unsafe [UInt8](unsafeUninitializedCapacity: byteCount) { buffer, count in
+            unsafe [UInt8](written: byteCount) { buffer, count in
                 var length = 0
                 let input = unsafe input.assumingMemoryBound(to: UInt8.self)
                 let reset =

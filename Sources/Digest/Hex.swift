@@ -1,13 +1,12 @@
 /// Hexadecimal digits; written in lower case, read in either.
 package enum Hex {
     package static func encode(_ bytes: [UInt8]) -> [UInt8] {
-        var text: [UInt8] = []
-        text.reserveCapacity(bytes.count * 2)
-        for byte in bytes {
-            text.append(digit(byte >> 4))
-            text.append(digit(byte & 15))
+        [UInt8](atMost: bytes.count * 2) { text in
+            for byte in bytes {
+                text.append(digit(byte >> 4))
+                text.append(digit(byte & 15))
+            }
         }
-        return text
     }
 
     package static func string(_ bytes: [UInt8]) -> String {

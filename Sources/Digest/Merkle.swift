@@ -11,8 +11,8 @@ package enum Merkle {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(1 + 2 * SHA256.byteCount)
         bytes.append(1)
-        bytes.append(contentsOf: left)
-        bytes.append(contentsOf: right)
+        bytes.append(span: left.span)
+        bytes.append(span: right.span)
         return SHA256.hash(of: bytes)
     }
 

@@ -51,7 +51,7 @@ private import COpenSSL
 
     package static func hash(of bytes: RawSpan) -> [UInt8] {
         unsafe bytes.withUnsafeBytes { input in
-            unsafe [UInt8](unsafeUninitializedCapacity: byteCount) { buffer, count in
+            unsafe [UInt8](written: byteCount) { buffer, count in
                 let ok = unsafe EVP_Digest(
                     input.baseAddress,
                     input.count,
