@@ -84,6 +84,10 @@ public struct Instant: Hashable, Comparable, Sendable {
     }
     /// This point moved forward by a span; a negative one counts as none.
     @inlinable public func advanced(by span: Duration) -> Instant {
+        // Up to 18 s, this needs no 128-bit division.
+        if let attoseconds = UInt64(exactly: span.attoseconds) {
+            return advanced(nanoseconds: attoseconds / 1_000_000_000)
+        }
         let parts = span.components
         return advanced(
             bySeconds: UInt64(max(0, parts.seconds)),

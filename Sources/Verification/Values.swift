@@ -90,13 +90,9 @@ package enum Token {
         return true
     }
     @inlinable package static func isTokenByte(_ byte: UInt8) -> Bool {
-        switch byte {
-        case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-            UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "."), UInt8(ascii: "_"),
-            UInt8(ascii: ":"), UInt8(ascii: "-"):
-            true
-        default: false
-        }
+        // One bit a byte: `-.0-9:` below 0x40, and `A-Z_a-z` above.
+        let bits: UInt64 = byte < 0x40 ? 0x07ff_6000_0000_0000 : 0x07ff_fffe_87ff_fffe
+        return byte < 0x80 && bits &>> UInt64(byte) & 1 == 1
     }
 }
 

@@ -64,9 +64,7 @@ struct Proposer: ~Copyable {
             return .refused(.tooManyPending(limit: requests.limit))
         }
         let next = makeRequestID()
-        var command = command
-        command.request = known ?? next
-        let bytes = command.encoded(capacity: 256)
+        let bytes = command.encoded(as: known ?? next)
         let definition = definition.map { Command.defineFlow($0).encoded() }
         guard max(bytes.count, definition?.count ?? 0) <= PeerFrame.maxPayloadLength else {
             return .refused(.tooLarge(limit: PeerFrame.maxPayloadLength))
@@ -289,7 +287,9 @@ struct Proposer: ~Copyable {
 
     var hasUnreportedRepeats: Bool { report != nil || !ledger.isEmpty }
 
-    mutating func noteRepeat(_ callback: Callback) { ledger.note(callback) }
+    mutating func noteRepeat(_ callback: Callback, as key: CallbackKey) {
+        ledger.note(callback, as: key)
+    }
 
     mutating func noteRepeats(of callback: Callback, count: UInt32, lastAt: WallTime) {
         ledger.note(callback, count: count, lastAt: lastAt)
@@ -333,10 +333,22 @@ extension RequestTable.Request {
 }
 
 extension Command {
-    fileprivate func encoded(capacity: Int = 0) -> [UInt8] {
+    fileprivate func encoded() -> [UInt8] {
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(capacity)
         encode(into: &bytes)
+        return bytes
+    }
+
+    fileprivate func encoded(as request: RequestID) -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(256)
+        switch self {
+        case .open, .callback: encode(into: &bytes, as: request)
+        default:
+            var numbered = self
+            numbered.request = request
+            numbered.encode(into: &bytes)
+        }
         return bytes
     }
 }

@@ -29,13 +29,18 @@ package struct RepeatLedger {
     package var isEmpty: Bool { items.isEmpty }
     package var count: Int { items.count }
 
-    package mutating func note(_ callback: Callback) {
-        note(callback, count: 1, lastAt: callback.origin.receivedAt)
+    package mutating func note(_ callback: Callback, as key: CallbackKey? = nil) {
+        note(callback, as: key, count: 1, lastAt: callback.origin.receivedAt)
     }
 
     /// Notes several receipts, the last of them at a time.
-    package mutating func note(_ callback: Callback, count: UInt32, lastAt at: WallTime) {
-        let key = Key(attempt: callback.attempt, key: callback.key)
+    package mutating func note(
+        _ callback: Callback,
+        as key: CallbackKey? = nil,
+        count: UInt32,
+        lastAt at: WallTime
+    ) {
+        let key = Key(attempt: callback.attempt, key: key ?? callback.key)
         if let place = places[key] {
             let i = place - reported
             let sum = items[i].count.addingReportingOverflow(count)
@@ -65,7 +70,11 @@ package struct RepeatLedger {
     /// Takes out what the next report says, in the order in which it was first noted here.
     package mutating func takeReport() -> [RepeatBatch.Item] {
         let report = Array(items.prefix(RepeatLedger.maxItemsPerReport))
-        for item in report { places[Key(attempt: item.attempt, key: item.key)] = nil }
+        if report.count == items.count {
+            places = Dictionary(minimumCapacity: report.count)
+        } else {
+            for item in report { places[Key(attempt: item.attempt, key: item.key)] = nil }
+        }
         items.removeFirst(report.count)
         reported += report.count
         return report

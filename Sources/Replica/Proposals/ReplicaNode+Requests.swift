@@ -7,13 +7,14 @@ extension ReplicaNode {
     ///
     /// Needs neither a leader nor a quorum: what a key was answered never changes.
     package mutating func answerLocally(_ callback: Callback) -> Decision? {
-        guard isServing, let decision = machine.knownAnswer(to: callback) else { return nil }
+        var key = callback.key
+        guard isServing, let decision = machine.knownAnswer(to: callback, recordedAs: &key) else {
+            return nil
+        }
         counters.answeredLocally += 1
         // An attempt without details counts no repeats, and the key would put its call into the log again.
         guard decision.disposition == .repeated else { return decision }
-        var recorded = callback
-        recorded.key = machine.recordedKey(of: callback)
-        proposer.noteRepeat(recorded)
+        proposer.noteRepeat(callback, as: key)
         return decision
     }
 

@@ -1,3 +1,5 @@
+internal import Digest
+
 /// The byte forms shared by commands, flow definitions and the state's canonical bytes.
 ///
 /// Numbers and lengths are LEB128 in their shortest form, so that a value has one encoding only;
@@ -25,7 +27,7 @@ extension [UInt8] {
     /// Length, then UTF-8.
     mutating func append(text: String) {
         append(varint: UInt64(text.utf8.count))
-        append(contentsOf: text.utf8)
+        if !text.isEmpty { append(span: text.utf8.span) }
     }
 
     /// 0, or 1 and the text.
@@ -48,7 +50,7 @@ extension [UInt8] {
     /// Length, then the bytes.
     mutating func append(counted bytes: [UInt8]) {
         append(varint: UInt64(bytes.count))
-        append(contentsOf: bytes)
+        if !bytes.isEmpty { append(span: bytes.span) }
     }
 
     mutating func append(_ request: RequestID) {
@@ -57,11 +59,11 @@ extension [UInt8] {
         append(varint: request.sequence)
     }
 
-    mutating func append(_ origin: Origin) {
+    mutating func append(_ origin: Origin, as request: RequestID? = nil) {
         append(varint: UInt64(origin.node))
         append(text: origin.region)
         append(fixed: origin.receivedAt.milliseconds)
-        append(origin.request)
+        append(request ?? origin.request)
     }
 
     mutating func append(_ targets: [Target]) {

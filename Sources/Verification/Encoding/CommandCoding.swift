@@ -30,12 +30,14 @@ extension Command {
     }
 
     /// Appends the command's bytes.
-    package func encode(into bytes: inout [UInt8]) {
+    ///
+    /// `request` takes the place of an open's or a callback's own, which spares a copy of the command.
+    package func encode(into bytes: inout [UInt8], as request: RequestID? = nil) {
         bytes.append(level.number)
         switch self {
         case .open(let open):
             bytes.append((open.dial == nil ? Kind.open : .openAndDial).rawValue)
-            open.encode(into: &bytes)
+            open.encode(into: &bytes, as: request)
             open.dial?.destination.encode(into: &bytes, at: open.level)
             open.dial?.terms.encode(into: &bytes)
         case .dial(let command):
@@ -49,7 +51,7 @@ extension Command {
             erasure.encode(into: &bytes)
         case .callback(let callback):
             bytes.append(Kind.callback.rawValue)
-            callback.encode(into: &bytes)
+            callback.encode(into: &bytes, as: request)
         case .defineFlow(let flow):
             bytes.append(Kind.defineFlow.rawValue)
             bytes.append(counted: flow.digest.bytes)
@@ -244,7 +246,7 @@ extension Command {
 }
 
 extension OpenAttempt {
-    fileprivate func encode(into bytes: inout [UInt8]) {
+    fileprivate func encode(into bytes: inout [UInt8], as request: RequestID?) {
         bytes.append(text: attempt.text)
         bytes.append(counted: flow.bytes)
         bytes.append(text: subject)
@@ -254,7 +256,7 @@ extension OpenAttempt {
         bytes.append(maxTries)
         bytes.append(targets)
         bytes.append(varint: UInt64(stated.rawValue))
-        bytes.append(origin)
+        bytes.append(origin, as: request)
         guard level > .one else { return }
         bytes.append(optionalText: call)
         bytes.append(orZero: codeShape)
@@ -291,28 +293,16 @@ extension OpenAttempt {
 
     fileprivate init(level: FeatureLevel, from reader: inout ByteReader) throws(CommandDecodeError)
     {
-        let attempt = try reader.attempt()
-        let flow = FlowDigest(bytes: Array(try reader.counted()))
-        let subject = try reader.text("subject")
-        let expiresIn: UInt32 = try reader.number("expires_in")
-        let hasChallenge = try reader.byte()
-        guard hasChallenge <= 1 else { throw .invalid(field: "challenge") }
-        let challenge = hasChallenge == 1 ? Array(try reader.counted()) : nil
-        let maxTries = try reader.byte()
-        let targets = try reader.targets()
-        let stated: UInt16 = try reader.number("stated")
-        self.init(
-            attempt: attempt,
-            flow: flow,
-            subject: subject,
-            expiresInSeconds: expiresIn,
-            challenge: challenge,
-            maxTries: maxTries,
-            targets: targets,
-            stated: Stated(rawValue: stated),
-            origin: try reader.origin()
-        )
-        self.level = level
+        attempt = try reader.attempt()
+        flow = FlowDigest(bytes: Array(try reader.counted()))
+        subject = try reader.text("subject")
+        expiresInSeconds = try reader.number("expires_in")
+        let challenge = try reader.flag("challenge") ? Array(try reader.counted()) : nil
+        maxTries = try reader.byte()
+        targets = try reader.targets()
+        stated = Stated(rawValue: try reader.number("stated"))
+        origin = try reader.origin()
+        (self.challenge, self.level) = (challenge, level)
         guard level > .one else { return }
         call = try reader.optionalText("call")
         codeShape = try reader.rawOrZero("code shape")
@@ -360,7 +350,7 @@ extension Callback {
         return presence
     }
 
-    fileprivate func encode(into bytes: inout [UInt8]) {
+    fileprivate func encode(into bytes: inout [UInt8], as request: RequestID?) {
         bytes.append(presence.rawValue)
         bytes.append(text: attempt.text)
         bytes.append(text: key.text)
@@ -374,7 +364,7 @@ extension Callback {
         if let outcome { bytes.append(outcome.rawValue) }
         if let occurredAt { bytes.append(fixed: occurredAt.milliseconds) }
         if let notDecidedBefore { bytes.append(fixed: notDecidedBefore.milliseconds) }
-        bytes.append(origin)
+        bytes.append(origin, as: request)
         guard level > .one else { return }
         bytes.append(orZero: shape)
         bytes.append(orZero: answeredBy)
@@ -382,10 +372,15 @@ extension Callback {
         bytes.append(text: origin.client ?? "")
         bytes.append(optionalText: requiredFlow)
         bytes.append(optionalText: publicOrigin)
-        if level >= .three { bytes += [isNotification ? 1 : 0, dial ?? 0, entry?.rawValue ?? 0] }
+        guard level >= .three else { return }
+        bytes.append(isNotification ? 1 : 0)
+        bytes.append(dial ?? 0)
+        bytes.append(orZero: entry)
         if level >= .four { bytes.append(draw.length) }
-        if level >= .five { bytes += [draw.redrawnKey, terminator.rawValue] }
-        if level >= .five, entry != nil { bytes.append(text: checkError) }
+        guard level >= .five else { return }
+        bytes.append(draw.redrawnKey)
+        bytes.append(terminator.rawValue)
+        if entry != nil { bytes.append(text: checkError) }
         guard level >= .six, event == .digits else { return }
         bytes.append(varint: UInt64(draw.agentKeys))
         bytes.append(repeatsFraudKey ? 1 : 0)
@@ -406,11 +401,11 @@ extension Callback {
     {
         let presence = Presence(rawValue: try reader.byte())
         guard presence.isSubset(of: .all) else { throw .invalid(field: "presence") }
-        let attempt = try reader.attempt()
-        let key = CallbackKey(logged: try reader.text("key"))
-        let provider = try reader.text("provider")
-        let event: EventKind = try reader.raw("event")
-        let channel = try reader.text("channel")
+        attempt = try reader.attempt()
+        key = CallbackKey(logged: try reader.text("key"))
+        provider = try reader.text("provider")
+        event = try reader.raw("event")
+        channel = try reader.text("channel")
         let call = presence.contains(.call) ? try reader.text("call") : nil
         let sequence = presence.contains(.sequence) ? try reader.varint() : nil
         let digits = presence.contains(.digits) ? Array(try reader.counted()) : nil
@@ -421,22 +416,10 @@ extension Callback {
         let notDecidedBefore =
             presence.contains(.notDecidedBefore)
             ? LogTime(milliseconds: try reader.fixed()) : nil
-        self.init(
-            attempt: attempt,
-            key: key,
-            provider: provider,
-            call: call,
-            event: event,
-            sequence: sequence,
-            digits: digits,
-            status: status,
-            outcome: outcome,
-            channel: channel,
-            occurredAt: occurredAt,
-            origin: try reader.origin()
-        )
-        self.notDecidedBefore = notDecidedBefore
-        self.level = level
+        origin = try reader.origin()
+        (self.call, self.sequence, self.digits, self.status) = (call, sequence, digits, status)
+        (self.outcome, self.occurredAt) = (outcome, occurredAt)
+        (self.notDecidedBefore, self.level) = (notDecidedBefore, level)
         guard level > .one else { return }
         shape = try reader.rawOrZero("shape")
         answeredBy = try reader.rawOrZero("answered by")

@@ -57,22 +57,29 @@ extension AttemptRecord {
     }
 
     func wording(lines: Int) -> ProvedWording {
-        var flow: FlowDefinition { self.flow.definition }
         var calls: [String] = []
         let all = callbacks.span
         for at in 0..<lines where all[at].gavePrompt && all[at].provider != Callback.ownProvider {
             if let call = all[at].call, !calls.contains(call) { calls.append(call) }
         }
-        let used = variables.isEmpty ? [] : PromptTemplate.variables(of: flow, in: [.first])
+        let used =
+            variables.isEmpty ? [] : PromptTemplate.variables(of: flow.definition, in: [.first])
         return ProvedWording(
-            flow: flow.name,
-            language: flow.speech(.first).language,
-            prompt: flow.words(.first, variables: variables)
-                + (flow.hasEntryPrompt ? " " + flow.words(.entry, variables: []) : ""),
+            flow: flow.definition.name,
+            language: flow.promptLanguage,
+            prompt: variables.isEmpty
+                ? flow.plainWords : flow.definition.provedWords(variables: variables),
             spokenVariables: variables.map(\.name).filter(used.contains),
             promptedCalls: calls,
-            checker: flow.checker
+            checker: flow.definition.checker
         )
+    }
+}
+
+extension FlowDefinition {
+    func provedWords(variables: [Variable]) -> String {
+        words(.first, variables: variables)
+            + (hasEntryPrompt ? " " + words(.entry, variables: []) : "")
     }
 }
 

@@ -39,7 +39,7 @@ package struct Feed: Sendable {
 
     /// - Returns: whether the page is full.
     fileprivate mutating func append(_ entry: [UInt8]) -> Bool {
-        tail.append(contentsOf: entry)
+        tail.append(span: entry.span)
         count += 1
         return count.isMultiple(of: pageSize)
     }
@@ -206,7 +206,7 @@ struct FeedEntry {
         leaf.append(fixed: moment.index.number.byteSwapped)
         leaf.append(fixed: date.milliseconds.byteSwapped)
         leaf.append(state.rawValue)
-        leaf.append(contentsOf: flow.bytes)
+        leaf.append(span: flow.bytes.span)
         leaf.append(UInt8(attempt.count))
         leaf.append(contentsOf: attempt)
         leaf.append(contentsOf: commitment)
@@ -230,7 +230,7 @@ extension StateMachine {
     }
 
     mutating func append(_ entry: [UInt8], to stream: FeedStream, at time: LogTime) {
-        digest.fold { $0.append(contentsOf: entry) }
+        digest.fold { $0.append(span: entry.span) }
         let isFull = stream == .outcomes ? feed.append(entry) : alerts.append(entry)
         if isFull { finishPage(of: stream, at: time) }
     }

@@ -32,7 +32,7 @@ extension AttemptRecord {
     /// How often one call can have the code read out.
     static let maxCodeReadings = 10
 
-    var needsPromptBeforeKey: Bool { flow.definition.needsPromptBeforeKey }
+    var needsPromptBeforeKey: Bool { flow.needsPromptBeforeKey }
 
     /// Whether the response to a new callback has the flow's first prompt.
     func givesPrompt(_ callback: Callback, _ check: DigitsCheck?, _ reply: Reply) -> Bool {

@@ -3,9 +3,17 @@ final class FlowReference: Sendable {
     let definition: FlowDefinition
     /// Counted from 0 in the order in which the log defined them: the same on every replica.
     let number: Int
+    /// These three follow from the definition, and every decision needs them.
+    let needsPromptBeforeKey: Bool
+    let promptLanguage: String
+    let plainWords: String
+
     init(_ definition: FlowDefinition, number: Int) {
         self.definition = definition
         self.number = number
+        needsPromptBeforeKey = definition.needsPromptBeforeKey
+        promptLanguage = definition.speech(.first).language
+        plainWords = definition.provedWords(variables: [])
     }
 }
 

@@ -131,14 +131,8 @@ struct CallbackRecord: Sendable {
     ) {
         key = callback.key
         provider = callback.provider
-        call = callback.call
         channel = callback.channel
-        digits = callback.digits
-        sequence = callback.sequence
         event = callback.event
-        status = callback.status
-        outcome = callback.outcome
-        occurredAt = callback.occurredAt
         origin = callback.origin
         index = entry.index
         at = entry.time
@@ -146,6 +140,12 @@ struct CallbackRecord: Sendable {
         self.differs = differs
         self.reply = reply
         self.triesUsed = triesUsed
+        call = callback.call
+        digits = callback.digits
+        sequence = callback.sequence
+        status = callback.status
+        outcome = callback.outcome
+        occurredAt = callback.occurredAt
     }
 
     /// Where a callback with the same key means something else.

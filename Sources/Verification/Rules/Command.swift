@@ -1,3 +1,5 @@
+internal import Digest
+
 /// What an entry of the log asks of the state machine.
 ///
 /// Large cases are indirect, here and in the results, so that passing one on copies a pointer.
@@ -221,11 +223,11 @@ package struct OpenAttempt: Hashable, Sendable {
         self.flow = flow
         self.subject = subject
         self.expiresInSeconds = expiresInSeconds
-        self.challenge = challenge
         self.maxTries = maxTries
         self.targets = targets
         self.stated = stated
         self.origin = origin
+        self.challenge = challenge
     }
 
     /// Which values the caller gave, and which a default supplied.
@@ -392,12 +394,16 @@ public struct CallbackKey: Hashable, Sendable, CustomStringConvertible {
     package init(provider: String, call: String, event: EventKind, sequence: UInt64?) {
         let (call, number) = (CallID.escaped(call), sequence.map { String($0) } ?? "-")
         // Interpolation would allocate again for almost every part.
-        var text = ""
-        text.reserveCapacity(provider.utf8.count + call.utf8.count + 40)
-        text += provider + "/call/"
-        text += call
-        text += "/" + event.name + "/" + number
-        self.text = text
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(provider.utf8.count + call.utf8.count + 40)
+        bytes.append(utf8: provider)
+        bytes.append(utf8: "/call/")
+        bytes.append(utf8: call)
+        bytes.append(UInt8(ascii: "/"))
+        bytes.append(utf8: event.name)
+        bytes.append(UInt8(ascii: "/"))
+        bytes.append(utf8: number)
+        text = String(decoding: bytes, as: UTF8.self)
     }
     /// A key of digits that came without a step to number the try.
     ///
@@ -494,15 +500,15 @@ package struct Callback: Hashable, Sendable {
         self.attempt = attempt
         self.key = key
         self.provider = provider
-        self.call = call
         self.event = event
+        self.channel = channel
+        self.origin = origin
+        self.call = call
         self.sequence = sequence
         self.digits = digits
         self.status = status
         self.outcome = outcome
-        self.channel = channel
         self.occurredAt = occurredAt
-        self.origin = origin
     }
 
     /// A callback of the voice channel that says nothing but its event.

@@ -22,6 +22,13 @@ package enum Disposition: UInt8, Hashable, Sendable, CaseIterable {
         case .stale: "stale"
         }
     }
+
+    /// What the sender of an event may know.
+    ///
+    /// `contradicted` would tell that late digits are right, and late digits use no try.
+    package func disclosed(to event: EventKind) -> Disposition {
+        event == .digits && self == .contradicted ? .late : self
+    }
 }
 
 /// What the call does next; follows from the decision alone (design rule 9).
@@ -101,14 +108,6 @@ package struct Decision: Hashable, Sendable {
         self.disposition = disposition
         self.answer = answer
         self.differs = differs
-    }
-
-    /// The decision as the sender of an event may know it.
-    ///
-    /// `contradicted` would tell that late digits are right, and late digits use no try.
-    package func disclosed(to event: EventKind) -> Decision {
-        guard event == .digits, disposition == .contradicted else { return self }
-        return Decision(disposition: .late, answer: answer)
     }
 }
 
@@ -245,8 +244,8 @@ package struct AttemptView: Hashable, Sendable {
         self.openedAt = openedAt
         self.expiresAt = expiresAt
         self.triesLeft = triesLeft
-        self.outcome = outcome
         self.counts = counts
+        self.outcome = outcome
     }
 }
 

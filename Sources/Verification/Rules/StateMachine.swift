@@ -466,22 +466,21 @@ package struct StateMachine: ~Copyable {
     ///   is the same for ever on any node, or what any callback is answered once the attempt's
     ///   details are gone; `nil` if the callback must go through the log, as a mismatch must.
     package func knownAnswer(to callback: Callback) -> Decision? {
+        var key = callback.key
+        return knownAnswer(to: callback, recordedAs: &key)
+    }
+
+    /// Also gives the key under which the timeline has it: further digits at one step have a numbered one.
+    package func knownAnswer(to callback: Callback, recordedAs key: inout CallbackKey) -> Decision?
+    {
         look(callback.attempt) { record -> Decision? in
             if record.isCompact { return record.decisionWithoutDetails(callback) }
             guard let renamed = record.identified(callback, limits: limits) else {
                 return record.repeatedDecision(on: callback)
             }
+            key = renamed.key
             return record.repeatedDecision(on: renamed)
         } ?? nil
-    }
-
-    /// The key under which the timeline has a callback: further digits at one step have a numbered one.
-    package func recordedKey(of callback: Callback) -> CallbackKey {
-        guard callback.event == .digits || hasCheckers else { return callback.key }
-        return look(callback.attempt) {
-            $0.identified(callback, limits: limits)?.key ?? callback.key
-        }
-            ?? callback.key
     }
 
     /// The answer to a callback that is new here, of an attempt that is decided here: every node gives it

@@ -177,9 +177,12 @@ struct SubjectRecord: Equatable {
         let known = flows.firstIndex { $0.flow == flow }
         var count = known.map { flows[$0] } ?? FlowCount(flow: flow)
         change(&count)
-        if let known { flows.remove(at: known) }
-        guard count.ownLimit != nil || count.isInUse else { return }
-        flows.insert(count, at: known ?? flows.count)
+        let isKept = count.ownLimit != nil || count.isInUse
+        if let known {
+            if isKept { flows[known] = count } else { flows.remove(at: known) }
+        } else if isKept {
+            flows.append(count)
+        }
     }
 
     /// Takes over the limits that an open carries.

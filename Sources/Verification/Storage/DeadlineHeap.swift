@@ -75,7 +75,7 @@ struct DeadlineHeap: Sendable {
         var place = start
         while true {
             var least = place
-            for child in [2 * place + 1, 2 * place + 2] where child < elements.count {
+            for child in 2 * place + 1...2 * place + 2 where child < elements.count {
                 if elements[child].deadline < elements[least].deadline { least = child }
             }
             guard least != place else { return }
