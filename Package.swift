@@ -72,7 +72,7 @@ let package = Package(
         room("Digest", ["COpenSSL", "CCRC32C"]),
         room("Raft"),
         room("Verification", ["Digest"]),
-        room("HTTP"),
+        room("HTTP", ["Digest"]),
         room("Audio", flags: []),
         room("Providers", ["Verification", "HTTP", "Digest"]),
         room("Chaos", flags: unoptimized),

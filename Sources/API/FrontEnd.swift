@@ -28,7 +28,7 @@ package final class FrontEnd {
     package var shutdown = Shutdown.notRequested
     /// The replica has got work after its turn, so the loop must not sleep; the loop resets it.
     package var needsTurn = false
-    package var calls: LiveCalls
+    package let calls: LiveCalls
 
     private var access: AccessControl
     private var reader: OperationReader
@@ -190,14 +190,15 @@ package final class FrontEnd {
 
     /// `RequestHandler` answers from the local state, or proposes to the log, or queues in the intake.
     private func submit(
-        _ operation: RequestHandler.Operation,
+        _ operation: consuming RequestHandler.Operation,
         _ exchange: Exchange,
         _ replica: inout ReplicaNode
     ) {
         if case .callback = operation { exchange.request = nil }
         let shouldMove = calls.shouldMove(exchange, replica, at: clocks)
-        let step = exchange.attemptRequest?.handler.start(
-            operation,
+        guard let request = exchange.attemptRequest else { return }
+        let step = request.handler.start(
+            consume operation,
             shouldMove: shouldMove,
             &replica,
             at: now

@@ -38,13 +38,7 @@ extension UInt8 {
 /// Whether the bytes spell a word given in lower case, without regard to case.
 @inline(__always)
 func spells(_ bytes: [UInt8], _ range: Range<Int>, _ word: [UInt8]) -> Bool {
-    guard range.count == word.count else { return false }
-    var index = range.lowerBound
-    for byte in word {
-        guard bytes[index].lowercased == byte else { return false }
-        index += 1
-    }
-    return true
+    bytes.span.extracting(range).equals(word.span, ignoringCase: true)
 }
 
 extension Span<UInt8> {
@@ -54,8 +48,7 @@ extension Span<UInt8> {
         var rest = extracting(range)
         // Eight bytes at a time take a quarter of the instructions.
         while rest.count >= 8 {
-            var word: UInt64 = 0
-            for offset in 0..<8 { word |= UInt64(rest[offset]) &<< (8 &* offset) }
+            let word = rest.firstWord
             let found = word.marks(below: limit) | word.marks(equalTo: a) | word.marks(equalTo: b)
             if found != 0 { return range.upperBound - rest.count + found.trailingZeroBitCount / 8 }
             rest = rest.extracting(droppingFirst: 8)
@@ -70,6 +63,31 @@ extension Span<UInt8> {
     @inline(__always)
     func firstIndex(in range: Range<Int>, of byte: UInt8) -> Int {
         firstIndex(in: range, or: byte, byte)
+    }
+
+    /// With `ignoringCase`, `other` must be in lower case.
+    @inline(__always)
+    func equals(_ other: Span<UInt8>, ignoringCase: Bool = false) -> Bool {
+        guard count == other.count else { return false }
+        var own = self
+        var other = other
+        while own.count >= 8, other.count >= 8 {
+            guard (ignoringCase ? own.firstWord.lowercased : own.firstWord) == other.firstWord
+            else { return false }
+            own = own.extracting(droppingFirst: 8)
+            other = other.extracting(droppingFirst: 8)
+        }
+        for at in own.indices where (ignoringCase ? own[at].lowercased : own[at]) != other[at] {
+            return false
+        }
+        return true
+    }
+
+    @inline(__always)
+    private var firstWord: UInt64 {
+        var word: UInt64 = 0
+        for offset in 0..<8 { word |= UInt64(self[offset]) &<< (8 &* offset) }
+        return word
     }
 
     /// `token` of RFC 9110 §5.6.2.
@@ -88,6 +106,14 @@ extension UInt64 {
     @inline(__always)
     fileprivate func marks(below limit: UInt8) -> UInt64 {
         (self &- Self.ones &* UInt64(limit)) & ~self & (Self.ones &* 0x80)
+    }
+
+    /// Makes each ASCII capital among the eight bytes small.
+    @inline(__always)
+    fileprivate var lowercased: UInt64 {
+        let low = self & (Self.ones &* 0x7f)
+        let (fromA, afterZ) = (low &+ Self.ones &* 0x3f, low &+ Self.ones &* 0x25)
+        return self | (fromA & ~afterZ & ~self & (Self.ones &* 0x80)) >> 2
     }
 
     @inline(__always)

@@ -44,14 +44,16 @@ package enum BearerToken {
     /// Any visible ASCII is taken, not only `token68`, since the secrets file allows it.
     ///
     /// - Returns: `nil` for another scheme or other characters.
-    package static func parse(_ value: ArraySlice<UInt8>) -> [UInt8]? {
+    package static func parse(_ value: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
         guard value.count > scheme.count,
             zip(value, scheme).allSatisfy({ $0.lowercased == $1 }),
             value[value.startIndex + scheme.count] == .space
         else { return nil }
         let token = value.dropFirst(scheme.count).drop { $0 == .space }
-        return !token.isEmpty && token.allSatisfy(\.isVisible) ? Array(token) : nil
+        return !token.isEmpty && token.allSatisfy(\.isVisible) ? token : nil
     }
 
-    package static func parse(_ value: String) -> [UInt8]? { parse(Array(value.utf8)[...]) }
+    package static func parse(_ value: String) -> [UInt8]? {
+        parse(Array(value.utf8)[...]).map(Array.init)
+    }
 }

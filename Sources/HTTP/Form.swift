@@ -1,3 +1,5 @@
+internal import Digest
+
 /// Why a query, a form or a path does not decode.
 package enum FormError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A `%` without two hexadecimal digits behind it.
@@ -62,12 +64,14 @@ package struct Form: Sendable {
     }
     private var bytes: [UInt8] = []
     private var places: [Place] = []
+    /// A bit for the length of each name, modulo 64; most names that are asked for are absent.
+    private var nameLengths: UInt64 = 0
 
     /// Decodes pairs; empty ones (`&&`) are skipped, a name without `=` has an empty value.
     package init(_ text: [UInt8], maxPairs: Int = Form.maxPairs) throws(FormError) {
         guard !text.isEmpty else { return }
         bytes = text
-        places.reserveCapacity(min(maxPairs, 24))
+        places.reserveCapacity(min(maxPairs, 24, 1 + text.count / 4))
         let input = text.span
         var start = 0
         while start < input.count {
@@ -81,8 +85,13 @@ package struct Form: Sendable {
                 place.name = try decode(place.name, of: input)
                 place.value = try decode(place.value, of: input)
             }
-            places.append(place)
+            add(place)
         }
+    }
+
+    private mutating func add(_ place: Place) {
+        places.append(place)
+        nameLengths |= 1 &<< place.name.count
     }
 
     /// Decodes a part of the text over its copy in `bytes`, which works because decoding never lengthens.
@@ -111,14 +120,21 @@ package struct Form: Sendable {
         try self.init(query.map { Array($0.utf8) } ?? [], maxPairs: maxPairs)
     }
 
+    /// The same for a request's query, without making a string of it.
+    package init(queryOf request: Request) throws(FormError) {
+        var text: [UInt8] = []
+        text.append(span: request.target.utf8.span.extracting(last: request.queryLength))
+        try self.init(text)
+    }
+
     /// Pairs that are decoded already.
     package init(pairs: [(String, String)]) {
         for pair in pairs {
             let start = bytes.count
-            bytes.append(contentsOf: pair.0.utf8)
+            bytes.append(utf8: pair.0)
             let middle = bytes.count
-            bytes.append(contentsOf: pair.1.utf8)
-            places.append(Place(name: start..<middle, value: middle..<bytes.count))
+            bytes.append(utf8: pair.1)
+            add(Place(name: start..<middle, value: middle..<bytes.count))
         }
     }
 
@@ -140,7 +156,8 @@ package struct Form: Sendable {
 
     /// The first value of a name, which compares with case.
     package func first(_ name: String) -> ArraySlice<UInt8>? {
-        firstIndex(of: name.utf8.span, from: 0).map(value)
+        guard mayHave(name), let index = firstIndex(of: name.utf8.span, from: 0) else { return nil }
+        return value(index)
     }
 
     package func firstText(_ name: String) -> String? {
@@ -149,6 +166,7 @@ package struct Form: Sendable {
 
     /// How often a name occurs.
     package func count(_ name: String) -> Int {
+        guard mayHave(name) else { return 0 }
         let name = name.utf8.span
         var (count, next) = (0, 0)
         while let index = firstIndex(of: name, from: next) {
@@ -157,41 +175,41 @@ package struct Form: Sendable {
         return count
     }
 
+    private func mayHave(_ name: String) -> Bool { nameLengths & (1 &<< name.utf8.count) != 0 }
+
     @inline(__always)
     private func firstIndex(of name: Span<UInt8>, from start: Int) -> Int? {
         let (all, text) = (places.span, bytes.span)
-        search: for index in start..<all.count
+        for index in start..<all.count
         where all[index].name.upperBound &- all[index].name.lowerBound == name.count {
-            let own = text.extracting(all[index].name)
-            for offset in name.indices where own[offset] != name[offset] { continue search }
-            return index
+            if text.extracting(all[index].name).equals(name) { return index }
         }
         return nil
     }
 }
 
 extension Form {
-    /// The first of `sortedDistinctIndices`.
+    /// The pair that `appendSorted` puts first.
     package var firstSortedIndex: Int? {
         places.indices.min { compare(places[$0], places[$1]) < 0 }
     }
 
-    /// The pairs' indices, sorted by the bytes of their names, then of their values; of equal pairs
-    /// one.
-    package func sortedDistinctIndices() -> [Int] {
+    /// Appends names and values, sorted by the bytes of the names, then of the values; of equal pairs one.
+    package func appendSorted(to text: inout [UInt8]) {
         // Most comparisons end within eight bytes, which one integer holds.
         var order = places.indices.map { (prefix: prefix(places[$0].name), index: $0) }
         order.sort { a, b in
             guard a.prefix == b.prefix else { return a.prefix < b.prefix }
             return compare(places[a.index], places[b.index]) < 0
         }
-        var indices: [Int] = []
-        indices.reserveCapacity(order.count)
+        var last: Place?
         for (_, index) in order {
-            if let last = indices.last, compare(places[last], places[index]) == 0 { continue }
-            indices.append(index)
+            let place = places[index]
+            if let last, compare(last, place) == 0 { continue }
+            text.append(span: bytes.span.extracting(place.name))
+            text.append(span: bytes.span.extracting(place.value))
+            last = place
         }
-        return indices
     }
 
     /// The first eight bytes in an order that integers keep; a shorter name is filled up with zeros.

@@ -1,3 +1,5 @@
+internal import Digest
+
 /// Header fields in the order they came; names compare without case.
 ///
 /// The fields lie in one buffer as they came off the wire; a name or value becomes a `String` only
@@ -39,10 +41,16 @@ package struct Headers: Sendable {
             places.reserveCapacity(4)
         }
         let start = UInt32(bytes.count)
-        bytes.append(contentsOf: name.utf8)
+        bytes.append(utf8: name)
         let middle = UInt32(bytes.count)
-        bytes.append(contentsOf: value.utf8)
+        bytes.append(utf8: value)
         places.append(Place(name: start..<middle, value: middle..<UInt32(bytes.count)))
+    }
+
+    /// Shares the other's storage if there is no field yet.
+    package mutating func append(contentsOf other: Headers) {
+        guard !places.isEmpty else { return self = other }
+        for field in other.fields { append(field.name, field.value) }
     }
 
     /// The first value of a field, whose name is given in lower case.
@@ -52,7 +60,8 @@ package struct Headers: Sendable {
 
     /// The first value of a field, whose name is given in lower case, as bytes.
     package func firstBytes(_ name: String) -> ArraySlice<UInt8>? {
-        firstIndex(of: name.utf8.span, from: 0).map(value)
+        guard let index = firstIndex(of: name.utf8.span, from: 0) else { return nil }
+        return value(index)
     }
 
     /// How often a field occurs, whose name is given in lower case.
@@ -73,13 +82,15 @@ package struct Headers: Sendable {
         guard let index = firstIndex(of: name, from: 0),
             firstIndex(of: name, from: index + 1) == nil
         else { return false }
-        let value = value(index)
-        guard value.count >= wanted.count else { return false }
-        let own = value.span
-        for offset in wanted.indices where own[offset].lowercased != wanted[offset] { return false }
-        let rest = value.dropFirst(wanted.count)
-        guard let next = rest.first(where: { !$0.isBlank }) else { return true }
-        return next == UInt8(ascii: ";")
+        let range = places[index].value
+        let value = bytes.span.extracting(Int(range.lowerBound)..<Int(range.upperBound))
+        guard value.extracting(first: wanted.count).equals(wanted, ignoringCase: true) else {
+            return false
+        }
+        for at in wanted.count..<value.count where !value[at].isBlank {
+            return value[at] == UInt8(ascii: ";")
+        }
+        return true
     }
 
     private func value(_ index: Int) -> ArraySlice<UInt8> {
@@ -93,13 +104,10 @@ package struct Headers: Sendable {
     @inline(__always)
     private func firstIndex(of name: Span<UInt8>, from start: Int) -> Int? {
         let (all, text) = (places.span, bytes.span)
-        search: for index in start..<all.count
+        for index in start..<all.count
         where all[index].name.upperBound &- all[index].name.lowerBound == name.count {
             let own = text.extracting(droppingFirst: Int(all[index].name.lowerBound))
-            for offset in name.indices where own[offset].lowercased != name[offset] {
-                continue search
-            }
-            return index
+            if own.extracting(first: name.count).equals(name, ignoringCase: true) { return index }
         }
         return nil
     }

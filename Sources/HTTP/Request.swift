@@ -44,6 +44,12 @@ package struct Request: Sendable {
     /// The target after the question mark; `nil` without one.
     package var query: Substring? { questionMark.map { target[target.utf8.index(after: $0)...] } }
 
+    /// In bytes; it costs far less than `query`.
+    package var queryLength: Int {
+        let bytes = target.utf8.span
+        return max(0, bytes.count - 1 - bytes.firstIndex(in: bytes.indices, of: UInt8(ascii: "?")))
+    }
+
     /// Searches bytes: walking characters is many times slower.
     private var questionMark: String.Index? {
         let bytes = target.utf8.span

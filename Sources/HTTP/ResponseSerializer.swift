@@ -1,3 +1,5 @@
+internal import Digest
+
 /// Writes responses in wire form onto the end of a buffer.
 package enum ResponseSerializer {
     /// The interim answer to `Expect: 100-continue`.
@@ -21,29 +23,32 @@ package enum ResponseSerializer {
         if bytes.capacity - bytes.count < needed {
             bytes.reserveCapacity(max(bytes.capacity * 2, bytes.count + needed))
         }
-        bytes.append(contentsOf: "HTTP/1.1 ".utf8)
-        append(response.status, into: &bytes)
-        bytes.append(.space)
-        bytes.append(contentsOf: reason(response.status).utf8)
-        bytes.append(contentsOf: "\r\nDate: ".utf8)
-        bytes.append(contentsOf: date.utf8)
+        let isUsual = starts.indices.contains(response.status)
+        bytes.append(utf8: isUsual ? starts[response.status] : start(response.status))
+        bytes.append(utf8: date)
         if let type = response.contentType {
-            bytes.append(contentsOf: "\r\nContent-Type: ".utf8)
-            append(value: type.utf8, into: &bytes)
+            bytes.append(utf8: "\r\nContent-Type: ")
+            append(value: type.utf8.span, into: &bytes)
         }
         if hasBody {
-            bytes.append(contentsOf: "\r\nContent-Length: ".utf8)
+            bytes.append(utf8: "\r\nContent-Length: ")
             append(response.body.count, into: &bytes)
         }
         // Said both ways: a client of HTTP/1.0 keeps the connection only when told so.
         bytes.append(
-            contentsOf: keepAlive
-                ? "\r\nConnection: keep-alive\r\n".utf8 : "\r\nConnection: close\r\n".utf8
+            utf8: keepAlive ? "\r\nConnection: keep-alive\r\n" : "\r\nConnection: close\r\n"
         )
         append(response.headers, into: &bytes)
-        bytes.append(contentsOf: lastLines)
-        bytes.append(contentsOf: "\r\n".utf8)
-        if hasBody && !headOnly { bytes.append(contentsOf: response.body) }
+        bytes.append(span: lastLines.span)
+        bytes.append(utf8: "\r\n")
+        if hasBody && !headOnly { bytes.append(span: response.body.span) }
+    }
+
+    private static let starts = (0..<600).map(start)
+
+    /// What comes before the date.
+    private static func start(_ status: Int) -> String {
+        "HTTP/1.1 \(status) \(reason(status))\r\nDate: "
     }
 
     /// Serializes headers once, for all the responses that have them.
@@ -54,26 +59,25 @@ package enum ResponseSerializer {
     }
 
     static func append(_ headers: Headers, into bytes: inout [UInt8]) {
+        let text = headers.bytes.span
         for place in headers.places {
-            let name = headers.bytes[Int(place.name.lowerBound)..<Int(place.name.upperBound)]
+            let name = Int(place.name.lowerBound)..<Int(place.name.upperBound)
             invariant(
-                name.span.isToken,
-                "header name \(String(decoding: name, as: UTF8.self)) is no token"
+                text.extracting(name).isToken,
+                "header name \(String(decoding: headers.bytes[name], as: UTF8.self)) is no token"
             )
-            bytes.append(contentsOf: name)
-            bytes.append(contentsOf: ": ".utf8)
-            append(
-                value: headers.bytes[Int(place.value.lowerBound)..<Int(place.value.upperBound)],
-                into: &bytes
-            )
-            bytes.append(contentsOf: "\r\n".utf8)
+            bytes.append(span: text.extracting(name))
+            bytes.append(utf8: ": ")
+            let value = Int(place.value.lowerBound)..<Int(place.value.upperBound)
+            append(value: text.extracting(value), into: &bytes)
+            bytes.append(utf8: "\r\n")
         }
     }
 
     /// A value may come from outside (a target, a key), so what would end its line is a space here.
-    private static func append(value: some Collection<UInt8>, into bytes: inout [UInt8]) {
+    private static func append(value: Span<UInt8>, into bytes: inout [UInt8]) {
         let start = bytes.count
-        bytes.append(contentsOf: value)
+        bytes.append(span: value)
         let range = start..<bytes.count
         guard bytes.span.firstIndex(in: range, below: 0x20, or: 0x7f, 0x7f) < bytes.count else {
             return
@@ -129,21 +133,21 @@ package enum ResponseSerializer {
 package enum RequestSerializer {
     /// Appends a whole request; `Host` and `Content-Length` are written here.
     package static func append(_ request: Request, host: String, into bytes: inout [UInt8]) {
-        bytes.append(contentsOf: request.method.name.utf8)
+        bytes.append(utf8: request.method.name)
         bytes.append(.space)
-        bytes.append(contentsOf: request.target.utf8)
-        bytes.append(contentsOf: " HTTP/1.1\r\nHost: ".utf8)
-        bytes.append(contentsOf: host.utf8)
-        bytes.append(contentsOf: "\r\n".utf8)
+        bytes.append(utf8: request.target)
+        bytes.append(utf8: " HTTP/1.1\r\nHost: ")
+        bytes.append(utf8: host)
+        bytes.append(utf8: "\r\n")
         let takesBody = [.post, .put, .patch].contains(request.method)
         if takesBody || !request.body.isEmpty {
-            bytes.append(contentsOf: "Content-Length: ".utf8)
+            bytes.append(utf8: "Content-Length: ")
             ResponseSerializer.append(request.body.count, into: &bytes)
-            bytes.append(contentsOf: "\r\n".utf8)
+            bytes.append(utf8: "\r\n")
         }
-        if !request.keepsAlive { bytes.append(contentsOf: "Connection: close\r\n".utf8) }
+        if !request.keepsAlive { bytes.append(utf8: "Connection: close\r\n") }
         ResponseSerializer.append(request.headers, into: &bytes)
-        bytes.append(contentsOf: "\r\n".utf8)
+        bytes.append(utf8: "\r\n")
         bytes.append(contentsOf: request.body)
     }
 }

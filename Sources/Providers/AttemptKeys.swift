@@ -14,9 +14,9 @@ package struct AttemptKeys: Sendable {
     package func digest(_ digits: [UInt8], of attempt: AttemptID) -> [UInt8] {
         var text: [UInt8] = []
         text.reserveCapacity(attempt.text.utf8.count + 1 + digits.count)
-        text.append(contentsOf: attempt.text.utf8)
+        text.append(utf8: attempt.text)
         text.append(0)
-        text.append(contentsOf: digits)
+        text.append(span: digits.span)
         return key.authenticate(text)
     }
 
@@ -191,7 +191,7 @@ package struct AttemptKeys: Sendable {
     }
 
     /// The `url_token` of the attempt's open.
-    package func urlToken(of attempt: AttemptID) -> String { token("url of \(attempt.text)") }
+    package func urlToken(of attempt: AttemptID) -> String { token("url of ", attempt.text) }
 
     /// The MAC of a URL that a document hands out, which no other platform accepts.
     ///
@@ -207,7 +207,13 @@ package struct AttemptKeys: Sendable {
     /// A password that is valid only with the URLs of the attempt's steps and dials.
     func password(of attempt: AttemptID?) -> String { token("password of \(attempt?.text ?? "")") }
 
-    private func token(_ text: String) -> String {
-        Hex.string(Array(key.authenticate(Array(text.utf8)).prefix(16)))
+    private func token(_ start: String, _ rest: String = "") -> String {
+        var text: [UInt8] = []
+        text.reserveCapacity(start.utf8.count + rest.utf8.count)
+        text.append(utf8: start)
+        text.append(utf8: rest)
+        var code = key.authenticate(text)
+        code.removeLast(code.count - 16)
+        return Hex.string(code)
     }
 }

@@ -75,13 +75,13 @@ package struct NormalizedCallback: Sendable {
     ) {
         self.call = call
         self.event = event
+        self.wantsDocument = wantsDocument
+        self.pollNumber = pollNumber
         self.sequence = sequence
         self.digits = digits
         self.digitsDigest = digitsDigest
         self.status = status
         self.occurredAt = occurredAt
-        self.wantsDocument = wantsDocument
-        self.pollNumber = pollNumber
     }
 
     /// The callback as the state machine takes it; `digits` is the keyed digest of what was keyed in.

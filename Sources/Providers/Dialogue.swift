@@ -60,7 +60,8 @@ package struct Dialogue {
         case .hangup:
             verbs =
                 ((answer.prompt ?? closingPrompt(answer.state)).map { say($0) } ?? []) + [.hangup]
-        case .redirect(let url): verbs = (answer.prompt.map { say($0) } ?? []) + [.leave(url)]
+        case .redirect(let url):
+            verbs = answer.prompt.map { say($0) + [.leave(url)] } ?? [.leave(url)]
         case .wait(let seconds) where !flow.rules.holdsPolls:
             // Said once, not before each pause.
             verbs = (poll == 0 ? say(.first) : []) + [.pause(seconds: seconds), again]
@@ -91,8 +92,10 @@ package struct Dialogue {
             case .agent: "agent"
             default: answer.state.name
             }
+        if let pause = pause(before: answer) { verbs.insert(pause, at: 0) }
+        if let keys = keyExtension(answer) { verbs.insert(keys, at: 0) }
         return render(
-            keyExtension(answer) + pause(before: answer) + verbs,
+            verbs,
             links,
             result: result,
             isFraud: answer.isFraud || answer.acknowledgesFraud
@@ -139,18 +142,18 @@ package struct Dialogue {
         return query
     }
 
-    private func pause(before answer: Answer) -> [CallScript.Verb] {
-        guard flow.rules.pausesBeforePrompts else { return [] }
+    private func pause(before answer: Answer) -> CallScript.Verb? {
+        guard flow.rules.pausesBeforePrompts else { return nil }
         switch (received.event, answer.prompt) {
         // Networks lose the first audio after the answer, and with it the start of an amount.
         case (.answered, .first) where !variables.isEmpty && flow.speech(.first).text.contains("{"):
             let hasGreeting = !flow.speech(.first).text.prefix(15).contains("{")
-            return [.pause(seconds: hasGreeting ? 1 : 2)]
+            return .pause(seconds: hasGreeting ? 1 : 2)
         // A doubled key leaves one over, which would silence the prompt and shift the next entry.
         case (.digits, .retry), (.digits, .unchecked):
-            guard case .gather = answer.next, !flow.needsPromptBeforeKey else { return [] }
-            return [.pause(seconds: 2)]
-        default: return []
+            guard case .gather = answer.next, !flow.needsPromptBeforeKey else { return nil }
+            return .pause(seconds: 2)
+        default: return nil
         }
     }
 
@@ -162,12 +165,12 @@ package struct Dialogue {
         return received.answeredBy == .machine && flow.call?.hangsUpOnMachine == true
     }
 
-    private func keyExtension(_ answer: Answer) -> [CallScript.Verb] {
+    private func keyExtension(_ answer: Answer) -> CallScript.Verb? {
         guard traits.keysExtensionByVerb, let dialing = answer.switchboard,
             let digits = keys.callee(dialing.destination, of: answer.attempt, dialing.salt)?
                 .extension
-        else { return [] }
-        return [.sendDigits(digits.replacing(",", with: "ww"))]
+        else { return nil }
+        return .sendDigits(digits.replacing(",", with: "ww"))
     }
 
     /// Whether a gather's URL carries the count of silences, so that empty or unreadable entries cannot reset it.

@@ -28,11 +28,11 @@ package struct IncomingCallback {
     /// Set if the callback is allowed only for an attempt that the client of this name opened.
     package var requiredOpener: String?
     /// The checkers that this node can ask; `nil` for all.
-    package var checkers: [String]?
-    /// The same callback without the final `#` of its digits; only the attempt tells which one is meant.
-    package var unterminated: Callback?
+    private let checkers: [String]?
+    /// The same digits without their final `#`; only the attempt tells which are meant.
+    private var unterminated: (digits: [UInt8]?, shape: DigitsShape?, draw: DrawMatch)?
     /// It is a poll that follows a gather without keys.
-    var followsSilence = false
+    private let followsSilence: Bool
     let sender: Sender
     let maxHold: Duration?
     /// The digits in clear, in case a checker has to judge them.
@@ -52,13 +52,21 @@ package struct IncomingCallback {
         from sender: Sender = .service,
         maxHold: Duration? = nil,
         digits: [UInt8]? = nil,
-        hint: PINHint = .none
+        hint: PINHint = .none,
+        checkers: [String]? = nil,
+        followsSilence: Bool = false
     ) {
+        (self.checkers, self.followsSilence) = (checkers, followsSilence)
         (self.sender, self.maxHold, self.hint) = (sender, maxHold, hint)
         (keys, hasSeveralKeys) = (digits.map(EnteredKeys.init), digits?.count ?? 0 > 1)
         (isNotification, dial) = (callback.isNotification, callback.dial)
         (draw, terminator) = (callback.draw, callback.terminator)
         command = callback
+    }
+
+    /// `bare` is the same callback without the final `#` of its digits.
+    package mutating func offer(unterminated bare: Callback) {
+        unterminated = (bare.digits, bare.shape, bare.draw)
     }
 
     /// Whether `prepare` has any use for the attempt's flow; most clusters have no checker.

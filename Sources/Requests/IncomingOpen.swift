@@ -8,22 +8,29 @@ package struct IncomingOpen: Sendable {
 
     /// The attempt gets the level of its flow, and loses what that level cannot record.
     package init(_ stated: consuming OpenAttempt, of flow: FlowDefinition) {
-        (command, self.flow) = (stated, flow)
-        command.level = flow.level
-        let rules = flow.rules
+        stated.reduce(to: flow.level)
+        command = stated
+        self.flow = flow
+    }
+}
+
+extension OpenAttempt {
+    fileprivate mutating func reduce(to level: FeatureLevel) {
+        self.level = level
+        let rules = level.rules
         if !rules.pronouncesVariables {
-            for index in command.variables.indices { command.variables[index].spoken = nil }
+            for index in variables.indices { variables[index].spoken = nil }
         }
         if !rules.warnsOfAmounts {
-            for index in command.variables.indices { command.variables[index].warning = nil }
+            for index in variables.indices { variables[index].warning = nil }
         }
-        if !rules.toleratesPauses { command.stated.remove(.fraudKeyAtEdge) }
-        if !rules.letsOpensTakeCalls { command.isClientLimited = false }
-        if !rules.limitsPerFlow { command.flowLimits = FlowLimits() }
-        if !rules.tracksSubjects { command.guessLimit = .unlimited }
-        if !rules.recordsCallDetails { command.origin.client = nil }
+        if !rules.toleratesPauses { stated.remove(.fraudKeyAtEdge) }
+        if !rules.letsOpensTakeCalls { isClientLimited = false }
+        if !rules.limitsPerFlow { flowLimits = FlowLimits() }
+        if !rules.tracksSubjects { guessLimit = .unlimited }
+        if !rules.recordsCallDetails { origin.client = nil }
         guard !rules.hasCallSettings else { return }
-        (command.call, command.codeShape, command.proofKey) = (nil, nil, nil)
-        (command.salt, command.language, command.variables) = (.zero, nil, [])
+        (call, codeShape, proofKey) = (nil, nil, nil)
+        (salt, language, variables) = (.zero, nil, [])
     }
 }

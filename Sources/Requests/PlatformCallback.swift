@@ -17,8 +17,13 @@ package final class PlatformCallback {
     /// The response that acknowledges it without a decision, if that is enough.
     package var acknowledgement: Response? { provider.acknowledgement(of: received) }
 
-    /// `hasChecker` says that this node's configuration has one.
-    package func incoming(for attempt: AttemptID, origin: Origin, hasChecker: Bool)
+    /// `hasChecker` says that this node's configuration has one; `checkers` are those that it can ask, or `nil` for all.
+    package func incoming(
+        for attempt: AttemptID,
+        origin: Origin,
+        hasChecker: Bool,
+        checkers: [String]? = nil
+    )
         -> IncomingCallback
     {
         let digits = received.digits?.bytes
@@ -30,15 +35,15 @@ package final class PlatformCallback {
             origin: origin
         )
         keys.compareWithDraw(&callback)
-        var incoming = IncomingCallback(
+        return IncomingCallback(
             callback,
             from: received.wantsDocument ? .liveCall : .notification,
             maxHold: provider.traits.maxHold,
             digits: digits,
-            hint: received.isPIN ? .marked : hasChecker ? .hasChecker : .none
+            hint: received.isPIN ? .marked : hasChecker ? .hasChecker : .none,
+            checkers: checkers,
+            followsSilence: received.event == .poll && received.pollNumber > 0
         )
-        incoming.followsSilence = received.event == .poll && received.pollNumber > 0
-        return incoming
     }
 
     package func dialogue(in flow: FlowDefinition, variables: [Variable]) -> Dialogue {

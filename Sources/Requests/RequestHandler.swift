@@ -124,12 +124,12 @@ package struct RequestHandler {
 
     /// Starts an admitted request; with `shouldMove`, a live call leaves for another node instead of waiting for a quorum.
     package mutating func start(
-        _ operation: Operation,
+        _ operation: consuming Operation,
         shouldMove: Bool = false,
         _ replica: inout ReplicaNode,
         at now: Instant
     ) -> RequestStep {
-        switch operation {
+        switch consume operation {
         case .open(let open):
             guard flows?.contains(open.flow.name) ?? true else { return .reply(.forbiddenFlow) }
             if replica.machine.state(of: attempt) != nil {
@@ -153,9 +153,11 @@ package struct RequestHandler {
             self.maxHold = maxHold
             return read(.level, &replica, now)
         case .callback(let incoming):
-            (self.incoming, maxHold) = (incoming, incoming.maxHold)
-            guard incoming.command.event == .poll else { return take(shouldMove, &replica, now) }
-            if replica.machine.hasFinalAnswer(for: attempt, call: incoming.command.call) {
+            let isPoll = incoming.command.event == .poll
+            maxHold = incoming.maxHold
+            self.incoming = incoming
+            guard isPoll else { return take(shouldMove, &replica, now) }
+            if replica.machine.hasFinalAnswer(for: attempt, call: callback?.call) {
                 return finish(.poll, &replica, now)
             }
             return shouldMove ? .reply(.unavailable(.undecided)) : read(.poll, &replica, now)

@@ -25,6 +25,19 @@ import Testing
         #expect(IdempotencyKey.parse(value) == nil)
     }
 
+    @Test("names are compared without the case of letters, and of no other byte")
+    func names() {
+        let characters = (UInt8(0)..<128).map { String(UnicodeScalar($0)) } + ["É", "é"]
+        // The first eight bytes are compared at once, and the rest singly.
+        for padding in ["", "-padding"] {
+            for sent in characters {
+                let headers = Headers([(sent + padding, "v")])
+                let found = characters.filter { headers.first($0 + padding) != nil }
+                #expect(found == [sent.utf8.count == 1 ? sent.lowercased() : sent])
+            }
+        }
+    }
+
     @Test("a bearer token is taken out, whatever the scheme's case")
     func bearer() {
         #expect(BearerToken.parse("Bearer abc.DEF-_~+/1==") == Array("abc.DEF-_~+/1==".utf8))

@@ -30,12 +30,12 @@ import Testing
 
     @Test("the sorted order is by bytes of names, then values, with equal pairs once")
     func order() throws {
-        func sorted(_ text: String) throws -> [String] {
-            let form = try Form(Array(text.utf8))
-            return form.sortedDistinctIndices().map {
-                "\(form.pairs[$0].name)=\(form.pairs[$0].value)"
-            }
+        func sorted(_ form: Form) -> String {
+            var bytes: [UInt8] = []
+            form.appendSorted(to: &bytes)
+            return String(decoding: bytes, as: UTF8.self)
         }
+        func sorted(_ text: String) throws -> String { sorted(try Form(Array(text.utf8))) }
         #expect(
             try sorted(
                 "b=2&a=9&b=10&B=1&b=2&=z&CallSid=1&CallStatus=2&Called=3&CallSid2=4&CallSidA=5"
@@ -44,10 +44,10 @@ import Testing
                     "=z", "B=1", "CallSid=1", "CallSid2=4", "CallSidA=5", "CallStatus=2",
                     "Called=3",
                     "a=9", "b=10", "b=2",
-                ]
+                ].joined().filter { $0 != "=" }
         )
         // A name cut short by a zero byte's absence still comes first.
-        #expect(try sorted("ab%00=1&ab=2&ab%00=1") == ["ab=2", "ab\0=1"])
+        #expect(try sorted("ab%00=1&ab=2&ab%00=1") == "ab2ab\01")
         var random = SplitMix64(seed: 3)
         for _ in 0..<200 {
             let pairs = (0..<20).map { _ in
@@ -62,8 +62,7 @@ import Testing
                 let b = $1.split(separator: "=", omittingEmptySubsequences: false)
                 return a[0] == b[0] ? a[1] < b[1] : a[0] < b[0]
             }
-            let found = form.sortedDistinctIndices().map { "\(pairs[$0].0)=\(pairs[$0].1)" }
-            #expect(found == naive)
+            #expect(sorted(form) == naive.joined().filter { $0 != "=" })
         }
     }
 

@@ -6,7 +6,7 @@ struct RoomTests {
     static let allowed: [(room: String, imports: Set<String>)] = [
         ("Raft", []),
         ("Verification", ["Digest"]),
-        ("HTTP", []),
+        ("HTTP", ["Digest"]),
         // For the sine and cosine.
         ("Audio", ["Glibc"]),
         // An OpenSSL context may be used by one thread at a time; the lock that sees to it is no effect.

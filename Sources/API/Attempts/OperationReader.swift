@@ -71,13 +71,12 @@ struct OperationReader {
     private func incoming(_ platform: PlatformCallback, for attempt: AttemptID, at wall: WallTime)
         -> IncomingCallback
     {
-        var incoming = platform.incoming(
+        platform.incoming(
             for: attempt,
             origin: configuration.origin(at: wall),
-            hasChecker: !configuration.checkers.isEmpty
+            hasChecker: !configuration.checkers.isEmpty,
+            checkers: usableCheckers
         )
-        incoming.checkers = usableCheckers
-        return incoming
     }
 
     private func callback(
@@ -87,7 +86,7 @@ struct OperationReader {
         _ replica: inout ReplicaNode,
         _ clocks: Clocks
     ) -> RequestHandler.Operation? {
-        if mustCatchUp(.unknownAttempt, exchange, replica, clocks),
+        if !replica.isFullyUpgraded, mustCatchUp(.unknownAttempt, exchange, replica, clocks),
             replica.machine.level(of: attempt) == nil
         {
             return .catchUp(maxHold: platform.provider.traits.maxHold / 2)
@@ -194,9 +193,14 @@ struct OperationReader {
             unterminated?.shape = nil
         }
         let hint: IncomingCallback.PINHint = configuration.checkers.isEmpty ? .none : .hasChecker
-        var incoming = IncomingCallback(callback, digits: digits?.bytes, hint: hint)
-        (incoming.requiredOpener, incoming.checkers) = (opener, usableCheckers)
-        incoming.unterminated = unterminated
+        var incoming = IncomingCallback(
+            callback,
+            digits: digits?.bytes,
+            hint: hint,
+            checkers: usableCheckers
+        )
+        incoming.requiredOpener = opener
+        if let unterminated { incoming.offer(unterminated: unterminated) }
         return .callback(incoming)
     }
 

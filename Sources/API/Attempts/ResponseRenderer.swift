@@ -7,9 +7,14 @@ import Requests
 import Verification
 
 /// Decides the bytes of a response about an attempt: its format, its proof, and whether it discloses the code.
-struct ResponseRenderer {
+final class ResponseRenderer {
     /// Marks a 2xx response that is no decision: `hold` for a call that asks again, `intake` for a queued callback.
     private static let pendingHeader = "Verdict-Pending"
+
+    /// In the order of the dispositions' numbers, which start at 1.
+    private static let headers = Disposition.allCases.map {
+        Headers([(AnswerBody.dispositionHeader, $0.name)])
+    }
 
     private let keys: AttemptKeys
     private let signer: ProofSigner
@@ -126,12 +131,17 @@ struct ResponseRenderer {
         _ exchange: Exchange,
         _ replica: borrowing ReplicaNode
     ) throws(Problem) -> Response {
-        guard let event = exchange.attemptRequest?.handler.incoming?.command.event else {
+        guard
+            let event = exchange.platform?.received.event
+                ?? exchange.attemptRequest?.handler.incoming?.command.event
+        else {
             fatalError("invariant broken: a decision without a callback")
         }
-        var disclosed = decision.disclosed(to: event)
-        metrics.decided(disclosed.disposition)
+        let disposition = decision.disposition.disclosed(to: event)
+        metrics.decided(disposition)
         guard let platform = exchange.platform else {
+            var disclosed = decision
+            disclosed.disposition = disposition
             let shown = try disclose(&disclosed.answer, exchange, replica)
             return AnswerBody.response(
                 disclosed,
@@ -144,7 +154,7 @@ struct ResponseRenderer {
         do { response = try document(decision.answer, hasWaited: false, platform, replica) } catch {
             response = error.response
         }
-        response.headers.append(AnswerBody.dispositionHeader, disclosed.disposition.name)
+        response.headers.append(contentsOf: Self.headers[Int(disposition.rawValue) - 1])
         return response
     }
 
@@ -167,18 +177,17 @@ struct ResponseRenderer {
         _ platform: PlatformCallback,
         _ replica: borrowing ReplicaNode
     ) throws(Problem) -> Response {
-        var answer = answer
-        // An acknowledgement has no redirect.
-        if answer.proof != nil, platform.acknowledgement == nil {
-            _ = try signer.sign(&answer, replica.machine.calendar)
-        }
         guard let flow = replica.machine.flow(answer.flow) else {
             fatalError("invariant broken: an attempt's flow \(answer.flow) is not known")
         }
-        return platform.dialogue(in: flow, variables: answer.variables).response(
-            to: answer,
-            wasHeld: hasWaited
-        )
+        let dialogue = platform.dialogue(in: flow, variables: answer.variables)
+        // An acknowledgement has no redirect.
+        guard case .some = answer.proof, platform.received.wantsDocument else {
+            return dialogue.response(to: answer, wasHeld: hasWaited)
+        }
+        var signed = answer
+        _ = try signer.sign(&signed, replica.machine.calendar)
+        return dialogue.response(to: signed, wasHeld: hasWaited)
     }
 
     /// Speaks with the prompts of the call's attempt, if this node can tell, else with the default flow's.

@@ -4,7 +4,7 @@ package import HTTP
 ///
 /// Numbers and Booleans may be strings, since forms and many IVRs have nothing else.
 /// Errors name the member by its path and never quote a value, since a value may be digits.
-/// Text is compared by its bytes: `==` normalizes it, in quadratic time for combining marks.
+/// Only texts of equal length are compared: `==` normalizes them, in quadratic time for combining marks.
 package struct StrictObject {
     private let entries: [JSONNode.Entry]
     private let path: FieldPath
@@ -111,13 +111,8 @@ package struct StrictObject {
 extension String {
     @inline(__always)
     fileprivate func hasSameBytes(as other: String) -> Bool {
-        utf8.count == other.utf8.count && startsLike(other)
-    }
-
-    private func startsLike(_ other: String) -> Bool {
-        let (own, others) = (utf8.span, other.utf8.span)
-        for index in own.indices where own[index] != others[index] { return false }
-        return true
+        // One side is always a short ASCII name, so `==` has little to normalize.
+        utf8.count == other.utf8.count && self == other
     }
 }
 

@@ -7,7 +7,9 @@ import Requests
 import Verification
 
 /// Decides whether a call that cannot go on yet waits at this node, moves to another one, or ends.
-package struct LiveCalls {
+///
+/// It is a class, like `ResponseRenderer`, because each call would copy a struct of this size.
+package final class LiveCalls {
     enum Action {
         /// The poll gets no response until `takeDecided` or `takeDue` returns it.
         case wait(Answer)
@@ -40,7 +42,7 @@ package struct LiveCalls {
     }
 
     /// Notes that this node has a call, and gives it a fallback node if its platform takes one.
-    mutating func accept(
+    func accept(
         _ received: consuming NormalizedCallback,
         from provider: any Provider,
         _ replica: borrowing ReplicaNode,
@@ -58,7 +60,7 @@ package struct LiveCalls {
     }
 
     /// `nil` if the reply is the response as it is.
-    mutating func action(
+    func action(
         for reply: RequestReply,
         _ exchange: Exchange,
         _ replica: borrowing ReplicaNode,
@@ -80,7 +82,7 @@ package struct LiveCalls {
 
     var hasWaitingPolls: Bool { !polls.isEmpty }
 
-    private mutating func poll(
+    private func poll(
         _ step: Answer,
         _ platform: PlatformCallback,
         _ exchange: Exchange,
@@ -106,10 +108,10 @@ package struct LiveCalls {
         return .wait(step)
     }
 
-    mutating func takeDecided(_ attempts: [AttemptID]) -> [UInt64] { polls.take(decided: attempts) }
+    func takeDecided(_ attempts: [AttemptID]) -> [UInt64] { polls.take(decided: attempts) }
 
     /// The polls whose time is over, or all if their calls have to leave.
-    mutating func takeDue(_ shutdown: Shutdown, at now: Instant) -> [UInt64] {
+    func takeDue(_ shutdown: Shutdown, at now: Instant) -> [UInt64] {
         // A stopping node waits a moment for its probes, so that its calls can move.
         var isLeaving =
             shutdown.deadline.map { $0 <= now.advanced(by: timers.shutdown / 2) } ?? false
@@ -181,8 +183,7 @@ package struct LiveCalls {
 
     // MARK: Checkers
 
-    mutating func noteUnreachable(_ names: [String], _ replica: inout ReplicaNode, at now: Instant)
-    {
+    func noteUnreachable(_ names: [String], _ replica: inout ReplicaNode, at now: Instant) {
         checkers.update(unreachable: names, peers: origins.servingPeers(replica, at: now), &replica)
     }
 
@@ -220,7 +221,7 @@ package struct LiveCalls {
 
     // MARK: Other nodes
 
-    package mutating func follow(_ membership: Membership) {
+    package func follow(_ membership: Membership) {
         origins.follow(membership.peers)
         failover.follow(
             membership.peers.filter { $0.node != node },
@@ -229,7 +230,7 @@ package struct LiveCalls {
         )
     }
 
-    mutating func takeDueProbes(_ health: Health, _ replica: borrowing ReplicaNode)
+    func takeDueProbes(_ health: Health, _ replica: borrowing ReplicaNode)
         -> [NodeConfiguration.Peer]
     {
         let now = health.clocks.now
@@ -240,11 +241,11 @@ package struct LiveCalls {
         return failover.takeDueProbes(isNeeded: isNeeded, at: now)
     }
 
-    package mutating func probed(_ peer: NodeID, _ health: PeerHealth, at now: Instant) {
+    package func probed(_ peer: NodeID, _ health: PeerHealth, at now: Instant) {
         failover.probed(peer, health, at: now)
     }
 
-    package mutating func connectionClosed(by peer: NodeID) { failover.connectionClosed(by: peer) }
+    package func connectionClosed(by peer: NodeID) { failover.connectionClosed(by: peer) }
 
     /// Where the callbacks go of a dial that `receiver` was asked for.
     package func origins(

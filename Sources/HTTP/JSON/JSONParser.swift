@@ -82,7 +82,7 @@ package struct JSONParser {
         let opening = scanner.line
         let what = areMembers ? "object" : "list"
         var entries: [JSONNode.Entry] = []
-        entries.reserveCapacity(depth == 0 ? 8 : 0)
+        entries.reserveCapacity(depth == 0 ? 8 : 2)
         var hasComma = true
         while true {
             try scanner.skipBlank()

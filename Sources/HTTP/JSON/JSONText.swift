@@ -1,3 +1,5 @@
+internal import Digest
+
 /// Writes JSON whose bytes stay the same for ever.
 ///
 /// The answer to a callback must have the same bytes on every node and after every upgrade, so the
@@ -66,13 +68,13 @@ package struct JSONText: Sendable {
 
     package mutating func bool(_ value: Bool) {
         separate()
-        bytes.append(contentsOf: value ? "true".utf8 : "false".utf8)
+        bytes.append(utf8: value ? "true" : "false")
         needsComma = true
     }
 
     package mutating func null() {
         separate()
-        bytes.append(contentsOf: "null".utf8)
+        bytes.append(utf8: "null")
         needsComma = true
     }
 
@@ -129,7 +131,7 @@ package struct JSONText: Sendable {
         defer { bytes.append(UInt8(ascii: "\"")) }
         let all = text.utf8.span
         guard all.firstIndex(in: all.indices, below: 0x20, or: 0x22, 0x5c) < all.count else {
-            return bytes.append(contentsOf: text.utf8)
+            return bytes.append(span: all)
         }
         for byte in text.utf8 {
             switch byte {
@@ -140,7 +142,7 @@ package struct JSONText: Sendable {
             case 0x0c: escape(UInt8(ascii: "f"))
             case 0x0d: escape(UInt8(ascii: "r"))
             case 0..<0x20:
-                bytes.append(contentsOf: "\\u00".utf8)
+                bytes.append(utf8: "\\u00")
                 bytes.append(UInt8(ascii: "0") + byte >> 4)
                 let low = byte & 15
                 bytes.append(low < 10 ? UInt8(ascii: "0") + low : UInt8(ascii: "a") + low - 10)

@@ -149,7 +149,7 @@ package struct BandwidthProvider: Provider {
                 text: speech.text
             )
         }
-        return XMLText.response(script, type: "application/xml") { verb, xml in
+        return XMLText.response(script, type: "application/xml; charset=utf-8") { verb, xml in
             switch verb {
             case .say(let speech): speak(speech, &xml)
             case .pause(let seconds): xml.empty("Pause", ["duration": "\(seconds)"])

@@ -29,7 +29,7 @@ package struct PlivoProvider: Provider {
         let nonce = try request.headers.credential("x-plivo-signature-v3-nonce")
         let signatures = lists.flatMap { $0.split(separator: UInt8(ascii: ",")) }
             .compactMap { Base64.decode($0.drop { $0 == UInt8(ascii: " ") }) }
-        let query = try StepQuery.parse(request.query)
+        let query = try StepQuery.parse(request)
         let body = request.method == .get ? Form(pairs: []) : try Form(posted: request)
         let tail = Self.signedText(path: request.path, query: query, body: body, nonce: nonce)
         for origin in context.origins {
@@ -112,7 +112,7 @@ package struct PlivoProvider: Provider {
                 )
             }
         }
-        return XMLText.response(script, type: "text/xml") { verb, xml in
+        return XMLText.response(script, type: "text/xml; charset=utf-8") { verb, xml in
             switch verb {
             case .say(let speech): speak(speech, &xml)
             case .pause(let seconds): xml.empty("Wait", ["length": "\(seconds)"])

@@ -3,8 +3,8 @@ extension String {
     ///
     /// Comparing or hashing other text normalizes it first, which takes quadratic time for combining marks.
     init(asciiOnly bytes: ArraySlice<UInt8>) {
-        let isASCII = bytes.allSatisfy { $0 < 0x80 }
-        let ascii = isASCII ? bytes : bytes.map { $0 < 0x80 ? $0 : UInt8(ascii: "?") }[...]
-        self.init(decoding: ascii, as: UTF8.self)
+        self = String(decoding: bytes, as: UTF8.self)
+        guard !utf8Span.isKnownASCII else { return }
+        self = String(decoding: bytes.map { $0 < 0x80 ? $0 : UInt8(ascii: "?") }, as: UTF8.self)
     }
 }

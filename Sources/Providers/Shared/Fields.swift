@@ -12,10 +12,11 @@ extension Form {
 
     /// The value of a name that may come once; two would let two readers see two callbacks.
     func single(_ name: String) throws(CallbackError) -> ArraySlice<UInt8>? {
-        guard count(name) <= 1 else {
-            throw .malformed(field: name, detail: "given more than once")
+        switch count(name) {
+        case 0: return nil
+        case 1: return first(name)
+        default: throw .malformed(field: name, detail: "given more than once")
         }
-        return first(name)
     }
 
     func text(_ name: String) throws(CallbackError) -> String? {

@@ -40,21 +40,24 @@ private struct CallbackReader {
     /// The operator has marked the fallback URL, since not every platform says that it is using one.
     private var isMarkedFallback: Bool {
         let mark = "fallback=1".utf8
-        guard let query = request.query?.utf8, query.count >= mark.count else { return false }
+        guard request.queryLength >= mark.count, let query = request.query?.utf8 else {
+            return false
+        }
         return query.split(separator: UInt8(ascii: "&")).contains { $0.elementsEqual(mark) }
     }
 
     /// The origin that the platform has called; `Host` only chooses among the configured ones.
     var origin: PublicOrigin? {
-        let host = request.headers.firstBytes("host")
-        return report.origin ?? context.origins.first { $0.has(host: host ?? []) }
-            ?? context.origins.first
+        if let signed = report.origin { return signed }
+        guard context.origins.count > 1 else { return context.origins.first }
+        let host = request.headers.firstBytes("host") ?? []
+        return context.origins.first { $0.has(host: host) } ?? context.origins.first
     }
 
     /// - Returns: false if the token is the only credential and its attempt is not known yet.
     func checkToken() throws(CallbackError) -> Bool {
         guard traits.authentication != .signedURL else { return true }
-        let query = try StepQuery.parse(request.query)
+        let query = try StepQuery.parse(request)
         var attempt = context.attempt
         if context.isAtFixedURL, traits.authentication == .credentialsAndToken {
             // The authenticated body names the call, and the call names the attempt.
@@ -89,12 +92,9 @@ private struct CallbackReader {
     /// The dial that the request's URL names with a valid mark, or else the URL that has failed.
     var dial: UInt8? {
         guard let attempt = context.attempt else { return nil }
-        func dial(in query: some Collection<UInt8>) -> UInt8? {
-            guard query.count > StepQuery.dial.utf8.count + 32 else { return nil }
-            return context.keys.dial(in: try? Form(Array(query)), of: attempt)
-        }
-        return request.query.flatMap { dial(in: $0.utf8) }
-            ?? failedURL.flatMap { dial(in: $0.query) }
+        let mayHaveMark = request.queryLength > StepQuery.dial.utf8.count + 32
+        return context.keys.dial(in: mayHaveMark ? try? Form(queryOf: request) : nil, of: attempt)
+            ?? failedURL.flatMap { context.keys.dial(in: try? Form($0.query), of: attempt) }
     }
 
     /// The path and the query of the URL that has failed.
@@ -214,7 +214,7 @@ private struct CallbackReader {
     /// The fallback URL is a fixed one: a platform requests it where another URL gave it no document, and says which one.
     /// The call goes on from there; without that, the step's digits would be taken for those of the first one.
     private func ownQuery() throws(CallbackError) -> Form? {
-        let own = try StepQuery.parse(request.query)
+        let own = try StepQuery.parse(request)
         guard let (path, query) = failedURL,
             !["step", "poll", "digest", StepQuery.agent].contains(where: { own.count($0) > 0 })
         else { return own }
@@ -265,8 +265,7 @@ private struct CallbackReader {
             return callback
         }
         if let digits = report.digits, !digits.isEmpty, poll == nil,
-            !(context.rules.ignoresLetterTones
-                && digits.bytes.contains(where: "ABCD".utf8.contains))
+            !(context.rules.ignoresLetterTones && digits.bytes.contains(where: \.isLetterTone))
         {
             guard let shape = DigitsShape(of: digits.bytes),
                 digits.bytes.allSatisfy({ $0.isDigit || "*#ABCD".utf8.contains($0) })
@@ -291,6 +290,10 @@ private struct CallbackReader {
         callback.pollNumber = UInt32(poll ?? silent ?? (isFirstSilence ? 1 : 0))
         return callback
     }
+}
+
+extension UInt8 {
+    fileprivate var isLetterTone: Bool { (UInt8(ascii: "A")...UInt8(ascii: "D")).contains(self) }
 }
 
 extension ArraySlice<UInt8> {

@@ -29,8 +29,8 @@ enum StepQuery {
         fraudKey == "*" ? "notstar" : "not\(fraudKey)"
     }
 
-    static func parse(_ query: Substring?) throws(CallbackError) -> Form {
-        do throws(FormError) { return try Form(query: query) } catch {
+    static func parse(_ request: Request) throws(CallbackError) -> Form {
+        do throws(FormError) { return try Form(queryOf: request) } catch {
             throw .malformed(field: "query", detail: error.description)
         }
     }
@@ -39,8 +39,7 @@ enum StepQuery {
     static func isHandedOut(_ query: Form) -> Bool { names.contains { query.count($0) > 0 } }
 
     static func isHandedOut(_ request: Request) -> Bool {
-        guard let query = request.query else { return false }
-        return (try? parse(query)).map(isHandedOut) ?? false
+        (try? parse(request)).map(isHandedOut) ?? false
     }
 
     /// What the URL's token covers besides the attempt; a platform may reorder the query or add to it.

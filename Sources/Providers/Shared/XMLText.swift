@@ -1,3 +1,4 @@
+internal import Digest
 internal import HTTP
 
 /// An XML document under construction; text and attribute values are always escaped.
@@ -23,11 +24,11 @@ struct XMLText {
         content: (inout XMLText) -> Void
     ) {
         start(name, attributes)
-        write(">")
+        write(mark: ">")
         content(&self)
         write("</")
         write(name)
-        write(">")
+        write(mark: ">")
     }
 
     mutating func element(_ name: String, _ attributes: Attributes = [:], text: String) {
@@ -60,7 +61,7 @@ struct XMLText {
     }
 
     consuming func response(type: String) -> Response {
-        Response(status: 200, contentType: "\(type); charset=utf-8", body: bytes)
+        Response(status: 200, contentType: type, body: bytes)
     }
 
     /// A `<Response>` with an element for each verb, the form that TwiML began.
@@ -79,16 +80,17 @@ struct XMLText {
     }
 
     private mutating func start(_ name: String, _ attributes: Attributes) {
-        write("<")
+        write(mark: "<")
         write(name)
         for case (let name, let value?) in attributes {
-            write(" ")
+            write(mark: " ")
             write(name)
             write("=\"")
             escape(value)
-            write("\"")
+            write(mark: "\"")
         }
     }
 
-    private mutating func write(_ markup: String) { bytes.append(contentsOf: markup.utf8) }
+    private mutating func write(mark: Unicode.Scalar) { bytes.append(UInt8(ascii: mark)) }
+    private mutating func write(_ markup: String) { bytes.append(utf8: markup) }
 }

@@ -56,7 +56,7 @@ enum TwiML {
                 )
             }
         }
-        return XMLText.response(script, type: "text/xml") { verb, xml in
+        return XMLText.response(script, type: "text/xml; charset=utf-8") { verb, xml in
             switch verb {
             case .say(let speech): say(speech, &xml)
             case .pause(let seconds): xml.empty("Pause", ["length": "\(seconds)"])

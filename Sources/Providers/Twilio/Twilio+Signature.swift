@@ -80,7 +80,7 @@ extension TwilioProvider {
 
     /// A body that is no form is covered by its hash in the signed URL.
     private func checkBodyHash(_ request: Request) throws(CallbackError) {
-        let query = try StepQuery.parse(request.query)
+        let query = try StepQuery.parse(request)
         guard query.count("bodySHA256") == 1, let claimed = query.first("bodySHA256") else {
             throw .unauthenticated(.bodyNotCovered)
         }
@@ -104,16 +104,8 @@ package enum TwilioSignature {
     /// The same with a key that is used again and again.
     package static func sign(url: String, form: [(String, String)], key: HMACKey) -> String {
         var text = Array(url.utf8)
-        appendSorted(Form(pairs: form), to: &text)
+        Form(pairs: form).appendSorted(to: &text)
         return Base64.string(key.authenticate(text))
-    }
-
-    /// Appends names and values as they are signed: sorted by bytes, equal pairs once.
-    static func appendSorted(_ form: Form, to text: inout [UInt8]) {
-        for index in form.sortedDistinctIndices() {
-            text.append(contentsOf: form.name(index))
-            text.append(contentsOf: form.value(index))
-        }
     }
 
     /// A request's form, and what is signed after the origin; `nil` if the body is no form.
@@ -122,17 +114,17 @@ package enum TwilioSignature {
     )? {
         var tail: [UInt8] = []
         tail.reserveCapacity(request.target.utf8.count + request.body.count)
-        tail.append(contentsOf: request.target.utf8)
+        tail.append(utf8: request.target)
         guard request.method != .get else {
             guard request.body.isEmpty else { throw .unauthenticated(.bodyNotCovered) }
-            return (try StepQuery.parse(request.query), tail)
+            return (try StepQuery.parse(request), tail)
         }
         guard
             request.body.isEmpty
                 || request.headers.hasMediaType("application/x-www-form-urlencoded")
         else { return nil }
         let form = try Form(posted: request)
-        appendSorted(form, to: &tail)
+        form.appendSorted(to: &tail)
         return (form, tail)
     }
 

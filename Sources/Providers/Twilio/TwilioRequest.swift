@@ -88,8 +88,7 @@ struct TwilioRequest {
         if level.rules.tellsRequestsApart {
             if !isStep, Self.otherSubjects.contains(where: { form.count($0) > 0 }) { return }
             // After a `<Record>`, `Digits` is the key that stopped the recording.
-            if form.count("RecordingUrl") > 0, try StepQuery.parse(request.query).count("step") == 0
-            {
+            if form.count("RecordingUrl") > 0, try StepQuery.parse(request).count("step") == 0 {
                 digits = nil
             }
             if status == nil, digits?.isEmpty != false, !isAtFallbackURL, namesOtherResource,

@@ -17,7 +17,7 @@ package struct VoiceXMLProvider: Provider {
     package func read(_ request: Request, in context: CallbackContext) throws(CallbackError)
         -> CallReport
     {
-        let query = try StepQuery.parse(request.query)
+        let query = try StepQuery.parse(request)
         let form = request.method == .get ? query : try Form(posted: request)
         let token = form.first(StepQuery.token) ?? query.first(StepQuery.token)
         guard let token else { throw .unauthenticated(.missingURLToken) }

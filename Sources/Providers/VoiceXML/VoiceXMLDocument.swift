@@ -85,7 +85,7 @@ struct VoiceXMLDocument {
                 catchErrors(&xml) { returnToPage(state: "error", url: "", &$0) }
             }
         }
-        return xml.response(type: "application/voicexml+xml")
+        return xml.response(type: "application/voicexml+xml; charset=utf-8")
     }
 
     /// A subdialog does not inherit the calling page's handlers, and the default one would end the call.

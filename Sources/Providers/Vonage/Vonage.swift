@@ -41,7 +41,7 @@ package struct VonageProvider: Provider {
         guard let text = BearerToken.parse(try request.headers.credential("authorization")) else {
             throw .unauthenticated(.malformedHeader)
         }
-        let token = try JWT(text)
+        let token = try JWT(Array(text))
         let account = token.claim("api_key").flatMap { keys[String(asciiOnly: $0)] }
         // Without its account a token is refused, but for the first thing that is wrong with it.
         guard
