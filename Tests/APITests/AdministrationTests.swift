@@ -34,7 +34,10 @@ extension VirtualCluster {
     fileprivate func add(_ node: Int) throws {
         let response = try post("cluster/members", addition(of: node))
         try #require(response.status == 200, "\(response.text)")
+        // The followers admit the node only once they have learned of it.
+        replicas.run(for: .milliseconds(100))
         for other in 1..<node { replicas.connect(node - 1, other - 1) }
+        replicas.run(for: .seconds(1))
     }
 
     fileprivate func members() throws -> String { try get("/v1/cluster/members", at: 1).text }
@@ -103,9 +106,10 @@ struct AdministrationTests {
             #expect(refusal.problem?.name == "not-caught-up", "\(refusal.text)")
             #expect(try cluster.members().contains(#""role":"learner""#))
             cluster.replicas.heal()
-            try eventually("node 4 is promoted", on: cluster.clock) {
-                try cluster.post("cluster/members/4/promote").status == 200
-            }
+            for other in 0..<3 { cluster.replicas.resetLink(3, other) }
+            cluster.replicas.run(for: .seconds(3))
+            let promoted = try cluster.post("cluster/members/4/promote")
+            #expect(promoted.status == 200, "\(promoted.text)")
             #expect(try !cluster.members().contains("learner"))
         }
     }
