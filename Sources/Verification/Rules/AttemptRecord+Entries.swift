@@ -18,7 +18,9 @@ extension AttemptRecord {
     func classify(_ callback: Callback, _ standing: SubjectStanding) -> Classification {
         let isSubjectLocked = standing.isLocked
         var compared = check(callback, isLocked: isSubjectLocked)
-        if compared == .fraud, !isSubjectLocked, LoneFraudKey.neededRepeat(callback, in: self) {
+        if compared == .fraud, !isSubjectLocked,
+            LoneFraudKey.isUnconfirmedAtLevel5(callback, in: self)
+        {
             compared = .loneFraudKey
         }
         let isFree =

@@ -31,7 +31,7 @@ enum LoneFraudKey {
     }
 
     /// The same at level 5, where the key counts whenever its call cannot be asked again.
-    static func neededRepeat(_ callback: Callback, in attempt: AttemptRecord) -> Bool {
+    static func isUnconfirmedAtLevel5(_ callback: Callback, in attempt: AttemptRecord) -> Bool {
         let (rules, call) = (attempt.attemptRules, callback.call)
         let previous = attempt.callbacks.last { $0.call == call && $0.event == .digits }
         return rules.confirmsLoneFraudKey && !rules.toleratesPauses
