@@ -1261,7 +1261,7 @@ paths:
   /console/:
     get:
       operationId: console
-      summary: The console's page; /console redirects here
+      summary: The console's page; / and /console redirect here
       security: []
       responses:
         "200":

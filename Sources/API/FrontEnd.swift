@@ -90,7 +90,11 @@ package final class FrontEnd {
     {
         let match = Route.match(request.method, request.target)
         guard case .route(let route) = match else {
-            refuse(unrouted: context, match.problem ?? .unknownRoute)
+            var problem = match.problem ?? .unknownRoute
+            if case .wrongMethod = match, request.target.hasPrefix("/v1/attempts") {
+                problem.detail += "; \(Problem.mainRoutes)"
+            }
+            refuse(unrouted: context, problem)
             return nil
         }
         let exchange = Exchange(request, route, context: context, at: now)

@@ -52,6 +52,7 @@ package struct Health {
             + (lacksChecker ? "cannot reach a checker\n" : "")
         guard replica.canCommit else {
             var problem = Problem.noQuorum(retryAfter: 1, leader: replica.raft.leader?.number)
+            problem.detail = "no majority of the nodes can be reached"
             if depth.records > 0 { problem.detail += "; \(depth.words)" }
             return problem.response
         }

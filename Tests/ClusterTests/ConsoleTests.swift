@@ -75,8 +75,10 @@ extension ClusterTests {
             #expect(head.status == 200)
             #expect(head.headers.first("content-length") == "\(page.body.count)")
 
-            let redirect = try cluster.get("/console", at: 1, token: nil)
-            #expect(redirect.status == 308 && redirect.headers.first("location") == "console/")
+            for path in ["/", "/console"] {
+                let redirect = try cluster.get(path, at: 1, token: nil)
+                #expect(redirect.status == 308 && redirect.headers.first("location") == "console/")
+            }
             for path in ["none.js", "..", "../ConsoleFile.swift", "index.html/", "/", "%2e%2e"] {
                 #expect(try cluster.get("/console/\(path)", at: 1, token: nil).status == 404)
             }

@@ -145,6 +145,7 @@ final class ResponseRenderer {
             let shown = try disclose(&disclosed.answer, exchange, replica)
             return AnswerBody.response(
                 disclosed,
+                under: (replica.machine.flow(decision.answer.flow)?.level ?? .one).rules,
                 proof: shown.proof,
                 code: shown.code,
                 drawn: shown.drawn

@@ -78,6 +78,7 @@ package enum AnswerBody {
     /// The whole answer to a callback: 200 with the disposition, or 422 when the key was mismatched.
     package static func response(
         _ decision: Decision,
+        under rules: Rules,
         proof: String? = nil,
         code: String? = nil,
         drawn: String? = nil
@@ -85,7 +86,7 @@ package enum AnswerBody {
         -> Response
     {
         guard decision.disposition != .mismatched else {
-            var response = Problem.mismatched(differs: decision.differs).response
+            var response = Problem.mismatched(differs: decision.differs, under: rules).response
             response.headers.append(dispositionHeader, decision.disposition.name)
             return response
         }

@@ -170,10 +170,16 @@ extension Problem {
         Problem(.badSignature, detail)
     }
 
-    package static let unknownRoute = Problem(.unknownRoute, "no route matches the path")
+    static let mainRoutes =
+        "open an attempt with PUT /v1/attempts/ID, and report to POST /v1/attempts/ID/callbacks"
+
+    package static let unknownRoute = Problem(
+        .unknownRoute,
+        "no route matches the path; \(mainRoutes)"
+    )
     package static let unknownProvider = Problem(
         .unknownProvider,
-        "no provider of this name is configured"
+        "no provider of this name is configured; JSON callbacks go to POST /v1/attempts/ID/callbacks"
     )
     package static let unknownAttempt = Problem(
         .unknownAttempt,
@@ -196,10 +202,13 @@ extension Problem {
     }
 
     /// The key came before with another meaning; recorded, and nothing moved.
-    package static func mismatched(differs: [String]) -> Problem {
+    package static func mismatched(differs: [String], under rules: Rules) -> Problem {
         var problem = Problem(
             .mismatched,
-            "the key was used before with other values; nothing moved"
+            rules.explainsMismatches
+                ? "this call, event and sequence, or this Idempotency-Key, came before with other content; "
+                    + "the first callback stands, so give a new one its own sequence or key"
+                : "the key was used before with other values; nothing moved"
         )
         problem.differs = differs
         return problem
@@ -249,7 +258,12 @@ extension Problem {
     }
 
     package static func noQuorum(retryAfter: UInt32, leader: UInt32? = nil) -> Problem {
-        busy(.noQuorum, "no majority of the nodes can be reached", retryAfter, leader: leader)
+        busy(
+            .noQuorum,
+            "digits or another write may still be committed; repeat the request unchanged at any node",
+            retryAfter,
+            leader: leader
+        )
     }
 
     /// The node that was to lead did not take over in time; all is as it was.

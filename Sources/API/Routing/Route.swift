@@ -177,7 +177,7 @@ package struct Route: Hashable, Sendable {
     package fileprivate(set) var name: String
     package fileprivate(set) var file = ""
     fileprivate(set) var member: UInt32?
-    /// Set for `/console`, which redirects to `/console/`.
+    /// Set for `/` and `/console`, which redirect to `/console/`.
     package fileprivate(set) var isRedirect = false
 
     package init(_ kind: RouteKind, name: String = "", attempt: AttemptID? = nil) {
@@ -258,7 +258,7 @@ private final class Pattern: Sendable {
         let others = RouteKind.allCases.filter { !frequent.contains($0) }
         var all = (frequent + others).map { Pattern(Route($0), $0.template) }
         all.insert(contentsOf: aliases, at: frequent.count)
-        return all + [Pattern(redirect, "/console")]
+        return all + [Pattern(redirect, "/console"), Pattern(redirect, "/")]
     }()
 
     let route: Route, methods: [Request.Method], parts: [Part]

@@ -142,6 +142,8 @@ package struct Rules: Sendable {
     package var mergesCallReports: Bool { level >= .six }
     /// A deadline that passed while nothing could be committed has the cause `outage`.
     package var explainsOutages: Bool { level >= .six }
+    /// The refusal of a mismatched callback says what its key consists of.
+    package var explainsMismatches: Bool { level >= .six }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }

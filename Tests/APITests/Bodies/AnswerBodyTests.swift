@@ -51,7 +51,10 @@ struct AnswerBodyTests {
     func dispositions() {
         let answer = answer(.verified, .hangup)
         for disposition in Disposition.allCases where disposition != .mismatched {
-            let response = AnswerBody.response(Decision(disposition: disposition, answer: answer))
+            let response = AnswerBody.response(
+                Decision(disposition: disposition, answer: answer),
+                under: FeatureLevel.newest.rules
+            )
             #expect(response.status == 200)
             #expect(response.contentType == "application/json")
             #expect(response.headers.first("verdict-disposition") == disposition.name)
@@ -66,7 +69,9 @@ struct AnswerBodyTests {
             answer: answer(.verified, .hangup),
             differs: ["digits", "sequence"]
         )
-        let response = AnswerBody.response(decision)
+        let newest = AnswerBody.response(decision, under: FeatureLevel.newest.rules)
+        #expect(Fixture.text(newest.body).contains("this call, event and sequence"))
+        let response = AnswerBody.response(decision, under: FeatureLevel.five.rules)
         #expect(response.status == 422)
         #expect(response.headers.first("verdict-disposition") == "mismatched")
         #expect(

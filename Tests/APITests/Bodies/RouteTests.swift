@@ -126,7 +126,7 @@ struct RouteTests {
     @Test(
         "what is not in the table is unknown",
         arguments: [
-            "", "/", "*", "livez", "/livez/", "/livez/x", "//livez", "/LIVEZ", "/v1", "/v1/",
+            "", "*", "livez", "/livez/", "/livez/x", "//livez", "/LIVEZ", "/v1", "/v1/",
             "/v1/attempts/a/", "/v1/attempts/a/b", "/v1/attempts/a/timeline/",
             "/v1/attempts/a//timeline", "/v1/attempts/a/callbacks/b", "/v1/callbacks",
             "/v1/callbacks/", "/v1/callbacks/twilio/a/",
