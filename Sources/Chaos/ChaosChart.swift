@@ -32,7 +32,7 @@ struct ChaosChart {
         return """
             <svg viewBox="0 0 \(Int(ChaosChart.width)) \(Int(height))" role="img"
             font-family="system-ui, Liberation Sans, DejaVu Sans, sans-serif" font-size="12">
-            <title>Faults, decisions, latency and leaders over time</title>
+            <title>Faults, commits, latency and leaders over time</title>
             \(bands)\(chart.parts)</svg>
             """
     }
@@ -196,7 +196,7 @@ struct ChaosChart {
         let step = ChaosChart.roundStep(Double(max(1, most)) / 3)
         let limit = max(step, (Double(most) / step).rounded(.up) * step)
         func y(_ value: Double) -> Double { top + height * (1 - value / limit) }
-        label("Decisions a second", x: ChaosChart.left, y: top - 8, anchor: "start", weight: "600")
+        label("Commits a second", x: ChaosChart.left, y: top - 8, anchor: "start", weight: "600")
         label(
             "failed or unanswered requests",
             x: ChaosChart.left + 140,
@@ -234,7 +234,7 @@ struct ChaosChart {
                 width,
                 5,
                 "#b3261e",
-                title: "\(ChaosReport.seconds(gap.length)) s without a decision"
+                title: "\(ChaosReport.seconds(gap.length)) s without a commit"
             )
         }
         // The longest few are named, where their names do not lie on each other.
@@ -259,7 +259,7 @@ struct ChaosChart {
             return top + height * (1 - decades / 5)
         }
         label(
-            "Latency of a decision",
+            "Latency of a commit",
             x: ChaosChart.left,
             y: top - 8,
             anchor: "start",

@@ -22,7 +22,7 @@ extension ChaosReport {
             \(legend)
             <h2>Promises</h2>
             \(checkTable)
-            <div class="columns"><section><h2>Gaps without a decision</h2>
+            <div class="columns"><section><h2>Gaps without a commit</h2>
             \(gapTable)</section>
             <section><h2>By kind of fault</h2>
             \(kindTable)</section></div>
@@ -82,16 +82,16 @@ extension ChaosReport {
         let gap = series.longestGap.map { ChaosReport.seconds($0.length) + " s" } ?? "none"
         let recovered = facts.decidedAfter.map { ChaosReport.seconds($0) + " s" } ?? "never"
         return "<div class=\"tiles\">"
-            + tile(ChaosReport.grouped(exchanges), "exchanges judged")
+            + tile(ChaosReport.grouped(exchanges), "requests checked")
             + tile(ChaosReport.grouped(attempts), "attempts")
-            + tile(ChaosReport.grouped(series.decisions.count), "decisions")
+            + tile(ChaosReport.grouped(series.decisions.count), "commits of opens and callbacks")
             + tile("\(faults.count)", "faults injected")
             + tile(ChaosReport.percent(availability) + " %", "of the time without a gap")
-            + tile(gap, "longest gap without a decision")
-            + tile(recovered, "until it decided again, at the end")
+            + tile(gap, "longest gap without a commit")
+            + tile(recovered, "from the last fault until the next commit")
             + tile(
                 "\(ChaosReport.short(series.median)) / \(ChaosReport.short(series.p99)) ms",
-                "p50 / p99 of a decision"
+                "p50 / p99 of a commit"
             ) + "</div>"
     }
 
@@ -101,7 +101,7 @@ extension ChaosReport {
         }
         return "<p class=\"legend\">Faults:"
             + families.map { "<i style=\"background:\($0.color)\"></i>\($0.rawValue)" }.joined()
-            + "<i style=\"background:#b3261e\"></i>a gap without a decision</p>"
+            + "<i style=\"background:#b3261e\"></i>a gap without a commit</p>"
     }
 
     private var checkTable: String {

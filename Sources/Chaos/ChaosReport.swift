@@ -102,9 +102,8 @@ package struct ChaosReport: Sendable {
     package var text: String {
         var text = """
 
-            \(attempts) attempts, \(exchanges) exchanges (\(replays) of them replays), \
-            \(registerOperations) register operations judged
-            \(series.decisions.count) decisions, p50 \(milliseconds(series.median)), \
+            \(attempts) attempts, \(exchanges) requests (\(replays) of them sent again at the end)
+            \(series.decisions.count) commits of opens and callbacks, p50 \(milliseconds(series.median)), \
             p99 \(milliseconds(series.p99)), availability \(ChaosReport.percent(availability)) %
             \(faults.count) faults:
 
@@ -116,21 +115,24 @@ package struct ChaosReport: Sendable {
             text += gap == 0 ? "none\n" : "\(ChaosReport.seconds(gap)) s\n"
         }
         if let gap = series.longestGap {
-            text += "longest gap without a decision: \(ChaosReport.seconds(gap.length)) s, "
+            text += "longest gap without a commit: \(ChaosReport.seconds(gap.length)) s, "
             text += "from \(ChaosReport.seconds(gap.began)) s on\n"
         }
         let decided = facts.decidedAfter.map(ChaosReport.seconds) ?? "-"
         let ready = facts.readyAfter.map(ChaosReport.seconds) ?? "-"
-        text += "after the last fault: decided again in \(decided) s, all ready in \(ready) s "
-        text += "(bound \(facts.recoveryBound / 1_000_000_000) s)\n\n"
+        text += "after the last fault: committed again in \(decided) s, all ready in \(ready) s "
+        text += "(bound \(facts.recoveryBound / 1_000_000_000) s)\n"
+        for note in notes { text += "note: \(note)\n" }
+        text += "\n"
         for check in judgement.checks {
             let pad = String(repeating: " ", count: max(1, 32 - check.name.count))
             text += "  \(check.holds ? "ok  " : "FAIL")  \(check.name)\(pad)\(check.judged) judged"
             text += check.holds ? "\n" : ", \(check.violations) violations\n"
             for example in check.examples.prefix(5) { text += "          \(example)\n" }
         }
-        for note in notes { text += "note: \(note)\n" }
-        return text
+        let (all, failed) = (judgement.checks.count, judgement.checks.count { !$0.holds })
+        return text + "\n"
+            + (failed == 0 ? "All \(all) checks passed." : "\(failed) of \(all) checks failed.")
     }
 
     /// Seconds with two decimals.

@@ -27,7 +27,7 @@ extension Check {
     static func sameAnswer(_ history: History, _ places: [[Int]]) -> Check {
         var check = Check(
             "same answer for ever",
-            "one key gets one answer, byte for byte, from every node, before and after every fault"
+            "a retried callback gets the same bytes from every node, before and after every fault"
         )
         for of in places {
             var first: [Question: Exchange] = [:]
@@ -57,8 +57,8 @@ extension Check {
     static func answeredOnce(_ history: History, _ places: [[Int]]) -> Check {
         var check = Check(
             "a key is taken once",
-            "of all deliveries of one callback at most one is told anything but \"repeated\"; once its "
-                + "attempt is decided, one at each node"
+            "a callback counts once, and its retries are answered \"repeated\"; after the outcome, "
+                + "each node may answer \"late\" once"
         )
         for of in places {
             var first: [Int: Exchange] = [:]
@@ -119,8 +119,7 @@ extension Check {
     static func rightAnswers(_ history: History) -> Check {
         var check = Check(
             "every answer has its form",
-            "good requests are answered 200 or 201, or 503 and the like where a node cannot say; an "
-                + "opened attempt is found"
+            "a valid request succeeds or is told to retry, and an opened attempt is always found"
         )
         var openAt = [UInt64](repeating: .max, count: history.scripts.count)
         for exchange in history.exchanges where exchange.kind == .open {
@@ -162,8 +161,8 @@ extension Check {
     static func linearizability(_ history: History, _ places: [[Int]]) -> Check {
         var check = Check(
             "linearizability",
-            "the outcomes that clients saw have an order that fits their times: exact, for a "
-                + "write-once register an attempt"
+            "once any client has seen an outcome, no later request sees the attempt open or with "
+                + "another outcome"
         )
         for (attempt, of) in places.enumerated() where !of.isEmpty {
             let operations = history.registerOperations(of: attempt, of)

@@ -37,7 +37,7 @@ extension Check {
     ) -> Check {
         var check = Check(
             "feed equals decisions",
-            "the feed has each outcome that a client was told or a node holds once, in log order, and no other"
+            "the feed has every outcome exactly once, in log order, and nothing else"
         )
         for (earlier, item) in zip(feed, feed.dropFirst()) where item.index < earlier.index {
             check.object("\(item.summary) follows \(earlier.summary)")
@@ -97,7 +97,7 @@ extension Check {
     static func webhooksDeliver(_ feed: [ObservedItem], _ outcomes: OutcomeHistory) -> Check {
         var check = Check(
             "webhooks deliver the feed",
-            "the receiver accepts every item and gets no other, signed, always with the same ID and body"
+            "the receiver gets every outcome and nothing else, signed; a retry has the same ID and body"
         )
         let items = Set(feed)
         var firstOfSequence: [Int: ObservedDelivery] = [:]

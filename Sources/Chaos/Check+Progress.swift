@@ -5,7 +5,7 @@ extension Check {
     package static func progress(_ history: History, during faults: [InjectedFault]) -> Check {
         var check = Check(
             "decides while faults last",
-            "A lasting slow disk or thin link never stops decisions for 10 s, even beside a kill."
+            "a lasting slow disk or thin link never stops commits for 10 s, even if the leader is killed"
         )
         // Late callbacks are answered without a majority, so only new attempts prove a commit.
         let commits = history.exchanges.filter { $0.kind == .open && $0.goodAnswer?.status == 201 }

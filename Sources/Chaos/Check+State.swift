@@ -8,7 +8,7 @@ extension Check {
     ) -> Check {
         var check = Check(
             "one terminal state",
-            "an attempt ends once, in one state, by one entry, and every node and answer says the same"
+            "an attempt has one outcome, and every node and every response agrees on it"
         )
         for (attempt, of) in places.enumerated() {
             let name = history.scripts[attempt].name
@@ -54,7 +54,7 @@ extension Check {
     ) -> Check {
         var check = Check(
             "nothing acknowledged is lost",
-            "what was answered 200 stands in the timeline of every node, once"
+            "each callback that got a 200 is in every node's timeline, once"
         )
         for (attempt, of) in places.enumerated() {
             let script = history.scripts[attempt]
@@ -94,7 +94,7 @@ extension Check {
     static func noTryTwice(_ history: History, _ views: [[FinalView]]) -> Check {
         var check = Check(
             "no try is used twice",
-            "the tries used are the wrong digits taken while the attempt was open, each key once"
+            "a wrong code uses one try, however often its callback is retried"
         )
         for (attempt, views) in views.enumerated() {
             let script = history.scripts[attempt]
@@ -212,7 +212,7 @@ extension Check {
     static func nodesStayUp(_ facts: RunFacts) -> Check {
         var check = Check(
             "nodes stay up",
-            "no node ends but those that are killed or stopped, or whose disk fails"
+            "a node exits only when it is killed or stopped, or when its disk fails"
         )
         check.note(nil)
         for text in facts.unexpectedEnds { check.object(text) }

@@ -216,9 +216,10 @@ package struct FaultSchedule: Hashable, Sendable {
     /// Milliseconds by which a wall clock is wrong at most.
     package static let largestJump = 15_000
 
-    package var text: String {
+    /// `start` is when the load began, in the milliseconds of the run's results.
+    package func text(from start: Int) -> String {
         faults.map { fault in
-            let span = "\(seconds(fault.at))–\(seconds(fault.ends)) s"
+            let span = "\(seconds(start + fault.at))–\(seconds(start + fault.ends)) s"
             let pad = String(repeating: " ", count: max(0, 14 - span.count))
             return "  \(pad)\(span)  \(fault.kind.rawValue): \(fault.description)\n"
         }.joined()

@@ -135,6 +135,7 @@ struct ReportTests {
         #expect(report.page.contains("1 violation</span>"))
         #expect(report.page.contains("node 2 ended &lt;by itself&gt;"))
         #expect(report.text.contains("FAIL  nodes stay up"))
+        #expect(report.text.hasSuffix("\n1 of 12 checks failed."))
     }
 }
 

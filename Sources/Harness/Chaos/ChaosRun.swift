@@ -85,10 +85,7 @@ final class ChaosRun: HarnessRun {
 
     func result() throws -> (report: ChaosReport, history: History) {
         let faults = try prepare()
-        Terminal.error(
-            "seed \(settings.seed): \(faults.count) faults in \(settings.seconds) s\n"
-                + schedule.text
-        )
+        Terminal.error("seed \(settings.seed): \(faults.count) faults in \(settings.seconds) s")
         for node in nodes.nodes { try nodes.start(node) }
         let monitor = ClusterMonitor(
             loop,
@@ -128,6 +125,7 @@ final class ChaosRun: HarnessRun {
         ) { load.avoided }
         isLoaded = true
         loadBegan = loop.now
+        Terminal.error(schedule.text(from: Int(loadBegan / 1_000_000)))
         let director = ChaosFaults(loop, nodes, load, monitor, members, seed: settings.seed)
         director.plan(schedule, only: Set(faults.map(\.number)), from: loadBegan)
         try chaos(load, director, monitor, until: loadBegan + seconds(settings.seconds))
