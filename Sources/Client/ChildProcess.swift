@@ -36,7 +36,7 @@ package final class ChildProcess {
     package init(_ arguments: [String], program: String, input: [UInt8]) throws(CommandFailure) {
         var ends: [Int32] = [-1, -1]
         guard unsafe pipe(&ends) == 0 else {
-            throw CommandFailure(.no, "cannot create a pipe for a child process: errno \(errno)")
+            throw .system("cannot create a pipe for a child process")
         }
         defer { close(ends[0]) }
         _ = fcntl(ends[1], F_SETFL, O_NONBLOCK)
@@ -70,7 +70,7 @@ package final class ChildProcess {
             return unsafe pipe(base) == 0 && pipe(base + 2) == 0
         }
         guard made else {
-            throw CommandFailure(.no, "cannot create a pipe for a child process: errno \(errno)")
+            throw .system("cannot create a pipe for a child process")
         }
         // Another child must not keep these open.
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }

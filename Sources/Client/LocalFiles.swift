@@ -3,6 +3,13 @@ import Reactor
 
 // What the commands for clusters on this machine need of the file system.
 
+extension CommandFailure {
+    /// The system call that has just failed, with its cause in words.
+    package static func system(_ what: String, _ status: ExitStatus = .no) -> CommandFailure {
+        CommandFailure(status, SystemError(what, code: errno).description)
+    }
+}
+
 package func currentDirectory() -> String {
     guard let path = unsafe getcwd(nil, 0) else { return "." }
     defer { unsafe free(path) }
@@ -12,10 +19,7 @@ package func currentDirectory() -> String {
 /// Makes a directory; one that is there already is fine.
 package func makeDirectory(_ path: String) throws(CommandFailure) {
     guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST else {
-        throw CommandFailure(
-            .no,
-            SystemError("\(path): cannot be created", code: errno).description
-        )
+        throw .system("\(path): cannot be created")
     }
 }
 
@@ -32,7 +36,7 @@ package func write(_ content: [UInt8], to path: String, mode: UInt32, syncs: Boo
     throws(CommandFailure)
 {
     func failure(_ what: String) -> CommandFailure {
-        CommandFailure(.no, SystemError("\(path): \(what)", code: errno).description)
+        .system("\(path): \(what)")
     }
     // The file is never readable by others, not even for a moment.
     let temporary = "\(path).\(getpid()).new"

@@ -68,7 +68,7 @@ package struct ConfigurationFile: Sendable {
         case ENOENT: "no such file"
         case EACCES: "permission denied"
         case EISDIR: "it is a directory"
-        default: "errno \(code)"
+        default: unsafe String(cString: strerror(code))
         }
     }
 

@@ -16,7 +16,7 @@ extension JournalError {
         }
         self =
             error.isUnreadable
-            ? .damaged(file: file, offset: offset, what: "it cannot be read (errno \(error.code))")
+            ? .damaged(file: file, offset: offset, what: "it cannot be read: \(error.cause)")
             : .disk(error)
     }
 }

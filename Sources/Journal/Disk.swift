@@ -31,7 +31,18 @@ package struct DiskError: Error, Hashable, Sendable, CustomStringConvertible {
         self.operation = operation
         self.code = code
     }
-    package var description: String { "\(operation) failed with errno \(code)" }
+    package var description: String { "\(operation) failed: \(cause)" }
+
+    var cause: String { Self.causes[code].map { "\($0) (errno \(code))" } ?? "errno \(code)" }
+
+    /// This module has no C library, and so no `strerror`.
+    private static let causes: [Int32: String] = [
+        1: "operation not permitted", 2: "no such file", 5: "input/output error",
+        13: "permission denied", 17: "the file exists", 20: "not a directory",
+        21: "it is a directory", 24: "too many open files", 27: "the file is too large",
+        28: "no space left", 30: "read-only file system", 74: "bad checksum",
+        117: "corrupt file system", 122: "disk quota exceeded",
+    ]
 
     /// The disk, or what its owner may use of it, is full: ENOSPC or EDQUOT.
     package var isLackOfRoom: Bool { code == 28 || code == 122 }

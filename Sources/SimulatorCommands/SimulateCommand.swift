@@ -268,13 +268,13 @@ package enum SimulateCommand {
 
     private static func lines(of file: String) throws(CommandFailure) -> [Substring] {
         guard let stream = unsafe fopen(file, "r") else {
-            throw CommandFailure(.usage, "\(file) cannot be read: errno \(errno)")
+            throw .system("\(file) cannot be read", .usage)
         }
         defer { unsafe fclose(stream) }
         var bytes: [UInt8] = []
         while case let byte = unsafe fgetc(stream), byte >= 0 { bytes.append(UInt8(byte)) }
         guard unsafe ferror(stream) == 0 else {
-            throw CommandFailure(.usage, "\(file) cannot be read: errno \(errno)")
+            throw .system("\(file) cannot be read", .usage)
         }
         return String(decoding: bytes, as: UTF8.self).split(separator: "\n")
     }

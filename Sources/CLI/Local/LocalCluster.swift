@@ -193,12 +193,12 @@ package struct LocalCluster {
         let path = "\(directory)/lock"
         let descriptor = unsafe open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
-            throw CommandFailure(.no, "\(path): cannot be opened: errno \(errno)")
+            throw .system("\(path): cannot be opened")
         }
         defer { close(descriptor) }
         while flock(descriptor, LOCK_EX) != 0 {
             guard errno == EINTR else {
-                throw CommandFailure(.no, "\(path): cannot be locked: errno \(errno)")
+                throw .system("\(path): cannot be locked")
             }
         }
         try body()

@@ -223,16 +223,16 @@ final class ChaosNodes {
         let place = file.bytes.lowerBound + random.below(file.bytes.count)
         let descriptor = unsafe open(file.path, O_RDWR | O_CLOEXEC)
         guard descriptor >= 0 else {
-            throw CommandFailure(.no, "\(file.path) cannot be opened: error \(errno)")
+            throw .system("\(file.path) cannot be opened")
         }
         defer { close(descriptor) }
         var byte: UInt8 = 0
         guard unsafe pread(descriptor, &byte, 1, off_t(place)) == 1 else {
-            throw CommandFailure(.no, "\(file.path) cannot be read: error \(errno)")
+            throw .system("\(file.path) cannot be read")
         }
         byte ^= UInt8(1 << random.below(8))
         guard unsafe pwrite(descriptor, &byte, 1, off_t(place)) == 1 else {
-            throw CommandFailure(.no, "\(file.path) cannot be written: error \(errno)")
+            throw .system("\(file.path) cannot be written")
         }
         return "\(file.path) at \(place)"
     }

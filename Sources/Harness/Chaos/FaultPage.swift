@@ -15,12 +15,12 @@ import Glibc
         self.path = path
         let descriptor = unsafe open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0, ftruncate(descriptor, 4096) == 0 else {
-            throw CommandFailure(.no, "\(path): cannot be created: errno \(errno)")
+            throw .system("\(path): cannot be created")
         }
         defer { close(descriptor) }
         let memory = unsafe mmap(nil, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, descriptor, 0)
         guard let memory = unsafe memory, unsafe memory != MAP_FAILED else {
-            throw CommandFailure(.no, "\(path): cannot be mapped: errno \(errno)")
+            throw .system("\(path): cannot be mapped")
         }
         unsafe page = memory.bindMemory(to: Int64.self, capacity: 512)
     }
