@@ -284,24 +284,6 @@ extension ClosedRange<Int> {
     fileprivate var shown: String { "\(lowerBound)…\(upperBound)" }
 }
 
-extension String {
-    /// The number of single-character edits between two names (Levenshtein).
-    fileprivate func distance(from other: String) -> Int {
-        let other = Array(other)
-        var row = Array(0...other.count)
-        for (i, character) in enumerated() {
-            var diagonal = row[0]
-            row[0] = i + 1
-            for (j, candidate) in other.enumerated() {
-                let substituted = diagonal + (character == candidate ? 0 : 1)
-                diagonal = row[j + 1]
-                row[j + 1] = Swift.min(substituted, row[j] + 1, row[j + 1] + 1)
-            }
-        }
-        return row[other.count]
-    }
-}
-
 extension JSONNode.Entry {
     /// Joins the objects that have this name: generated files have a `state`, and users' scripts add their own.
     fileprivate func merging(_ name: String) -> JSONNode.Entry {

@@ -1,6 +1,7 @@
 import BuildInfo
 package import CLI
 package import Client
+import Configuration
 import Harness
 import SimulatorCommands
 import Server
@@ -8,24 +9,47 @@ import Server
 /// All commands, in the order of the help.
 package enum Commands {
     /// The place where a command is made known.
-    package static let all: [Command] =
-        [
-            ServeCommand.command, CheckConfigCommand.command, ReloadCommand.command,
-            FlowPreviewCommand.command, StatusCommand.command,
-            BenchCommand.command, SimulateCommand.command, ExploreCommand.command,
-            ChaosCommand.command,
-            RegionCommand.command, InspectCommand.command, BackupCommand.command,
-            RestoreCommand.command, RecoverCommand.command, CompletionCommand.command,
-        ]
-        + FeedCommand.all + [
-            CompareCommand.command, CallCommand.command, PhoneCommand.command, DemoCommand.command,
-            InitCommand.command, AGICommand.command, CarrierTestCommand.command,
-        ]
-        + CertificateCommands.all + WebhookCommands.all
-        + AttemptCommands.all + SearchCommands.all + [SummaryCommand.command] + EraseCommands.all
-        + NodeCommands.all
-        + UpgradeCommands.all + ClockCommands.all
-        + MembershipCommands.all + EvidenceCommands.all + LocalCommands.all
+    private static let sections: [(heading: String, commands: [Command])] = [
+        (
+            "Try it",
+            LocalCommands.all + [
+                StatusCommand.command, CallCommand.command, PhoneCommand.command,
+                DemoCommand.command, FlowPreviewCommand.command, ChaosCommand.command,
+            ]
+        ),
+        (
+            "Attempts and outcomes",
+            [
+                AttemptCommands.all, SearchCommands.all, EraseCommands.all, FeedCommand.all,
+                [SummaryCommand.command], WebhookCommands.all, EvidenceCommands.all,
+            ].flatMap(\.self)
+        ),
+        (
+            "Deploy",
+            [
+                InitCommand.command, CheckConfigCommand.command, ServeCommand.command,
+                ReloadCommand.command, CarrierTestCommand.command, AGICommand.command,
+                CompletionCommand.command,
+            ] + CertificateCommands.all
+        ),
+        (
+            "Operate and recover",
+            [NodeCommands.all, MembershipCommands.all, UpgradeCommands.all, ClockCommands.all]
+                .flatMap(\.self) + [
+                    BackupCommand.command, RestoreCommand.command, RecoverCommand.command,
+                    InspectCommand.command,
+                ]
+        ),
+        (
+            "Measure and verify",
+            [
+                BenchCommand.command, CompareCommand.command, RegionCommand.command,
+                SimulateCommand.command, ExploreCommand.command,
+            ]
+        ),
+    ]
+
+    package static let all = sections.flatMap(\.commands)
 
     package static func run(_ words: [String]) -> ExitStatus {
         do throws(CommandFailure) {
@@ -54,13 +78,18 @@ package enum Commands {
             let group = all.filter { $0.words.count > 1 && $0.words[0] == first }
             guard !group.isEmpty else {
                 let kind = first.hasPrefix("-") ? "option" : "command"
-                throw CommandFailure(.usage, "unknown \(kind) \(first)\nTry: verdict --help")
+                throw CommandFailure(
+                    .usage,
+                    "unknown \(kind) \(first)\(suggestion(for: first))\nTry: verdict --help"
+                )
             }
             if words.contains("--help") || words.contains("-h") {
                 Terminal.print(group.map(\.help).joined(separator: "\n"))
                 return .done
             }
-            let names = group.map { $0.words[1] }.joined(separator: ", ")
+            let names = group.filter { !$0.isForScripts }.map { $0.words[1] }.joined(
+                separator: ", "
+            )
             throw CommandFailure(
                 .usage,
                 "\(first) needs one of: \(names)\nTry: verdict \(first) --help"
@@ -74,20 +103,31 @@ package enum Commands {
         return try command.run(arguments)
     }
 
-    private static var overview: String {
+    /// Names the commands that have a word like this one; empty if there is none.
+    package static func suggestion(for word: String) -> String {
         let shown = all.filter { !$0.isForScripts }
-        let labels = shown.map { ([$0.name] + $0.operands).joined(separator: " ") }
-        let width = labels.map(\.count).max() ?? 0
+        let exact = shown.filter { $0.words.contains(word) }
+        let near = exact.isEmpty ? shown.filter { $0.words.contains(where: word.resembles) } : exact
+        let names = near.prefix(4).map { "verdict \($0.name)" }.joined(separator: ", or ")
+        return near.isEmpty ? "" : "; did you mean \(names)?"
+    }
+
+    private static var overview: String {
+        func label(_ command: Command) -> String {
+            ([command.name] + command.operands).joined(separator: " ")
+        }
+        let width = all.map { label($0).count }.max() ?? 0
         var text = """
             Verdict commits the outcome of each phone verification exactly once, in every region.
 
             Usage: verdict COMMAND [OPTION…]
 
-            Commands:
-
             """
-        for (command, label) in zip(shown, labels) {
-            text += "  \(label.padded(to: width))  \(command.summary)\n"
+        for (heading, commands) in sections {
+            text += "\n\(heading):\n"
+            for command in commands where !command.isForScripts {
+                text += "  \(label(command).padded(to: width))  \(command.summary)\n"
+            }
         }
         text += """
 

@@ -5,6 +5,8 @@ import Configuration
 
 /// `verdict flow preview`; it is here because it uses the server's own reading of an open.
 enum FlowPreviewCommand {
+    private static let localConfiguration = ".verdict/node-1.json5"
+
     static let command = Command(
         name: "flow preview",
         operands: ["NAME"],
@@ -14,7 +16,11 @@ enum FlowPreviewCommand {
             is not given stays in braces, and codes are examples. Exits 2 if an open would refuse a variable.
             """,
         options: [
-            .init(name: "--config", value: "FILE", help: "a node's configuration; required"),
+            .init(
+                name: "--config",
+                value: "FILE",
+                help: "a node's configuration (default \(localConfiguration))"
+            ),
             .init(name: "--language", value: "TAG", help: "the attempt's language"),
             .init(
                 name: "--variable",
@@ -24,7 +30,11 @@ enum FlowPreviewCommand {
             ),
         ]
     ) { arguments throws(CommandFailure) in
-        let flow = try flow(named: arguments.operands[0], in: arguments.required("--config"))
+        guard arguments.has("--config") || ClusterFile.access(localConfiguration) else {
+            throw arguments.failure("--config is missing, and there is no \(localConfiguration)")
+        }
+        let path = arguments.value("--config") ?? localConfiguration
+        let flow = try flow(named: arguments.operands[0], in: path)
         let (language, variables) = (arguments.value("--language"), try arguments.variables())
         if let language, !LanguageTag.isValid(language) {
             throw arguments.failure("--language must be a tag such as de-DE")

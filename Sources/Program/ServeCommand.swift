@@ -11,7 +11,7 @@ enum ServeCommand {
         summary: "run a node",
         details: """
             Runs until SIGTERM. On SIGTERM the node transfers leadership, drains its requests and exits.
-            SIGHUP reloads the secrets file, the certificates and peer_tls; see verdict reload.
+            SIGHUP reloads flows, dialling, secrets and certificates; see verdict reload.
             """,
         options: [
             .init(name: "--config", value: "FILE", help: "the node's configuration"),

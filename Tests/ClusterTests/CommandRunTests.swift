@@ -78,7 +78,8 @@ extension ClusterTests {
             #expect(opened.output.hasPrefix("opened\n"))
             let again = try cluster.command(open)
             #expect(again.status == 0)
-            #expect(again.output.hasPrefix("already open\n"), "\(again.output)")
+            #expect(again.output.hasPrefix("already opened earlier"), "\(again.output)")
+            #expect(!again.output.contains("\nstate"), "\(again.output)")
             let other = try cluster.command(
                 ["attempt", "open", "va_1", "--subject", "somebody else"] + at
             )

@@ -12,6 +12,7 @@ struct ArgumentsTests {
         options: [
             .init(name: "--size", value: "N", help: "a value"),
             .init(name: "--tag", value: "TEXT", help: "several", isRepeatable: true),
+            .init(name: "--wait", value: "SECONDS", help: "a duration"),
             .init(name: "--json", help: "a switch"),
         ],
         run: { _ in .done }
@@ -35,7 +36,7 @@ struct ArgumentsTests {
     @Test(
         "what a command does not take is a usage error that says what",
         arguments: [
-            (["a", "--sise", "3"], "unknown option --sise"),
+            (["a", "--sise", "3"], "unknown option --sise; did you mean --size?"),
             (["a", "-x"], "unknown option -x"),
             (["a", "--size"], "--size needs a value"),
             (["a", "--json=1"], "--json takes no value"),
@@ -61,6 +62,42 @@ struct ArgumentsTests {
             #expect(throws: CommandFailure.self) { try arguments.integer("--size", 1...9) }
         }
         #expect(try read("a").integer("--size", 1...9) == nil)
+    }
+
+    @Test("an option of seconds takes a unit, within its range, and no other option does")
+    func durations() throws {
+        for (text, seconds) in [("90", 90), ("90s", 90), ("10m", 600), ("1h", 3600)] {
+            #expect(try read("a", "--wait", text).integer("--wait", 1...3600) == seconds)
+        }
+        for (name, text) in [
+            ("--wait", "2h"), ("--wait", "m"), ("--wait", "-1m"), ("--size", "1m"),
+        ] {
+            let arguments = try read("a", name, text)
+            #expect(throws: CommandFailure.self) { try arguments.integer(name, 1...3600) }
+        }
+    }
+
+    @Test("a time may be a word, a duration, a date or a time of day")
+    func times() {
+        let (hour, midnight): (UInt64, UInt64) = (3_600_000, 1_798_675_200_000)
+        let now = midnight + 9 * hour
+        let expected: [String: UInt64] = [
+            "yesterday": midnight - 24 * hour, "today": midnight, "1w": now - 168 * hour,
+            "2026-12-31": midnight, "2026-12-31 04:00": midnight + 4 * hour,
+            "2026-12-31 04:00:00": midnight + 4 * hour,
+            "2026-12-31T04:00:00+01:00": midnight + 3 * hour, "4000000000w": 0,
+        ]
+        for (text, time) in expected { #expect(TimeText.time(text, now: now) == time, "\(text)") }
+        for text in ["", "24", "1y", "2026-02-30", "2026-12-31 25:00", "31.12.2026"] {
+            #expect(TimeText.time(text, now: now) == nil, "\(text)")
+        }
+    }
+
+    @Test("an unknown command gets the nearest one, if any is near")
+    func suggestions() {
+        #expect(Commands.suggestion(for: "stauts").hasPrefix("; did you mean verdict status"))
+        #expect(Commands.suggestion(for: "timeline") == "; did you mean verdict attempt timeline?")
+        #expect(Commands.suggestion(for: "frobnicate") == "")
     }
 
     @Test("every command explains each of its options, and no two have one name")

@@ -23,6 +23,18 @@ struct TimelineTests {
         )
     }
 
+    @Test("an entry after the outcome says how late it was")
+    func lateness() throws {
+        let text = """
+            {"attempt": "va_1", "entries": [
+              {"index": 1, "at": "2026-11-30T10:00:00.000Z", "state_before": "open", "state_after": "verified"},
+              {"index": 2, "at": "2026-11-30T10:02:09.000Z", "state_before": "verified", "state_after": "verified"}]}
+            """
+        let timeline = try JSONDecoder().decode(Timeline.self, from: Data(text.utf8))
+        let lines = timeline.table.split(separator: "\n")
+        #expect(!lines[1].contains("after") && lines[2].hasSuffix("  2 min after the outcome"))
+    }
+
     @Test("the notes name a transfer to an agent, and the keys of an approval")
     func notes() throws {
         let text = """

@@ -46,7 +46,11 @@ package enum AttemptCommands {
             .init(name: "--language", value: "TAG", help: "the caller's language, such as de-DE"),
             .variable,
             .init(name: "--max-tries", value: "N", help: "override the flow's number of tries"),
-            .init(name: "--expires-in", value: "SECONDS", help: "override the flow's expiry"),
+            .init(
+                name: "--expires-in",
+                value: "SECONDS",
+                help: "override the flow's expiry, such as 10m"
+            ),
             .init(
                 name: "--target",
                 value: "STATE=URL",
@@ -68,7 +72,7 @@ package enum AttemptCommands {
             language: arguments.value("--language"),
             variables: try arguments.pairs("--variable", form: "NAME=VALUE"),
             dial: arguments.value("--dial").map {
-                .init(to: $0, extension: arguments.value("--extension"))
+                .init(to: $0.withoutSeparators, extension: arguments.value("--extension"))
             }
         )
         let tries = try arguments.integer("--max-tries", 1...255)
@@ -88,7 +92,11 @@ package enum AttemptCommands {
         body.targets = try arguments.pairs("--target", form: "STATE=URL")
         let reply = try client.send(.open(id(arguments), body))
         return try finish(reply, arguments) { attempt in
-            (reply.status == 201 ? "opened\n" : "already open\n") + attempt.table
+            guard reply.status != 201 else { return "opened\n" + attempt.table }
+            // A repeat gets the first response, whose state may be long past.
+            let show = arguments.suggestedCommand("attempt", "show", arguments.operands[0])
+            return "already opened earlier, so nothing changed; for its state, run \(show)\n"
+                + attempt.table(showsState: false)
         }
     }
 
@@ -135,10 +143,11 @@ package enum AttemptCommands {
         details: "Exits 1 if the attempt does not exist.",
         options: [local, .json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
-        let reply = try ClusterClient(arguments).send(
-            .attempt(id(arguments), isLocal: arguments.has("--local"))
+        try read(
+            .attempt(id(arguments), isLocal: arguments.has("--local")),
+            arguments,
+            show: \.table
         )
-        return try finish(reply, arguments, show: \.table)
     }
 
     private static let timeline = Command(
@@ -151,10 +160,28 @@ package enum AttemptCommands {
             """,
         options: [local, .json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
-        let reply = try ClusterClient(arguments).send(
-            .timeline(id(arguments), isLocal: arguments.has("--local"))
+        try read(
+            .timeline(id(arguments), isLocal: arguments.has("--local")),
+            arguments,
+            show: \.table
         )
-        return try finish(reply, arguments, show: \.table)
+    }
+
+    private static func read<Body: Decodable>(
+        _ endpoint: Endpoint<Body>,
+        _ arguments: Arguments,
+        show: (Body) -> String
+    ) throws(CommandFailure) -> ExitStatus {
+        let client = try ClusterClient(arguments)
+        do throws(CommandFailure) {
+            return try finish(client.send(endpoint), arguments, show: show)
+        } catch {
+            guard error.status == .unreachable, !arguments.has("--local") else { throw error }
+            throw CommandFailure(
+                .unreachable,
+                "\(error.message)\nWithout a majority, --local shows what a running node knows."
+            )
+        }
     }
 
     /// Checked here, since it becomes a part of a URL.
@@ -175,4 +202,9 @@ package enum AttemptCommands {
         Terminal.print(arguments.has("--json") ? reply.text : show(try reply.decoded()))
         return reply.isSuccess ? .done : .no
     }
+}
+
+extension String {
+    /// A phone number without the spaces and punctuation that people write in it.
+    package var withoutSeparators: String { filter { !$0.isWhitespace && !"-.()".contains($0) } }
 }

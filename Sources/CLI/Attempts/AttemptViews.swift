@@ -4,7 +4,9 @@ import HTTP
 private let noCallback = "no valid callback followed the dial; run verdict carrier test"
 
 extension Attempt {
-    var table: String {
+    var table: String { table(showsState: true) }
+
+    func table(showsState: Bool) -> String {
         var rows: [(String, String?)] = [
             ("attempt", attempt), ("state", state), ("flow", flow), ("subject", subject),
             ("opened", opened_at), ("expires", expires_at),
@@ -40,6 +42,7 @@ extension Attempt {
                 )
             )
         }
+        if !showsState { rows.removeAll { ["state", "tries left"].contains($0.0) } }
         let width = rows.filter { $0.1 != nil }.map(\.0.count).max() ?? 0
         return rows.compactMap { label, value in
             value.map { "\(label.padded(to: width))  \($0)" }
@@ -68,6 +71,7 @@ extension Timeline {
     package var table: String {
         let wording = wording
         let hasClients = entries.contains { $0.client != nil }
+        let decision = entries.first { $0.state_before == "open" && $0.state_after != "open" }
         let rows = entries.map { entry -> [String] in
             let before = entry.state_before ?? "-"
             let after = entry.state_after ?? "-"
@@ -77,9 +81,10 @@ extension Timeline {
                 entry.provider ?? "-", entry.call ?? "-", entry.event ?? "-",
                 entry.disposition ?? "-", before == after ? after : "\(before) → \(after)",
                 entry.repeats.map { $0 == 0 ? "" : "\($0)" } ?? "",
-            ] + (hasClients ? [entry.client ?? "-"] : []) + [entry.notes(in: wording)]
+            ] + (hasClients ? [entry.client ?? "-"] : [])
+                + [entry.notes(in: wording, after: decision)]
         }
-        let hasNotes = entries.contains { !$0.notes(in: wording).isEmpty }
+        let hasNotes = rows.contains { $0.last != "" }
         return Terminal.table(
             [
                 "index", "at", "node", "provider", "call", "event", "disposition", "state",
@@ -110,7 +115,7 @@ extension Timeline.Entry {
         "incomplete": "incomplete digits",
     ]
 
-    fileprivate func notes(in wording: [String: String]) -> String {
+    fileprivate func notes(in wording: [String: String], after decision: Self?) -> String {
         [
             asDial.map { "dial \($0.summary)" },
             reason == "not_placed" ? "no call was placed" : nil,
@@ -123,7 +128,22 @@ extension Timeline.Entry {
             answered_by.map { "answered by \($0)" },
             turned_away == true ? "turned away" : nil,
             received_in_time == true ? "received before the expiry" : nil,
+            decision.flatMap(delay).map { "\($0) after the outcome" },
         ].compactMap(\.self).joined(separator: ", ")
+    }
+
+    /// How long after the deciding entry this one was committed, if it came later in the log.
+    private func delay(after decision: Self) -> String? {
+        guard index > decision.index, let decided = RFC3339.parse(decision.at),
+            let logged = RFC3339.parse(at)
+        else { return nil }
+        let seconds = (logged - min(logged, decided)) / 1000
+        return switch seconds {
+        case 0: "under 1 s"
+        case ..<120: "\(seconds) s"
+        case ..<7200: "\(seconds / 60) min"
+        default: "\(seconds / 3600) h"
+        }
     }
 
     /// The entry's time in the log, with the time of receipt where that is another by more than a commit

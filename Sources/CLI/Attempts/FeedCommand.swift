@@ -32,6 +32,8 @@ package struct FeedCommand {
                 the feed's origin changes, as it does after a restore, and 3 if no node responds. Once started, --follow
                 outlasts an outage. To continue later, give --after with --origin; --follow prints the origin on
                 standard error.
+
+                \(TimeText.help)
                 """,
             options: [
                 .init(name: "--follow", help: "keep waiting for new \(item)s"),
@@ -41,7 +43,7 @@ package struct FeedCommand {
                     value: "ORIGIN",
                     help: "exit 1 if the feed has another origin"
                 ),
-                .init(name: "--since", value: "TIME", help: "start at this RFC 3339 time"),
+                .init(name: "--since", value: "TIME", help: "start at this time"),
                 .init(name: "--limit", value: "N", help: "stop after this many \(item)s"),
                 .init(name: "--json", help: "print one JSON object per line"),
             ] + ClusterClient.options
@@ -72,12 +74,9 @@ package struct FeedCommand {
         printsJSON = arguments.has("--json")
         remaining = try arguments.integer("--limit", 1...Int.max) ?? Int.max
         after = try arguments.integer("--after", 0...Int.max).map(UInt64.init)
-        if let text = arguments.value("--since") {
+        if let time = try arguments.time("--since") {
             guard !arguments.has("--after") else {
                 throw arguments.failure("--since cannot be combined with --after")
-            }
-            guard let time = RFC3339.parse(text) else {
-                throw arguments.failure("--since must be a time such as 2026-11-23T17:52:06Z")
             }
             since = RFC3339.string(milliseconds: time)
         }

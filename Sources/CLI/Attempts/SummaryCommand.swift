@@ -6,15 +6,14 @@ import Verification
 /// `verdict summary`: counts a period's outcomes.
 package enum SummaryCommand {
     private static let names = Summary.Dimension.allCases.map(\.rawValue).joined(separator: ", ")
-    private static let timeForms =
-        "an RFC 3339 time, a date such as 2027-01-31, or a duration such as 30m, 24h or 7d"
 
     package static let command = Command(
         name: "summary",
         summary: "count a period's outcomes, with the verified share",
         details: """
-            TIME is \(timeForms).
-            A date means its start in UTC, and a duration counts back from now.
+            "share" is a row's verified share. By cause or state, "of all" is its share of all outcomes instead.
+
+            \(TimeText.help)
             """,
         options: [
             .init(
@@ -40,38 +39,36 @@ package enum SummaryCommand {
             }
             return dimension
         }
-        let endpoint = try Endpoint.summary(
-            since: time("--since", arguments),
-            until: time("--until", arguments),
+        let (since, until) = (try arguments.time("--since"), try arguments.time("--until"))
+        let endpoint = Endpoint.summary(
+            since: since.map(RFC3339.string),
+            until: until.map(RFC3339.string),
             by: dimensions.map(\.rawValue).joined(separator: ",")
         )
         return try AttemptCommands.finish(ClusterClient(arguments).send(endpoint), arguments) {
-            table($0.groups, by: dimensions)
+            table($0.groups, by: dimensions) + "\n" + period(since: since, until: until)
         }
     }
 
-    private static func time(_ option: String, _ arguments: Arguments) throws(CommandFailure)
-        -> String?
-    {
-        guard let text = arguments.value(option) else { return nil }
-        let units: [Character?: UInt64] = ["s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000]
-        if let unit = units[text.last], let count = UInt32(text.dropLast()) {
-            let now = Clock.wallMilliseconds()
-            return RFC3339.string(milliseconds: now - min(now, unit * UInt64(count)))
+    private static func period(since: UInt64?, until: UInt64?) -> String {
+        let (end, day) = (until ?? Clock.wallMilliseconds(), UInt64(86_400_000))
+        let times = [since ?? max(end, day) - day, end].map {
+            RFC3339.string(milliseconds: $0).prefix(19).replacing("T", with: " ")
         }
-        guard let time = RFC3339.parse(text) ?? RFC3339.parse(text + "T00:00:00Z") else {
-            throw arguments.failure("\(option) must be \(timeForms)")
-        }
-        return RFC3339.string(milliseconds: time)
+        return "period: \(times[0]) to \(times[1]) UTC"
     }
 
     private static func table(_ groups: [SummaryPage.Group], by dimensions: [Summary.Dimension])
         -> String
     {
         guard !groups.isEmpty else { return "no outcomes in this period" }
+        // Such a row is all verified or not at all, so its verified share would say nothing.
+        let isOfAll = dimensions.contains(.cause) || dimensions.contains(.state)
+        let total = groups.reduce(0) { $0 + $1.count }
         func figures(_ groups: [SummaryPage.Group]) -> [String] {
             let (count, verified) = groups.reduce((0, 0)) { ($0.0 + $1.count, $0.1 + $1.verified) }
-            let tenths = (1000 * verified + count / 2) / max(1, count)
+            let (part, whole) = isOfAll ? (count, total) : (verified, count)
+            let tenths = (1000 * part + whole / 2) / max(1, whole)
             return ["\(count)", "\(verified)", "\(tenths / 10).\(tenths % 10)%"]
         }
         var rows = groups.map { group in dimensions.map { group[$0] ?? "-" } + figures([group]) }
@@ -79,7 +76,8 @@ package enum SummaryCommand {
         if rows.count > 1 {
             rows.append(["total"] + dimensions.dropFirst().map { _ in "" } + figures(groups))
         }
-        let headings = dimensions.map(\.rawValue) + ["count", "verified", "share"]
+        let headings =
+            dimensions.map(\.rawValue) + ["count", "verified", isOfAll ? "of all" : "share"]
         return Terminal.table(headings, rows, right: Set(headings.indices.suffix(3)))
     }
 }

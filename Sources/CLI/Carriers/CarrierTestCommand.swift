@@ -40,7 +40,8 @@ package struct CarrierTestCommand {
             throw CommandFailure(wrapping: error)
         }
         do throws(CommandFailure) {
-            let carrier = try open(calling: arguments.operands[0], through: carriers)
+            let number = arguments.operands[0].withoutSeparators
+            let carrier = try open(calling: number, through: carriers)
             Terminal.print(
                 "testing carrier \(carrier.name) (\(carrier.provider)) with attempt \(attempt)"
             )

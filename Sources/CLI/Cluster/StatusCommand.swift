@@ -298,10 +298,7 @@ package struct ClusterSummary: Encodable, Sendable {
                 text += "\nnode \(node.node) lacks \(missing) \(entries) of the log, "
                 text += "and is fetching from its peers"
             }
-            if let settings = node.configuration_differs, !settings.isEmpty {
-                text += "\nnode \(node.node): its configuration differs from other nodes' in "
-                text += settings.joined(separator: ", ")
-            }
+            if let differences = node.differences { text += "\n\(differences)" }
             // A node that is shut out says of each other one what its own line says.
             let isEcho =
                 node.condition == "healthy"
@@ -345,6 +342,12 @@ package struct ClusterSummary: Encodable, Sendable {
 }
 
 extension ClusterSummary.Node {
+    var differences: String? {
+        guard let settings = configuration_differs, !settings.isEmpty else { return nil }
+        return "node \(node): its configuration differs from other nodes' in "
+            + settings.joined(separator: ", ")
+    }
+
     /// What a node does that takes no part says less of it than why it takes none.
     fileprivate var shownRole: String {
         if refuses_token { return "token refused" }

@@ -1,7 +1,6 @@
 import Calls
 import Client
 import Configuration
-import FoundationEssentials
 import Glibc
 import HTTP
 
@@ -159,68 +158,5 @@ extension LocalCluster {
             own.condition == "excluded"
         else { return nil }
         return own.refused ?? "the cluster does not accept its data directory"
-    }
-
-    /// Prints the nodes' addresses and a first request; `verdict` is how the user runs this program.
-    func printWelcome(command verdict: String) throws(CommandFailure) {
-        let file = try load()
-        let rows = file.nodes.map { node in
-            [
-                "\(node.node)", node.region, node.http, node.peer,
-                process(of: node).map { "\($0)" } ?? "-",
-            ]
-        }
-        let table = Terminal.table(["node", "region", "http", "peer", "pid"], rows, right: [0, 4])
-        let trust = file.ca.map { " --cacert \(directory)/\($0)" } ?? ""
-        let call =
-            file.phone == nil
-            ? "" : "  \(verdict) call --dial --flow transfer --cluster \(clusterFile)\n"
-        let body =
-            #"{"flow":"login","challenge":{"digits":"482913"},"#
-            + #""targets":{"verified":"https://bank.example/ivr/ok"}}"#
-        Terminal.print(
-            """
-            \(table)
-            A first request:
-              curl -i\(trust) -X PUT \(file.nodes[0].http)\(APIPath.attempt("va_1")) \\
-                -H "Authorization: Bearer $(\(verdict) local token ingest --dir \(directory))" \\
-                -H 'Content-Type: application/json' \\
-                -d '\(body)'
-
-            The console: \(file.nodes[0].http)/console/
-            Sign in with the token that this prints:
-              \(verdict) local token read --dir \(directory)
-
-            More:
-            \(call)  \(verdict) status --cluster \(clusterFile)
-              \(verdict) --help
-            """
-        )
-        if file.checker != nil { Terminal.print("\n" + checkerAdvice(command: verdict)) }
-        if let advice = UpgradeSummary(ClusterSummary(asking: file, within: .seconds(1))).advice {
-            Terminal.print("\nNote: \(advice)")
-        }
-    }
-
-    private func checkerAdvice(command verdict: String) -> String {
-        let call =
-            "\(verdict) call --flow pin --subject ann --keys '1111#,4829#' --cluster \(clusterFile)"
-        // A clone and the packages have the example; a bare binary does not.
-        let example = ["cluster", "/usr/share/doc/verdict", "/usr/local/share/doc/verdict"]
-            .map { "\($0)/examples/checker.py" }
-            .first { FileManager.default.fileExists(atPath: $0) }
-        guard let example else {
-            return """
-                A PIN needs your checker, with the address and secret under "checker" in \(clusterFile).
-                Verdict's sources and packages have an example. Once it runs:
-                  \(call)
-                """
-        }
-        return """
-            A PIN, with the example checker (pip install pyotp standardwebhooks):
-              echo 4829 | \(example) enrol ann --cluster \(clusterFile)
-              \(example) serve --cluster \(clusterFile) &
-              \(call)
-            """
     }
 }

@@ -169,7 +169,8 @@ package enum LocalCommands {
         ],
         isForScripts: true
     ) { arguments throws(CommandFailure) in
-        try LocalCluster(arguments).printWelcome(command: arguments.value("--command") ?? "verdict")
+        try Welcome(LocalCluster(arguments), command: arguments.value("--command") ?? "verdict")
+            .print()
         return .done
     }
 

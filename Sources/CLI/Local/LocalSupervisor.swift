@@ -39,7 +39,7 @@ final class LocalSupervisor {
             for node in file.nodes { try start(node) }
             try awaitReadiness()
             if !isInterrupted() {
-                try cluster.printWelcome(command: verdict)
+                try Welcome(cluster, command: verdict).print()
                 Terminal.print("\nPress Ctrl-C to stop the cluster.")
             }
         } catch {

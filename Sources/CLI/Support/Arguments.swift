@@ -1,16 +1,20 @@
 package import Client
 import Configuration
+import Reactor
 
 /// A command's options and operands, checked against what it declares.
 package struct Arguments: Sendable {
     package let command: String
     package private(set) var operands: [String] = []
     private var values: [String: [String]] = [:]
+    /// The options that count seconds.
+    private let durations: [String]
     package private(set) var wantsHelp = false
 
     /// Reads `--name value`, `--name=value`, switches and operands; `--` ends the options.
     package init(_ words: ArraySlice<String>, for command: Command) throws(CommandFailure) {
         self.command = command.name
+        durations = command.options.filter { ["S", "SECONDS"].contains($0.value) }.map(\.name)
         var rest = words
         var optionsEnded = false
         while let word = rest.popFirst() {
@@ -41,7 +45,9 @@ package struct Arguments: Sendable {
         let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         let name = String(parts[0])
         guard let option = command.options.first(where: { $0.name == name }) else {
-            throw failure("unknown option \(name)")
+            let near = command.options.map(\.name).filter(name.resembles)
+            let hint = near.isEmpty ? "" : "; did you mean \(near.joined(separator: " or "))?"
+            throw failure("unknown option \(name)\(hint)")
         }
         let value: String
         if option.value == nil {
@@ -114,11 +120,24 @@ package struct Arguments: Sendable {
     }
     package func integer(_ name: String, _ range: ClosedRange<Int>) throws(CommandFailure) -> Int? {
         guard let text = value(name) else { return nil }
-        guard let number = Int(text), range.contains(number) else {
+        let isDuration = durations.contains(name)
+        guard let number = Int(text) ?? (isDuration ? TimeText.seconds(text) : nil),
+            range.contains(number)
+        else {
+            let unit = isDuration ? " seconds, as a number or with a unit such as 10m" : ""
             throw failure(
-                "\(name) must be \(range.lowerBound)…\(range.upperBound), is \"\(text)\""
+                "\(name) must be \(range.lowerBound)…\(range.upperBound)\(unit), is \"\(text)\""
             )
         }
         return number
+    }
+
+    /// The option's value in milliseconds since 1970.
+    func time(_ name: String) throws(CommandFailure) -> UInt64? {
+        guard let text = value(name) else { return nil }
+        guard let time = TimeText.time(text, now: Clock.wallMilliseconds()) else {
+            throw failure("\(name) cannot be \"\(text)\". \(TimeText.help)")
+        }
+        return time
     }
 }

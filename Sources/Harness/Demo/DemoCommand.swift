@@ -18,7 +18,7 @@ package enum DemoCommand {
         options: [
             .init(name: "--dir", value: "DIR", help: "the cluster's directory (default .verdict)"),
             .init(name: "--rate", value: "N", help: "attempts per second, 1…20 (default 1)"),
-            .init(name: "--seconds", value: "N", help: "stop after N seconds (default never)"),
+            .init(name: "--seconds", value: "S", help: "stop after S seconds (default never)"),
             .init(name: "--seed", value: "N", help: "seed for the mix of calls (default 1)"),
             .init(
                 name: "--command",
