@@ -36,8 +36,8 @@ require_cluster() {
     [ -x "$verdict" ] || fail "$verdict is missing; build it with cluster/up"
 }
 
-# Reads the command line of a script that takes one node: sets node and directory.
-read_node() {
+# Sets node, which may stay empty, and directory.
+read_options() {
     node=
     while [ $# -gt 0 ]; do
         case "$1" in
@@ -50,7 +50,12 @@ read_node() {
                 ;;
         esac
     done
-    [[ "$node" =~ ^[1-9][0-9]{0,4}$ ]] || usage_error "expected a node number, got \"$node\""
+}
+
+# Reads the command line of a script that takes one node: sets node and directory.
+read_node() {
+    read_options "$@"
+    [[ "$node" =~ ^[1-9][0-9]{0,4}$ ]] || usage_error "expected a node number${alternative-}, got \"$node\""
     require_cluster
 }
 
@@ -59,6 +64,25 @@ one_node() {
     read_node "$@"
     # Its exit status 2 says that there is no such node.
     process_of "$node" >/dev/null || [ $? -eq 1 ] || exit 2
+}
+
+# The same, where the word "leader" may stand for the number.
+node_or_leader() {
+    local alternative=' or "leader"' deadline=$((SECONDS + 10))
+    read_options "$@"
+    if [ "$node" != leader ]; then
+        one_node "$@"
+        return
+    fi
+    require_cluster
+    # Just after a kill or a pause, the others still name the former leader, so ask for a node's own role.
+    while true; do
+        node=$({ "$verdict" status --cluster "$directory/cluster.json" || true; } |
+            awk '$3 == "leader" && $4 > term { node = $1; term = $4 } END { print node }')
+        [ -z "$node" ] || return 0
+        [ "$SECONDS" -lt "$deadline" ] || fail "no node leads; cluster/start starts the stopped nodes"
+        sleep 0.1
+    done
 }
 
 # Prints a node's process; status 1 if it does not run.
