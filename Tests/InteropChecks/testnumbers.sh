@@ -15,9 +15,10 @@ PATH=$work:$PATH timeout 180 bash page.sh >page.log
 expected=$(awk -F '`' '/^\| `\+/ { print "test_" substr($2, length($2)), $4, $6 }' "$page")
 [ -n "$expected" ]
 same "$(awk '/^[0-9]/ { print $5, $3, $6 }' page.log | sort)" "$expected"
+# A cluster that stayed would answer the next run without a call.
+[ ! -e .verdict ]
 
 # Nobody has judged the digits while the checker is down, so they must not count as wrong.
-rm -rf .verdict
 (
     trap 'jobs -pr | xargs -r kill; wait' EXIT
     ./verdict local up --nodes 1 --backend "$((port + 2))" --base-port "$port" >node.log &
