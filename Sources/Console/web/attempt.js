@@ -2,6 +2,7 @@
 import { read, request, statusOf } from "./api.js";
 import { html, show } from "./dom.js";
 import { dayAndClock } from "./format.js";
+import { lockNotice, readIfLocked } from "./locks.js";
 import { sentence } from "./story.js";
 import { timeline } from "./timeline.js";
 import { attemptBadges, empty, erasure, facts, failure, keepUpdated, notice } from "./widgets.js";
@@ -92,6 +93,8 @@ export function showAttempt(view, signal, id) {
   const selected = new Set();
   /** @type {Loaded} */
   let loaded;
+  /** @type {import("./api.js").Subject | null} */
+  let locked = null;
   /** @type {unknown} */
   let refusal;
 
@@ -116,6 +119,7 @@ export function showAttempt(view, signal, id) {
         {},
         isLocal && notice("warn", "This node cannot confirm with a majority that its own copy is up to date."),
         lateFraudNotice(attempt),
+        locked && lockNotice(locked),
       ),
       html("p", { class: "sentence", role: "status" }, sentence(attempt, entries)),
       about(attempt, kind),
@@ -144,6 +148,8 @@ export function showAttempt(view, signal, id) {
       show(content, empty("No attempt has this ID. It was never opened, or its retention time is over."));
       return 5000;
     }
+    const { subject } = loaded.attempt;
+    locked = subject && !loaded.isLocal ? await readIfLocked(subject, signal) : null;
     draw(content);
     // Late callbacks keep arriving after the decision.
     return loaded.attempt.terminal ? 3000 : 700;

@@ -37,7 +37,7 @@ export function chart(items) {
   const time = width < 900000 ? clock : dayAndClock;
   return html(
     "figure",
-    { class: "card chart" },
+    { class: "card chart brief" },
     html("figcaption", {}, totals),
     svg(
       "svg",

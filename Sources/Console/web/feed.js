@@ -1,65 +1,35 @@
 // A stream of outcomes or alerts, live or from a chosen time.
-import { read, request, statusOf } from "./api.js";
+import { statusOf } from "./api.js";
+import { causeInWords } from "./causes.js";
 import { html, show } from "./dom.js";
-import { capitalized, clock, count, day } from "./format.js";
+import { capitalized, clock, count, day, dayAndClock } from "./format.js";
 import { attemptLink, empty, keepUpdated, notice, table } from "./widgets.js";
+import { FeedWindow } from "./window.js";
 
 /** @typedef {import("./api.js").FeedItem} FeedItem */
 
-/** Filters and the chart cover this many items. */
-const pageSize = 500;
+/**
+ * Adds the choices that a filter lacks.
+ * @param {HTMLSelectElement} select
+ * @param {Set<string>} values
+ * @param {(value: string) => string} label
+ */
+function offer(select, values, label) {
+  for (const option of select.options) values.delete(option.value);
+  for (const value of values) select.append(html("option", { value }, label(value)));
+}
 
 /**
- * A window onto a stream. Without a start time it slides with the newest items; with one it fills up and stops.
- * @template {FeedItem} Item
+ * @param {Record<string, string>} only
+ * @returns {HTMLElement}
  */
-class FeedWindow {
-  /**
-   * @param {import("./streams.js").Stream<Item>} stream
-   * @param {string} since
-   */
-  constructor({ path }, since) {
-    this.path = path;
-    this.since = since;
-    /** @type {Item[]} oldest first */
-    this.items = [];
-    this.isLoaded = false;
-    this.origin = "";
-  }
-
-  /** @returns {boolean} */
-  get isFull() {
-    return this.since !== "" && this.items.length >= pageSize;
-  }
-
-  /**
-   * Waits for more items.
-   * @param {AbortSignal} signal
-   */
-  async advance(signal) {
-    const last = this.items[this.items.length - 1];
-    const limit = String(this.since ? pageSize - this.items.length : pageSize);
-    if (!this.isLoaded && !this.since) {
-      const page = await read(this.path, { order: "desc", limit }, signal);
-      Object.assign(this, { items: page.items.reverse(), origin: page.origin, isLoaded: true });
-      return;
-    }
-    const query = new URLSearchParams({ limit, wait: this.isLoaded ? "5" : "0" });
-    if (last) query.set("after", String(last.sequence));
-    else if (this.since) query.set("since", this.since);
-    const page = await request(`${this.path}?${query}`, { signal });
-    // A restored cluster has another feed, and a full page means that a live window has fallen behind.
-    if ((last && page.origin !== this.origin) || (!this.since && page.items.length === pageSize)) return this.reset();
-    Object.assign(this, {
-      items: [...this.items, ...page.items].slice(-pageSize),
-      origin: page.origin,
-      isLoaded: true,
-    });
-  }
-
-  reset() {
-    Object.assign(this, { items: [], isLoaded: false });
-  }
+function selection({ until, cause = "", ...members }) {
+  const parts = [
+    `the cause “${causeInWords(cause)}”`,
+    ...Object.entries(members).map(([name, value]) => (value ? `${name} ${value}` : `no ${name}`)),
+    until && `before ${dayAndClock(until)}`,
+  ];
+  return html("p", {}, `Only ${parts.filter(Boolean).join(", ")}. `, html("a", { href: "#/outcomes" }, "Show all"));
 }
 
 /**
@@ -67,10 +37,15 @@ class FeedWindow {
  * @param {HTMLElement} view
  * @param {AbortSignal} signal
  * @param {import("./streams.js").Stream<Item>} stream
+ * @param {string} query from a cause in the summary
  */
-export function showFeed(view, signal, stream) {
+export function showFeed(view, signal, stream, query = "") {
   const plural = `${stream.noun}s`;
-  let feed = new FeedWindow(stream, "");
+  /** @type {Record<string, string>} */
+  const only = {};
+  const asked = new URLSearchParams(query);
+  asked.forEach((value, name) => name !== "since" && (only[name] = value));
+  let feed = new FeedWindow(stream, asked.get("since") || "", only);
   /** @type {Item[] | null} what is shown while paused */
   let frozen = null;
   let pending = new AbortController();
@@ -85,8 +60,12 @@ export function showFeed(view, signal, stream) {
     stream.kinds.map((name) => html("option", {}, name)),
   );
   const flow = html("select", { change: draw }, all());
+  const cause = html("select", { change: draw }, all());
+  const causeOf = stream.cause || (() => "");
+  const first = new Date(feed.since);
   const since = html("input", {
     type: "datetime-local",
+    value: (new Date(first.getTime() - first.getTimezoneOffset() * 60000).toJSON() || "").slice(0, 19),
     step: 1,
     max: "9999-12-31T23:59:59",
     change: () => restart(""),
@@ -102,11 +81,10 @@ export function showFeed(view, signal, stream) {
 
   /** @param {"later" | ""} where after the window's last item, or at the chosen time */
   function restart(where) {
-    const last = feed.items[feed.items.length - 1];
     const start = since.value && new Date(Math.max(0, new Date(since.value).getTime())).toISOString();
-    const { origin } = feed;
-    feed = new FeedWindow(stream, start);
-    if (where === "later") Object.assign(feed, { items: [last], origin });
+    const { last, origin } = feed;
+    feed = new FeedWindow(stream, start, only);
+    if (where === "later") Object.assign(feed, { items: [last], last, origin });
     pending.abort();
     setPaused(false);
   }
@@ -114,12 +92,13 @@ export function showFeed(view, signal, stream) {
   function draw() {
     if (!feed.isLoaded && !frozen) return show(content, empty("Loading…"));
     const items = frozen || feed.items;
-    const known = [...flow.options].map((option) => option.value);
-    for (const name of new Set(items.map((item) => item.flow))) {
-      if (!known.includes(name)) flow.append(html("option", {}, name));
-    }
+    offer(flow, new Set(items.map((item) => item.flow)), String);
+    offer(cause, new Set(items.map(causeOf)), causeInWords);
     const matching = items.filter(
-      (item) => [stream.kind(item), ""].includes(kind.value) && [item.flow, ""].includes(flow.value),
+      (item) =>
+        [stream.kind(item), ""].includes(kind.value) &&
+        [item.flow, ""].includes(flow.value) &&
+        [causeOf(item), ""].includes(cause.value),
     );
     const today = day(Date.now());
     const rows = (feed.since ? matching : [...matching].reverse()).map((item) => {
@@ -128,7 +107,7 @@ export function showFeed(view, signal, stream) {
       return [attemptLink(item.attempt, item.sequence), stream.badges(item), item.flow, when];
     });
     const headings = ["Attempt", stream.kindHeading, "Flow", stream.timeHeading];
-    const mode = frozen ? "Paused" : feed.isFull ? "History" : "Live";
+    const mode = frozen ? "Paused" : feed.isFull || feed.isOver ? "History" : feed.isBehind ? "Searching" : "Live";
     const number = count(items.length, stream.noun);
     const scope = feed.since ? `first ${number} from that time` : `newest ${number}`;
     const share = matching.length < items.length ? `${matching.length} of ` : "";
@@ -136,10 +115,10 @@ export function showFeed(view, signal, stream) {
     show(
       content,
       html("p", { class: "muted" }, items.length ? `${mode}: ${share}the ${scope}.` : `${mode}.`),
-      items.length > 0 && stream.overview && stream.overview(items, scope),
+      query && selection(only),
       rows.length
         ? [stream.summary && stream.summary(matching), html("div", { class: "card" }, table(headings, rows))]
-        : empty(items.length ? `None of these ${plural} matches the filters.` : nothing),
+        : mode !== "Searching" && empty(items.length ? `None of these ${plural} matches the filters.` : nothing),
       feed.isFull &&
         html("div", { class: "actions" }, html("button", { click: () => restart("later") }, `Later ${plural}`)),
     );
@@ -151,13 +130,14 @@ export function showFeed(view, signal, stream) {
       "div",
       { class: "controls" },
       html("label", {}, stream.kindHeading, kind),
+      stream.cause && !query && html("label", {}, "Cause", cause),
       html("label", {}, "Flow", flow),
       html("label", {}, "Start at", since),
       pause,
     ),
   );
   keepUpdated(view, signal, async (holder) => {
-    if (frozen || feed.isFull) return 200;
+    if (frozen || feed.isFull || feed.isOver) return 200;
     const advancing = feed;
     pending = new AbortController();
     try {
@@ -175,6 +155,6 @@ export function showFeed(view, signal, stream) {
     }
     if (!content.isConnected) holder.replaceChildren(content);
     if (feed.isLoaded) draw();
-    return 300;
+    return feed.isBehind ? 0 : 300;
   });
 }

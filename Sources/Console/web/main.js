@@ -12,17 +12,18 @@ import { empty, failure, notice } from "./widgets.js";
 
 /** @typedef {(view: HTMLElement, signal: AbortSignal, name: string) => void} View */
 
-/** @type {Map<string, View>} */
-const views = new Map([
+/** @type {[string, View][]} */
+const areas = [
   ["", showCluster],
   ["summary", showSummary],
-  ["outcomes", (view, signal) => showFeed(view, signal, outcomes)],
+  ["outcomes", (view, signal, query) => showFeed(view, signal, outcomes, query)],
   ["alerts", (view, signal) => showFeed(view, signal, alerts)],
   ["webhooks", showWebhooks],
   ["attempts", showAttempt],
   ["search", showSearch],
   ["subjects", showSubject],
-]);
+];
+const views = new Map(areas);
 const header = /** @type {HTMLElement} */ (document.getElementById("top"));
 const main = /** @type {HTMLElement} */ (document.getElementById("view"));
 const query = html("input", {
@@ -120,7 +121,7 @@ function route(reason = "") {
   const open = views.get(area);
   if (open) open(view, current.signal, name);
   else view.append(html("h1", {}, "Not found"), empty("The console has no such page."));
-  document.title = `${name || (view.querySelector("h1") || view).textContent} · Verdict`;
+  document.title = `${(area !== "outcomes" && name) || (view.querySelector("h1") || view).textContent} · Verdict`;
   main.focus({ preventScroll: true });
 }
 

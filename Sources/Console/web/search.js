@@ -1,18 +1,9 @@
 // Search results, and a subject's attempts and locks.
 import { read, statusOf } from "./api.js";
 import { html, show } from "./dom.js";
-import { count, dayAndClock } from "./format.js";
-import {
-  attemptBadges,
-  attemptLink,
-  empty,
-  erasure,
-  failure,
-  keepUpdated,
-  notice,
-  operation,
-  table,
-} from "./widgets.js";
+import { dayAndClock } from "./format.js";
+import { lockNotice, readIfLocked } from "./locks.js";
+import { attemptBadges, attemptLink, empty, erasure, failure, keepUpdated, table } from "./widgets.js";
 
 /** @typedef {import("./api.js").Attempt} Attempt */
 /** @typedef {{attempts: Attempt[], next: ?string}} Page */
@@ -53,10 +44,11 @@ export async function showSearch(view, signal, text) {
       return [];
     });
   const isID = /^[\w.:-]+$/.test(text) && !/^\.\.?$/.test(text);
-  const [byID, byCall, bySubject] = await Promise.all([
+  const [byID, byCall, bySubject, locked] = await Promise.all([
     isID ? orNone(read(`attempts/${text}`, {}, signal).then((attempt) => [attempt])) : [],
     orNone(read("attempts", { call: text }, signal).then((page) => page.attempts)),
     orNone(read("attempts", { subject: text, limit: "20" }, signal).then((page) => page.attempts)),
+    readIfLocked(text, signal),
   ]);
   if (signal.aborted) return;
   const direct = new Set([...byID, ...byCall].map(({ attempt }) => attempt));
@@ -66,45 +58,17 @@ export async function showSearch(view, signal, text) {
     { href: `#/subjects/${encodeURIComponent(text)}` },
     "All attempts and the lock of this subject",
   );
+  const advice = /^\+?[\d\s().*-]{7,}$/.test(text)
+    ? "Phone numbers cannot be searched. Search for the subject, the attempt ID or the call ID."
+    : "The whole ID or subject must match.";
   show(
     content,
     errors.length > 0 && failure(errors[0]),
+    locked && lockNotice(locked, () => dispatchEvent(new Event("hashchange"))),
     byID.length > 0 && [html("h2", {}, "Attempt with this ID"), list(byID)],
     byCall.length > 0 && [html("h2", {}, "Attempts of this call"), list(byCall)],
     bySubject.length > 0 && [html("h2", {}, "Latest attempts of this subject"), list(bySubject), html("p", {}, all)],
-    !errors.length && !direct.size && !bySubject.length && empty("Nothing found. The whole ID or subject must match."),
-  );
-}
-
-/**
- * @param {import("./api.js").Lock} lock
- * @returns {string}
- */
-function describeLock({ reason, flow, until }) {
-  const start = until ? `Locked until ${dayAndClock(until)}` : "Locked";
-  if (reason === "fraud") return `${start} after a fraud report, in every flow.`;
-  const where = flow ? `the flow ${flow}` : "every flow without a limit of its own";
-  return `${start} after too many wrong codes, in ${where}.`;
-}
-
-/**
- * @param {import("./api.js").Subject} subject
- * @returns {HTMLElement}
- */
-function lockNotice({ subject, failures, failures_by_flow: byFlow = {}, locks = [] }) {
-  const flows = Object.entries(byFlow).map(([flow, number]) => `${number} in ${flow}`);
-  const wrong = `${count(failures, "wrong code")} in a row${flows.length ? ` (${flows.join(", ")})` : ""}`;
-  if (!locks.length) return notice("good", failures ? `Not locked; ${wrong}.` : "Not locked.");
-  return notice(
-    "bad",
-    ...locks.map((lock) => html("p", {}, describeLock(lock))),
-    html("p", {}, `${failures ? `${wrong}. ` : ""}A lock refuses new attempts.`),
-    operation({
-      label: "Unlock",
-      question: "Unlock this subject?",
-      effect: "Every lock ends and the count of wrong codes returns to zero, so whoever caused them can go on.",
-      path: `subjects/${encodeURIComponent(subject)}/unlock`,
-    }),
+    !errors.length && !direct.size && !bySubject.length && empty(`Nothing found. ${advice}`),
   );
 }
 

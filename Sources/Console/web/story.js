@@ -84,6 +84,15 @@ export function decides(entry) {
 }
 
 /**
+ * Most calls end after the decision, and many backends cancel whatever the state. Neither is a fault.
+ * @param {Entry} entry
+ * @returns {boolean}
+ */
+export function isRoutine({ event, code, disposition = "" }) {
+  return ["ended", "cancel"].includes(event) && !code && ["late", "contradicted"].includes(disposition);
+}
+
+/**
  * @param {Entry} entry
  * @returns {boolean}
  */
@@ -123,6 +132,7 @@ export function effect(entry) {
   if (entry.event === "check") return "A try was reserved, so that the node could ask the checker about the digits.";
   if (decides(entry)) return "This callback decided the attempt.";
   if (disposition === "mismatched") return dispositions.mismatched;
+  if (isRoutine(entry)) return "The attempt was already decided, so it changed nothing. That is normal.";
   if (entry.turned_away && before === "open") return "The attempt is meant for another call, so it changed nothing.";
   const transfer = "The call went to an agent, without a proof. The attempt stayed open.";
   if (code === "unchecked") return whyUnchecked(entry) + (entry.transferred ? ` ${transfer}` : "");
@@ -147,6 +157,7 @@ export function title(entry) {
   if (entry.event === "agent" && entry.provider !== "verdict") return "No key pressed";
   if (entry.event === "digits" && entry.takesOneKey) return "Key pressed";
   if (entry.event === "ended") return endings[entry.status || ""] || "Call cancelled";
+  if (entry.event === "cancel" && isRoutine(entry)) return "Cancel after the outcome";
   if (entry.event === "outcome") return `Reported ${entry.outcome}`;
   if (entry.answered_by && entry.event === "answered") return `Answered by a ${entry.answered_by}`;
   if (entry.event === "answered" && !asksForStep(entry)) return "Answered (status report)";
@@ -351,7 +362,8 @@ export function sentence(attempt, entries) {
     turnedAway && `${turnedAway > 1 ? `${turnedAway} calls were` : `${other} was`} turned away`,
     right && `${input(right).right} arrived ${right.received_in_time ? "in time, but the commit came " : ""}too late`,
     attempt.fraud_reported_at && attempt.outcome.reason !== "fraud" && "fraud was reported afterwards",
-    late.some((entry) => entry.disposition === "contradicted" && !entry.code) && "a later report contradicts it",
+    late.some((entry) => entry.disposition === "contradicted" && !entry.code && !isRoutine(entry)) &&
+      "a later report contradicts it",
   ];
   return `${clauses.filter(Boolean).join("; ")}.`;
 }

@@ -1,7 +1,6 @@
 // The API's two streams, and how their items are shown.
 import { chart } from "./chart.js";
 import { html } from "./dom.js";
-import { shares } from "./shares.js";
 import { outcomeName, outcomeSigns, stateBadges } from "./widgets.js";
 
 /** @typedef {import("./api.js").Alert} Alert */
@@ -20,7 +19,7 @@ import { outcomeName, outcomeSigns, stateBadges } from "./widgets.js";
  * @property {(item: Item) => string} kind
  * @property {(item: Item) => string} time
  * @property {(item: Item) => HTMLElement} badges
- * @property {(items: Item[], scope: string) => HTMLElement} [overview] of all items, whatever the filters
+ * @property {(item: Item) => string} [cause] for a second filter
  * @property {(items: Item[]) => HTMLElement} [summary] of the items in the list
  */
 
@@ -35,7 +34,7 @@ export const outcomes = {
   kind: outcomeName,
   time: (item) => item.decided_at,
   badges: (item) => stateBadges(item.state, item.reason, item.cause),
-  overview: shares,
+  cause: (item) => item.cause || "",
   summary: chart,
 };
 

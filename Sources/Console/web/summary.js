@@ -67,24 +67,32 @@ function overTime(groups, unit, since, until) {
 }
 
 /**
- * @param {string} name
+ * @param {Split} split
  * @param {Group[]} groups one for each cause
+ * @param {number} largest the count that fills a bar, the same on every card
+ * @param {string} period a query
  * @returns {HTMLElement}
  */
-function causes(name, groups) {
+function causes(split, groups, largest, period) {
+  const name = groups[0][split] || "";
+  /** @param {string} cause */
+  function link(cause) {
+    const query = `${period}&${new URLSearchParams({ cause, [split]: name })}`;
+    return html("a", { href: `#/outcomes/${encodeURIComponent(query)}`, title: cause }, causeInWords(cause));
+  }
   const failed = groups
     .map((group) => ({ cause: group.cause, number: group.count - group.verified }))
     .filter(({ number }) => number > 0)
     .sort((a, b) => b.number - a.number);
   const rows = failed.flatMap(({ cause, number }) => [
-    html("span", { title: cause }, cause ? causeInWords(cause) : "not recorded"),
-    svg("svg", { "aria-hidden": "true" }, svg("rect", { width: `${(100 * number) / failed[0].number}%`, height: 14 })),
+    cause ? link(cause) : html("span", {}, "not recorded"),
+    svg("svg", { "aria-hidden": "true" }, svg("rect", { width: `${(100 * number) / largest}%`, height: 14 })),
     html("span", {}, number.toLocaleString("en")),
   ]);
   return html(
     "section",
     { class: "card shares" },
-    html("h2", {}, name),
+    html("h2", {}, name || `No ${split} recorded`),
     html("p", { class: "muted" }, share(groups)),
     html("div", { class: "causes" }, rows),
   );
@@ -105,10 +113,11 @@ async function summary(since, until, split, signal) {
   const read = async (by) => (await request(`summary?${period}&by=${by}`, { signal, seconds: 120 })).groups;
   const [times, groups] = await Promise.all([read(unit), read(`${split},cause`)]);
   if (!times.length) return [empty("No outcomes in this period.")];
+  const largest = groups.reduce((most, group) => Math.max(most, group.count - group.verified), 1);
   const cards = [...new Set(groups.map((group) => group[split]))]
     .map((name) => groups.filter((group) => group[split] === name))
     .sort((a, b) => sum(b, "count") - sum(a, "count"))
-    .map((own) => causes(own[0][split] || `No ${split} recorded`, own));
+    .map((own) => causes(split, own, largest, period));
   return [overTime(times, unit, since, until), html("div", { class: "splits" }, cards)];
 }
 

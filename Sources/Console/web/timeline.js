@@ -1,7 +1,7 @@
 // Draws a timeline: a lane for each call or channel, and in it a row for each event on a shared time axis.
 import { html, svg } from "./dom.js";
 import { clock, duration, timeZone } from "./format.js";
-import { answer, decides, effect, remarks, title } from "./story.js";
+import { answer, decides, effect, isRoutine, remarks, title } from "./story.js";
 import { facts } from "./widgets.js";
 
 /** @typedef {import("./api.js").Entry} Entry */
@@ -13,6 +13,7 @@ const shapes = {
   accepted: "M-5.5 0a5.5 5.5 0 1 0 11 0a5.5 5.5 0 1 0-11 0Z",
   transferred: "M-8-2.5H0V-7.5L8 0 0 7.5V2.5H-8Z",
   repeat: "M-7-5-2 0-7 5M0-5 5 0 0 5",
+  routine: "M-6-2H6V2H-6Z",
   late: "M-5-5H5V5H-5Z",
   stale: "M-6.5-5H6.5L0 6Z",
   contradicted: "M-5-5 5 5M5-5-5 5",
@@ -26,6 +27,7 @@ const shapes = {
  * @returns {string}
  */
 function shapeOf(entry) {
+  if (isRoutine(entry)) return "routine";
   return decides(entry) ? "deciding" : entry.transferred ? "transferred" : entry.disposition || "accepted";
 }
 
@@ -157,6 +159,7 @@ function lanesOf(entries) {
 
 /** @returns {HTMLElement} */
 function legend() {
+  const committed = ["deciding", "accepted", "routine", "late", "stale", "contradicted", "mismatched"];
   /** @param {string[]} names */
   const group = (...names) =>
     names.map((name) => html("span", {}, svg("svg", { "aria-hidden": "true" }, marker(name, 50)), name));
@@ -164,12 +167,12 @@ function legend() {
     "div",
     { class: "legend" },
     html("p", {}, group("occurred", "received", "repeat", "transferred")),
-    html("p", {}, "Committed as", group("deciding", "accepted", "late", "stale", "contradicted", "mismatched")),
+    html("p", {}, "Committed as", group(...committed)),
     html(
       "p",
       {},
       `Times are in ${timeZone()}, and long gaps are shortened. The long line marks the decision.`,
-      " Late means after the decision, as most calls end. Select an event for its details.",
+      " A hang-up or cancel after it is routine. Select an event for its details.",
     ),
   );
 }
@@ -196,7 +199,7 @@ export function timeline(entries, selected, toggle) {
       { class: "label" },
       html("time", {}, clock(entry.at)),
       html("strong", {}, title(entry)),
-      kind !== "accepted" && html("span", { class: `tag ${kind}` }, kind),
+      !["accepted", "routine"].includes(kind) && html("span", { class: `tag ${kind}` }, kind),
       remarks(entry, lane.slice(0, position)).map((remark) => html("small", {}, remark)),
     );
     const attributes = { "data-key": key, "aria-expanded": String(selected.has(key)), click: () => toggle(key) };

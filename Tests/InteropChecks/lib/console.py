@@ -93,7 +93,13 @@ class Check:
             self.report("va_1", "digits", node, call=call, sequence=2, digits="482913")
         self.report("va_1", "digits", call=call, sequence=2, digits="999999")
         self.report("va_1", "digits", 3, call="CA2", sequence=1, digits="111111")
+        self.report("va_1", "ended", call=call, status="completed")
+        self.report("va_1", "cancel")
+        page.sees("Call ended", "Cancel after the outcome", within=".lane")
+        assert page.count(".track .routine") == 2 and page.count(".tag.late, .tag.contradicted") == 1
+        assert "contradicts" not in page.text(".sentence")
         self.report("va_1", "outcome", outcome="rejected", channel="app")
+        page.sees("a later report contradicts it", within=".sentence")
         page.sees("Verified at", "by call a84b4c…mple; a second call was turned away", within=".sentence")
         page.sees("Call CA2", "received in ap-south", "Channel app", within=".lane h3")
         kinds = ("deciding", "accepted", "stale", "late", "contradicted", "mismatched", "repeat")
@@ -108,6 +114,8 @@ class Check:
         page.look("attempt")
         page.submit("input[type=search]", "no such thing")
         page.sees("Nothing found")
+        page.submit("input[type=search]", "+1 202 555 0101")
+        page.sees("Phone numbers cannot be searched")
         page.submit("input[type=search]", call)
         page.sees("Verified at")
         self.go("attempts/va_missing")
@@ -138,11 +146,13 @@ class Check:
             for sequence in (1, 2, 3):
                 self.report(attempt, "digits", call=f"<b>{attempt}</b>", sequence=sequence, digits="000000")
         page.submit("input[type=search]", MARKUP)
-        page.sees("va_2", "va_3")
+        page.sees("va_2", "va_3", "Locked after too many wrong codes")
         page.look("search")
         page.press("va_3")
         page.sees(MARKUP, "Call <b>va_3</b>", "Rejected (subject locked)", "used the subject's last guess")
         assert not page.count("main img, main b")
+        page.sees("Locked after too many wrong codes", within=".notice")
+        page.look("attempt-locked")
         page.press("onerror")
         page.sees("Locked after too many wrong codes", "6 wrong codes in a row (6 in login)", "va_2", MARKUP)
         page.look("subject")
@@ -186,7 +196,6 @@ class Check:
         page.sees("va_4")
         page.type("//label[contains(., 'State')]/select", "rejected")
         page.sees("2 of the newest 5")
-        page.sees("the newest 5 outcomes", "login\n25% (1 of 4)", "payment\n0% (0 of 1)", within=".shares")
         page.type("//label[contains(., 'Flow')]/select", "payment")
         page.sees("None of these outcomes matches")
         page.type("//label[contains(., 'State')]/select", "fraud")
@@ -379,6 +388,17 @@ class Check:
         page.sees("outcomes verified", "per hour", within=".chart")
         page.sees("login", "wrong code", "payment", "fraud", within=".splits")
         page.look("summary")
+        bars = "[...document.querySelectorAll('.causes rect')]"
+        bars = page.run(f"return {bars}.map(bar => [bar.parentNode.nextSibling.innerText, bar.getAttribute('width')])")
+        assert len({tuple(bar) for bar in bars}) == len({count for count, _ in bars}) > 1, bars
+        page.press("call not placed")
+        page.sees("Only the cause “call not placed”, flow login", "va_declined")
+        assert page.count("tbody tr") == 1
+        page.look("outcomes-of-cause")
+        page.press("Show all")
+        page.sees("va_1", within="tbody")
+        page.type("//label[contains(., 'Cause')]/select", "call not")
+        page.sees("1 of the newest")
         for split, name in (("carrier", "trial"), ("country", "+1")):
             self.go("outcomes")
             page.press("Summary")
@@ -413,6 +433,11 @@ class Check:
         page.sees("History: the first 500")
         page.press("Later outcomes")
         page.sees("va_page_499")
+        # A cause leads to its attempts even behind a full page of others.
+        self.open("va_rare", "", tries=1)
+        self.report("va_rare", "digits", call="CA-rare", sequence=1, digits="000000")
+        self.go("outcomes/" + urllib.parse.quote("since=2020-01-01T00:00:00.000Z&cause=wrong_code"))
+        page.sees("va_2", "va_rare", within="tbody")
 
     def failures(self):
         page = self.page
