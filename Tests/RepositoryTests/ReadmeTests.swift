@@ -14,7 +14,9 @@ struct ReadmeTests {
         "every command of the page does what it says, in order",
         .serialized,
         .timeLimit(.minutes(3)),
-        arguments: [("README.md", 2), ("docs/start/first-call.md", 10)]
+        arguments: [
+            ("README.md", 3), ("docs/start/first-call.md", 10), ("docs/connect/your-own-ivr.md", 4),
+        ]
     )
     func commands(path: String, minimumSteps: Int) throws {
         let page = try #require(try Repository.files(under: path).first)
