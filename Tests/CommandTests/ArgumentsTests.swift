@@ -93,6 +93,16 @@ struct ArgumentsTests {
         }
     }
 
+    @Test("a number loses its spaces and hyphens, unless that could make another number")
+    func phoneNumbers() {
+        #expect("+1 202 555-0101".withoutSeparators == "+12025550101")
+        for text in [
+            "+39 (0)331 234 5678", "+49 30 23125116.0", "+49 30 23125115\n2", "+1 202 x12",
+        ] {
+            #expect(text.withoutSeparators == text)
+        }
+    }
+
     @Test("an unknown command gets the nearest one, if any is near")
     func suggestions() {
         #expect(Commands.suggestion(for: "stauts").hasPrefix("; did you mean verdict status"))

@@ -205,6 +205,11 @@ package enum AttemptCommands {
 }
 
 extension String {
-    /// A phone number without the spaces and punctuation that people write in it.
-    package var withoutSeparators: String { filter { !$0.isWhitespace && !"-.()".contains($0) } }
+    /// A phone number without its spaces and hyphens.
+    ///
+    /// Other punctuation is left for the node to refuse: the digits in `(0)` or `.0` would make another number.
+    package var withoutSeparators: String {
+        let number = filter { $0 != " " && $0 != "-" }
+        return number.utf8.dropFirst().allSatisfy { (48...57).contains($0) } ? number : self
+    }
 }
