@@ -148,9 +148,14 @@ export function showAttempt(view, signal, id) {
       show(content, empty("No attempt has this ID. It was never opened, or its retention time is over."));
       return 5000;
     }
-    const { subject } = loaded.attempt;
-    locked = subject && !loaded.isLocal ? await readIfLocked(subject, signal) : null;
     draw(content);
+    const { subject } = loaded.attempt;
+    // Without a majority or an answer, the last known lock stays.
+    const found = loaded.isLocal ? undefined : await readIfLocked(subject, signal).catch(() => undefined);
+    if (found !== undefined && (found || locked)) {
+      locked = found;
+      draw(content);
+    }
     // Late callbacks keep arriving after the decision.
     return loaded.attempt.terminal ? 3000 : 700;
   });

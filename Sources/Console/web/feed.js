@@ -23,12 +23,8 @@ function offer(select, values, label) {
  * @param {Record<string, string>} only
  * @returns {HTMLElement}
  */
-function selection({ until, cause = "", ...members }) {
-  const parts = [
-    `the cause “${causeInWords(cause)}”`,
-    ...Object.entries(members).map(([name, value]) => (value ? `${name} ${value}` : `no ${name}`)),
-    until && `before ${dayAndClock(until)}`,
-  ];
+function selection({ until, cause = "", flow }) {
+  const parts = [`the cause “${causeInWords(cause)}”`, flow && `flow ${flow}`, until && `before ${dayAndClock(until)}`];
   return html("p", {}, `Only ${parts.filter(Boolean).join(", ")}. `, html("a", { href: "#/outcomes" }, "Show all"));
 }
 

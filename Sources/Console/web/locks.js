@@ -42,12 +42,12 @@ export function lockNotice({ subject, failures, failures_by_flow: byFlow = {}, l
 }
 
 /**
- * A page about something else must not fail for the lack of this notice.
- * @param {string} subject
+ * @param {string | undefined} subject
  * @param {AbortSignal} signal
- * @returns {Promise<import("./api.js").Subject | null>} the subject, if it is known to be locked
+ * @returns {Promise<import("./api.js").Subject | null>} the subject, if it is locked
  */
 export async function readIfLocked(subject, signal) {
-  const state = await read(`subjects/${encodeURIComponent(subject)}`, {}, signal).catch(() => null);
-  return state && (state.locks || []).length ? state : null;
+  if (!subject) return null;
+  const state = await read(`subjects/${encodeURIComponent(subject)}`, {}, signal);
+  return (state.locks || []).length ? state : null;
 }

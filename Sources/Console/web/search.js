@@ -48,7 +48,7 @@ export async function showSearch(view, signal, text) {
     isID ? orNone(read(`attempts/${text}`, {}, signal).then((attempt) => [attempt])) : [],
     orNone(read("attempts", { call: text }, signal).then((page) => page.attempts)),
     orNone(read("attempts", { subject: text, limit: "20" }, signal).then((page) => page.attempts)),
-    readIfLocked(text, signal),
+    readIfLocked(text, signal).catch(() => null),
   ]);
   if (signal.aborted) return;
   const direct = new Set([...byID, ...byCall].map(({ attempt }) => attempt));

@@ -77,7 +77,8 @@ function causes(split, groups, largest, period) {
   const name = groups[0][split] || "";
   /** @param {string} cause */
   function link(cause) {
-    const query = `${period}&${new URLSearchParams({ cause, [split]: name })}`;
+    // The feed has no carriers or countries, so their cards lead to all outcomes of the cause.
+    const query = `${period}&${new URLSearchParams(split === "flow" && name ? { cause, flow: name } : { cause })}`;
     return html("a", { href: `#/outcomes/${encodeURIComponent(query)}`, title: cause }, causeInWords(cause));
   }
   const failed = groups

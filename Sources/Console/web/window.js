@@ -14,16 +14,15 @@ export class FeedWindow {
   /**
    * @param {import("./streams.js").Stream<Item>} stream
    * @param {string} since
-   * @param {Record<string, string>} only members that an item must have, and `until`; all others are skipped
+   * @param {Record<string, string>} only the `cause`, `flow` and `until` of the items to keep
    */
-  constructor({ path, time }, since, { until = "", ...members }) {
+  constructor({ path, time, cause: causeOf = () => "" }, since, { until = "", cause, flow }) {
     this.path = path;
     this.since = since;
     /** @type {(item: Item) => boolean} */
     this.isPast = (item) => until !== "" && time(item) >= until;
     /** @type {(item: Item) => boolean} */
-    this.keeps = (item) =>
-      !this.isPast(item) && Object.entries(members).every(([name, value]) => (Object(item)[name] || "") === value);
+    this.keeps = (item) => !this.isPast(item) && (!cause || causeOf(item) === cause) && (!flow || item.flow === flow);
     /** @type {Item | undefined} the cursor */
     this.last = undefined;
     this.isBehind = false;
