@@ -44,6 +44,7 @@ read_options() {
             --help | -h) help && exit 0 ;;
             --data) directory=$(value "$@"); shift 2 ;;
             -*) usage_error "unknown option $1" ;;
+            "") usage_error "the node number is empty" ;;
             *)
                 [ -z "$node" ] || usage_error "unexpected operand $1"
                 node=$1 && shift

@@ -105,7 +105,7 @@ package struct ChaosReport: Sendable {
             \(attempts) attempts, \(exchanges) requests (\(replays) of them sent again at the end)
             \(series.decisions.count) commits of opens and callbacks, p50 \(milliseconds(series.median)), \
             p99 \(milliseconds(series.p99)), availability \(ChaosReport.percent(availability)) %
-            \(faults.count) faults:
+            \(faults.count) \(faults.count == 1 ? "fault" : "faults"):
 
             """
         for (kind, count, gap) in counts {

@@ -56,6 +56,13 @@ package enum Commands {
             return try dispatch(words)
         } catch {
             Terminal.error("verdict: \(error.message)")
+            if error.status == .unreachable,
+                error.message.contains(/127\.0\.0\.1:\d+: connection refused/)
+            {
+                Terminal.error(
+                    "If the local cluster is stopped, start it with cluster/up or verdict local up."
+                )
+            }
             return error.status
         }
     }

@@ -23,9 +23,10 @@ says $'Try it:\n  local up' ./verdict --help
 says "No such file" ./verdict simulate --corpus missing
 says "there is no .verdict/node-1.json5" ./verdict flow preview login
 
-cluster/up --base-port "$port" >welcome
+cluster/up --base-port "$port" --checker >welcome
 same "$(grep -cF "$work" welcome || true)" 0
 says '"state":"verified"' bash -ec "$(sed -n '/^A first request/,/^$/ { /^ /p }' welcome)"
+says "checker.py serve --cluster .verdict/cluster.json" cat welcome
 says "Please enter your code" ./verdict flow preview login
 says "PUT /v1/attempts/ID" post 1 /v1/attempts '{}'
 says "PUT /v1/attempts/ID" post 1 /attempts/va_1 '{}'
@@ -33,7 +34,7 @@ says "POST /v1/attempts/ID/callbacks" post 1 /v1/callbacks/va_1 '{}'
 says "call, event and sequence" post 3 /v1/attempts/va_1/callbacks '{"call":"CA1","event":"digits","sequence":1,"digits":"1"}'
 says "va_1" ./verdict feed --since yesterday
 says "period: " ./verdict summary --since 1w
-says "+*******0101" ./verdict attempt open dialled --flow login --digits 482913 --dial '+1 (202) 555-0101' --expires-in 10m
+says "+*******0101" ./verdict attempt open dialled --flow login --digits 482913 --dial '+1 202 555-0101' --expires-in 10m
 ./verdict attempt open waiting --flow login --digits 482913 >/dev/null
 
 cp .verdict/node-2.json5 original
@@ -51,5 +52,8 @@ says "may still be committed" post "$last" '/v1/attempts/waiting/callbacks?hold_
 says "--local" ./verdict attempt timeline waiting --node "$last" --timeout 1
 says "Node $paused is paused" cluster/start
 cluster/resume "$paused"
+says "empty" cluster/start ""
 says "No node is stopped" cluster/start
 eventually says verified ./verdict attempt show waiting --node "$killed"
+cluster/down
+says "start it with cluster/up" ./verdict call --dial

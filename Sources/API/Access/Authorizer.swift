@@ -113,10 +113,11 @@ extension APIClient {
     /// - Returns: the refusal to send, unless the client has one of the scopes.
     package func refusal(needing needed: [Scope]) -> Problem? {
         guard let first = needed.first, !needed.contains(where: scopes.contains) else { return nil }
-        guard isRole, Scope.ingest.contains(first) else { return .forbidden(needs: first.rawValue) }
+        guard isRole, first != .speak else { return .forbidden(needs: first.rawValue) }
         // Release 0.1.0 names the role in `WWW-Authenticate`.
-        var problem = Problem.forbidden(needs: "ingest")
-        problem.detail = "the token lacks the scope \(first.rawValue), which the ingest token has"
+        let role = Scope.ingest.contains(first) ? "ingest" : first.rawValue
+        var problem = Problem.forbidden(needs: role)
+        problem.detail = "the token lacks the scope \(first.rawValue), which the \(role) token has"
         return problem
     }
 }

@@ -52,7 +52,9 @@ package struct BodyReader {
         guard let configured = flow(body.flow) else {
             throw .notConfigured(
                 field: "flow",
-                body.flow == nil ? "is required: there is no default flow" : "no such flow is known"
+                body.flow == nil
+                    ? "is required: there is no default flow"
+                    : "no such flow is known; see flows in the node's configuration"
             )
         }
         let subject = body.subject ?? ""

@@ -30,7 +30,10 @@ struct OpenBody {
         flow = try object.string("flow")
         // Before any lookup hashes it.
         if let flow, !Token.isValid(text: flow) {
-            throw .invalid(field: "flow", "no such flow is known")
+            throw .invalid(
+                field: "flow",
+                "no such flow is known; see flows in the node's configuration"
+            )
         }
         subject = try object.string("subject")
         expiresIn = try object.integer("expires_in", expected: "whole seconds, from 10 to 86400")

@@ -260,7 +260,7 @@ extension Problem {
     package static func noQuorum(retryAfter: UInt32, leader: UInt32? = nil) -> Problem {
         busy(
             .noQuorum,
-            "digits or another write may still be committed; repeat the request unchanged at any node",
+            "a write may still be committed; repeat the request unchanged at any node until a majority is back",
             retryAfter,
             leader: leader
         )

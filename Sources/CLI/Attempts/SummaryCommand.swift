@@ -51,7 +51,7 @@ package enum SummaryCommand {
     }
 
     private static func period(since: UInt64?, until: UInt64?) -> String {
-        let (end, day) = (until ?? Clock.wallMilliseconds(), UInt64(86_400_000))
+        let (end, day) = (until ?? max(since ?? 0, Clock.wallMilliseconds()), UInt64(86_400_000))
         let times = [since ?? max(end, day) - day, end].map {
             RFC3339.string(milliseconds: $0).prefix(19).replacing("T", with: " ")
         }

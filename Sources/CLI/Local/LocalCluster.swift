@@ -38,7 +38,8 @@ package struct LocalCluster {
         guard ClusterFile.access(clusterFile) else {
             throw CommandFailure(
                 .no,
-                "there is no cluster in \(directory); start one with verdict local up"
+                "there is no cluster in \(directory); run this where you started yours, "
+                    + "or start one with verdict local up"
             )
         }
         return try ClusterFile.load(clusterFile)

@@ -79,8 +79,8 @@ struct Welcome {
         }
         return """
             A PIN, with the example checker (pip install pyotp standardwebhooks):
-              echo 4829 | \(example) enrol ann\(clusterOption)
-              \(example) serve\(clusterOption) &
+              echo 4829 | \(example) enrol ann --cluster \(short(cluster.clusterFile))
+              \(example) serve --cluster \(short(cluster.clusterFile)) &
               \(call)
             """
     }
