@@ -142,4 +142,17 @@ struct OutageTests {
         }
     }
 
+    @Test("digits that the leader stamped in time verify, though they commit after the expiry")
+    func stampedInTime() throws {
+        try withCluster(timers: Self.timers) { cluster in
+            try cluster.replicas.elect(2)
+            let caller = try dial(cluster, #""expires_in":10,"#)
+            for node in [1, 2] { cluster.kill(node) }
+            try caller.press(VirtualCluster.digits)
+            cluster.replicas.run(for: .seconds(18))
+            try cluster.start(1)
+            try cluster.awaitReady([1, 3])
+            #expect(try cluster.attempt("va_1").state == "verified")
+        }
+    }
 }
