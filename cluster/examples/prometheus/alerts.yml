@@ -167,7 +167,6 @@ groups:
           summary: "Calls to a number are refused, because it has reached dialing.max_calls."
           runbook_url: docs/operate/troubleshoot-calls.md#calls-are-not-placed
 
-      # A few refusals are normal, since people mistype numbers.
       # If no node reaches a service, the carrier's or the webhook's alert fires instead.
       - alert: VerdictNodeWithoutEgress
         expr: |
@@ -179,6 +178,7 @@ groups:
           summary: "{{ $labels.instance }} cannot call out ({{ $labels.reason }}), so it avoids leading."
           runbook_url: docs/operate/troubleshoot-calls.md#a-node-cannot-call-out
 
+      # A few refusals are normal, since people mistype numbers.
       - alert: VerdictCarrierFailing
         expr: |
           sum by (job, carrier) (increase(verdict_dials_total{status=~"refused|unknown"}[15m]))
