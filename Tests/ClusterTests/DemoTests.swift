@@ -85,7 +85,7 @@ extension ClusterTests {
                     let table = try cluster.command(summary + ["--by", "cause", "--since", since])
                         .output
                     #expect(
-                        table.contains(/no_input +\d+ +0 +[1-9]/)
+                        table.contains(/no_input +\d+ +0 +(?!0\.0)\d/)
                             && table.contains(/total .* 100.0%\s+period:/),
                         "\(table)"
                     )

@@ -261,7 +261,7 @@ extension ClusterTests {
                 let page = try cluster.get("/v1/feed?after=10", at: 1).text
                 #expect(page.hasSuffix("[\(json.dropLast())]}"))
                 #expect(try cluster.command(["feed", "--after", "12"] + at).status == 1)
-                #expect(try cluster.command(["feed", "--since", "today"] + at).status == 2)
+                #expect(try cluster.command(["feed", "--since", "soon"] + at).status == 2)
 
                 let name = try cluster.feedPage().origin.split(separator: "/")[1]
                 let backup = cluster.directory + "/backup"
