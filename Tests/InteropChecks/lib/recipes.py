@@ -61,7 +61,7 @@ def data_action(cluster: Cluster, origin: str, inputs: dict[str, str]) -> dict[s
         return re.sub(r'\$esc\.uriEncode\("\$\{input\.(\w+)\}"\)', lambda match: quote(inputs[match[1]], safe=""), text)
 
     url = origin + fill(request["requestUrlTemplate"]).partition(".example.com")[2]
-    body = fill(request["requestTemplate"] if "digits" in inputs else block("text"))
+    body = fill(request["requestTemplate"] if "digits" in inputs else block("velocity"))
     headers = [f"{name}: {fill(value)}" for name, value in request["headers"].items()]
     reply = json.loads(curl(cluster, url, body, [*headers, "Transfer-Encoding: chunked"]) or "{}")
     if "next" not in reply:
