@@ -1,5 +1,7 @@
 extension String {
-    /// Whether this is a likely slip for `name`. A short word gets one edit, or it would resemble too many.
+    /// Whether this is a likely slip for `name`.
+    ///
+    /// A short word gets one edit, or it would resemble too many.
     package func resembles(_ name: String) -> Bool {
         let edits = count < 5 ? 1 : 2
         return abs(count - name.count) <= edits && distance(from: name) <= edits

@@ -60,7 +60,9 @@ package struct Administration {
         }
     }
 
-    /// Takes the end of a commit, read or load. Another iteration is due, as after `serve`.
+    /// Takes the end of a commit, read or load.
+    ///
+    /// Another iteration is due, as after `serve`.
     ///
     /// - Returns: `nil` if the request is not one of these routes.
     package mutating func resume(
@@ -73,7 +75,9 @@ package struct Administration {
             ?? nodes.resume(context, event, replica)
     }
 
-    /// The connection has closed before its response. A change that it has started goes on.
+    /// The connection has closed before its response.
+    ///
+    /// A change that it has started goes on.
     package mutating func abandon(_ context: UInt64) {
         backups.abandon(context)
         webhooks.abandon(context)
