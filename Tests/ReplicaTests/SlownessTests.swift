@@ -83,6 +83,39 @@ struct SlownessTests {
         #expect((timeout > pause) == isDiskSlow)
     }
 
+    @Test(
+        "the reply time outlasts a vote's syncs only if every majority has a slow disk",
+        arguments: [[1], [1, 2]]
+    )
+    func replyTime(slow: [Int]) throws {
+        let cluster = try cluster()
+        let before = try #require(cluster.look(0) { $0.raft.timing })
+        for node in slow { cluster.members[node].syncTime = .milliseconds(700) }
+        for number in 0..<10 {
+            try cluster.open("a\(number)", at: 0)
+            cluster.run(for: .seconds(1))
+        }
+        let timing = try #require(cluster.look(0) { $0.raft.timing })
+        #expect((timing.replyTimeout > 1_400_000_000) == (slow.count == 2))
+        #expect(timing.electionTimeout == before.electionTimeout)
+    }
+
+    @Test(
+        "a stalled node that a majority needs takes part in elections until its disk hangs",
+        arguments: [false, true]
+    )
+    func stalledVoter(isNeeded: Bool) throws {
+        let cluster = try cluster()
+        if isNeeded { cluster.crash(2) }
+        cluster.members[1].syncTime = .seconds(60)
+        _ = try cluster.submit(Example.open("a"), definition: Example.flow, at: 0)
+        cluster.run(for: .seconds(5))
+        #expect(cluster.look(1) { $0.isLogStalled } == true)
+        #expect(cluster.look(1) { $0.raft.isDiskStuck } == !isNeeded)
+        cluster.run(for: .seconds(6))
+        #expect(cluster.look(1) { $0.raft.isDiskStuck } == true)
+    }
+
     @Test("a restarted node is never caught up before it has the leader's entries")
     func restart() throws {
         let cluster = try cluster()

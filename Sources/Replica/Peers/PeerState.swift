@@ -51,9 +51,12 @@ package struct PeerState: Hashable, Sendable {
 
     var hasFastDisk: Bool { status?.isDiskStalled != true && vitals?.isDiskSlow != true }
 
+    /// Nanoseconds per sync; 0 for a fast disk, which the timers' margins cover.
+    var slowSyncTime: UInt64 { hasFastDisk ? 0 : vitals?.syncTime ?? 0 }
+
     /// Orders voters by how soon they answer a new leader: slow disks come last, and then their syncs count too.
     func replyOrder(roundTrip: UInt64) -> (Int, UInt64) {
-        hasFastDisk ? (0, roundTrip) : (1, roundTrip + (vitals?.syncTime ?? 0))
+        (hasFastDisk ? 0 : 1, roundTrip + slowSyncTime)
     }
 
     /// Whether its disk is fast, and its replies are not regularly late by `nanoseconds`.

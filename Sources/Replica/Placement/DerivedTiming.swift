@@ -35,16 +35,20 @@ package struct DerivedTiming: Hashable, Sendable {
         100 * millisecond + roundTrip + roundTrip / 4
     }
 
-    /// The round trip to the fastest majority, with a margin for its jitter; a starved minority does not lengthen it.
+    /// How long the fastest majority takes to answer, with a margin for its jitter; a starved minority does not count.
     ///
-    /// Voters with slow disks count last. They answer pings at once, but a new leader only once its term is durable.
-    static func majorityPeak(of voters: [PeerState], quorum: Int, at now: Instant) -> UInt64 {
-        voters.filter { $0.isReachable(at: now) }
-            .map { voter -> (order: (Int, UInt64), peak: UInt64) in
-                let peak = (voter.meter.least ?? 0) + voter.delays.jitter / 2 * 3
-                return (voter.replyOrder(roundTrip: peak), peak)
-            }
-            .sorted { $0.order < $1.order }.prefix(quorum - 1).map(\.peak).max() ?? 0
+    /// Voters with slow disks count last. They answer a ping at once, but a vote only after two syncs.
+    static func majorityPeak(of voters: [PeerState], quorum: Int, at now: Instant)
+        -> (ping: UInt64, vote: UInt64)
+    {
+        func ping(_ voter: PeerState) -> UInt64 {
+            (voter.meter.least ?? 0) + voter.delays.jitter / 2 * 3
+        }
+        let fastest = voters.filter { $0.isReachable(at: now) }
+            .map { (order: $0.replyOrder(roundTrip: ping($0)), voter: $0) }
+            .sorted { $0.order < $1.order }.prefix(quorum - 1).map(\.voter)
+        let votes = fastest.map { ping($0) + 2 * $0.slowSyncTime }
+        return (fastest.map(ping).max() ?? 0, votes.max() ?? 0)
     }
 
     /// Needs neither settings nor all round trips, so it also holds with fixed timers or while a voter is down.

@@ -179,7 +179,16 @@ extension ReplicaNode {
     /// Tells the core what the disk has room for, and whether it gets on.
     mutating func refreshRoom() {
         raft.room = journal.room
-        raft.isDiskStuck = diskWatch.isWriteStalled || !journal.canPromise
+        raft.isDiskStuck = mustYieldForStall(at: lastTurnAt) || !journal.canPromise
+    }
+
+    /// Whether a stalled write keeps this node from leading and from elections.
+    ///
+    /// If every majority has a slow disk, the others need this one unless it hangs.
+    private func mustYieldForStall(at now: Instant) -> Bool {
+        guard diskWatch.isWriteStalled else { return false }
+        let hangs = diskWait(at: now) >= 5 * configuration.diskStall.nanosecondCount
+        return hangs || hasFastMajorityOfOthers(at: now)
     }
 
     /// Looks after the disk; part of the house-keeping.
@@ -233,9 +242,7 @@ extension ReplicaNode {
         guard raft.membership.quorum > 1, raft.hasQuorum, raft.hasHeirs else {
             return
         }
-        // If every majority has a slow disk, an election only adds a pause, so it is left for a disk that hangs.
-        let hangs = diskWait(at: now) >= 5 * configuration.diskStall.nanosecondCount
-        guard hangs || hasFastMajorityOfOthers(at: now) else { return }
+        guard mustYieldForStall(at: now) else { return }
         guard !raft.isTransferring else {
             // Whoever began it, there is no time for a second one.
             diskWatch.hasAskedSuccessor = true
