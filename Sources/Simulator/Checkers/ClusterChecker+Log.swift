@@ -98,9 +98,9 @@ extension ClusterChecker {
     ///
     /// Each at another time: a leader goes on from what it saw of a clock last, also while that node is away.
     private mutating func observeLead(_ id: EntryID, _ node: Int, at now: UInt64) {
-        // The second is what a leader's clock may be ahead of the others'; the rest is for clocks that drift.
         let agreed = members.votersValues(latestTimes).map { $0[($0.count - 1) / 2] }.max() ?? 0
-        let latest = agreed + largestLead + (now - clocksSeenAt) / 1_000_000 + 1000 + 50
+        let latest =
+            agreed + largestLead + (now - clocksSeenAt) / 1_000_000 + ClockIncident.mostAhead
         guard let time = book[id]?.entry.time.milliseconds, time > latest else { return }
         fail(
             "log time agrees",

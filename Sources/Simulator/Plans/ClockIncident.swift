@@ -19,6 +19,11 @@ struct ClockIncident: Sendable {
     /// Dates are right again this long after most clocks were ahead.
     static let recovery = 15 * WorldPlan.second
 
+    /// How far a leader may stamp ahead of most clocks: its tolerance, and the error of its readings.
+    ///
+    /// A fast monotonic clock carries a reading ahead by up to the ping's way, and by its slew until the next pong.
+    static let mostAhead: UInt64 = 1000 + 250
+
     let kind: Kind
     let begins: UInt64
     let ends: UInt64

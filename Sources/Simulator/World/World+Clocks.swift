@@ -64,7 +64,7 @@ extension World {
         let date = process.replica.machine.calendar.date(of: time).milliseconds
         let error = Int64(date) - Int64(start + now / WorldPlan.millisecond)
         // A reading is late by its way, and slews until the next one. Log time also pauses during an election.
-        if !(-4000...1200).contains(error) {
+        if !(-4000...Int64(ClockIncident.mostAhead)).contains(error) {
             checker.fail(
                 "proofs by true time",
                 "\(name) would date a proof \(error) ms off",
