@@ -358,8 +358,13 @@ extension World {
     /// Nor does a node campaign that knows that it could not keep its own vote.
     private func checkStalledLeader(_ host: Host, _ process: Process) {
         let term = process.replica.raft.currentTerm
+        // A majority may need a slow disk, and only time tells it from a hung one.
+        var mayBeNeeded: Bool {
+            process.replica.diskWait(at: instant(of: process)) < 5 * plan.diskStall
+                && !process.replica.hasFastMajorityOfOthers(at: instant(of: process))
+        }
         // Where it knows of reads only that hang, it may well believe that it can keep its vote.
-        if !process.replica.isLogStalled || !host[.log].isStalled {
+        if !process.replica.isLogStalled || !host[.log].isStalled || mayBeNeeded {
             host.termWhenStalled = nil
         } else if let before = host.termWhenStalled {
             if process.replica.raft.role == .candidate, term > before {
