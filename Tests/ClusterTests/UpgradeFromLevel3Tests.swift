@@ -32,11 +32,12 @@ extension ClusterTests {
     /// No answer depends on the date: the log sets a retention of 100 years, the guess locks have no end,
     /// and the fraud locks ended during the recording.
     ///
-    /// Levels 4 and 5 have their additions twice: attempts named `*_1` are in the directory's checkpoint, and `*_2`
+    /// Levels 4 to 6 have their additions twice: attempts named `*_1` are in the directory's checkpoint, and `*_2`
     /// in the log after it. `spanning` is open in the checkpoint. `f0` and its like fill the first index file.
+    /// At level 6, the clock leapt five minutes ahead and returned, once before the checkpoint and once after it.
     @Suite("upgrades from level 3 and later")
     struct UpgradesFromLevel3 {
-        static let releases = (3...5).map(OldRelease.init)
+        static let releases = (3...6).map(OldRelease.init)
 
         private func prepare(_ cluster: LocalCluster, for old: OldRelease) throws -> Services {
             try old.adopt(cluster)

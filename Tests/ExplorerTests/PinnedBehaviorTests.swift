@@ -4,9 +4,9 @@ import Verification
 
 /// Responses are recomputed, not stored, so an edit of the rules could change the answers of old attempts.
 ///
-/// There is one hash per scenario. They are from commit 90838736, for level 4 from defb77a7, and for 5 from 3cfaaefe.
-/// Change them only together with the explorer's events or scenarios, and take the new ones before you touch
-/// a rule.
+/// There is one hash per scenario. They are from commit 90838736, for level 4 from defb77a7, for 5 from 3cfaaefe, and
+/// for 6 from b8a0e6fc. Change them only together with the explorer's events or scenarios, and take the new ones before
+/// you touch a rule.
 @Suite("the released levels keep their responses and state digests")
 struct PinnedBehaviorTests {
     /// By level and depth.
@@ -118,11 +118,46 @@ struct PinnedBehaviorTests {
                 0x22f2_a526_be70_fa6b, 0xb31f_7f8d_142f_864d, 0xb790_af9e_e23b_046d,
             ],
         ],
+        .six: [
+            3: [
+                0x2f6e_d71a_9c83_7fc0, 0x96c5_b931_abaa_c466, 0x1df3_196b_9df8_881b,
+                0x9078_86a7_ebb4_ffca, 0x1a80_d5e7_ae0b_d174, 0x608e_8d74_ba22_b9cf,
+                0x827c_fc02_bc37_d140, 0x11cd_8692_a210_83f6, 0xae43_784e_c06a_4904,
+                0x2ba5_3b6b_78dc_5c5f, 0x2bfd_ff54_7e09_044c, 0xc283_f34c_de7f_e423,
+                0xa8de_d4c4_1425_c40b, 0x0058_7025_0c52_963b, 0xfefb_c5ea_9ac0_2635,
+                0x87cb_450e_e2a9_db2a, 0x7d16_2387_e83c_1b86, 0x34f5_e803_71aa_1a72,
+                0x12ed_258b_4b6f_04ba, 0xdf96_02d7_1348_b0a2, 0x287b_6cb3_e0d6_c057,
+                0xdbd2_c001_2998_a217, 0xe14e_f6d6_3e65_be7e, 0x8853_cecb_cb5a_0c40,
+                0x14fc_a935_f30b_58bc,
+            ],
+            4: [
+                0x2bd7_fc4f_d882_49ce, 0xcea6_5b2d_e025_8e1b, 0xfab2_5bca_c8a8_4b17,
+                0xd662_eabe_8291_ba9e, 0x445e_dbc4_e69b_fb4e, 0x3cc6_4e9f_a37d_04f0,
+                0x589d_bcef_bde6_76a4, 0x8207_d4dc_ee89_3a70, 0x0b2b_8838_2fb8_5105,
+                0x2df0_5c1d_4ad2_08f3, 0x6c03_3bf1_735b_b83a, 0x6802_24e4_085c_32ba,
+                0x52ec_c865_ab9b_01b5, 0x415b_a5d8_fab1_0124, 0x20eb_9d0d_d701_c8b1,
+                0x8854_e39c_e849_4b2a, 0x374a_153e_f7df_3c64, 0x19b8_7825_3874_c599,
+                0x0ad9_6d53_e79e_d45b, 0x6491_d4df_1bc6_9682, 0x547e_bcfc_4d1f_241f,
+                0xf892_bc00_0a9b_1cf1, 0x63be_dc10_e58e_6def, 0xc87a_2244_2f7d_ca1d,
+                0xed06_e597_c6b9_c435,
+            ],
+            5: [
+                0x34c1_a88b_6f1a_80a5, 0x07c3_c03e_a800_455d, 0x347f_46db_1e62_3ed8,
+                0x18bf_690e_82ed_efc5, 0x360b_f398_942e_2be6, 0x0a52_b121_2415_5628,
+                0xd981_5882_5f01_6c34, 0x16c3_a671_ecca_c3bd, 0xb617_858a_e97f_20eb,
+                0xf39c_db78_1b0a_f0ae, 0xe4ab_43dd_95c0_961b, 0x93fd_fc01_70b7_121a,
+                0x0f74_563e_0a61_e225, 0x5e25_9974_32dd_8062, 0xbce5_105a_6d12_82f0,
+                0xb88a_03ef_cc24_f85f, 0xe857_8f6e_db30_8adf, 0xcf3a_c871_958b_ad58,
+                0x7541_b37b_7378_37c5, 0x9e2b_76c2_8f2f_6dbb, 0x6174_2dce_0b13_77af,
+                0xd959_0e27_2e99_30ce, 0x9c01_dbcd_321a_dc9a, 0x10df_c6a7_c517_1810,
+                0x44f7_ee6e_1b77_c260,
+            ],
+        ],
     ]
 
     @Test(
         "every sequence of events gives the pinned bytes",
-        arguments: [FeatureLevel.two, .three, .four, .five]
+        arguments: [FeatureLevel.two, .three, .four, .five, .six]
     )
     func pinned(level: FeatureLevel) {
         for depth in 3...explorationDepth {
