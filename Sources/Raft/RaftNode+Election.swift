@@ -2,7 +2,9 @@ extension RaftNode {
     /// Draws the next election time-out: the minimum, this node's turn, and some chance (§3.4).
     mutating func resetElectionDeadline(at now: Instant) {
         // Without a leader, the node waits for votes or for the winner, and both take a round trip.
-        let timeout = leader == nil ? timing.replyTimeout : electionNanoseconds
+        // Only a pre-vote needs no sync.
+        let wait = role == .preCandidate ? timing.replyTimeout : timing.voteTimeout
+        let timeout = leader == nil ? wait : electionNanoseconds
         electionDeadline = now.advanced(
             nanoseconds: timeout + timing.turn + random.below(timing.spread)
         )

@@ -137,7 +137,7 @@ extension RaftNode {
         var counted = 1
         var active = 1
         for peer in peers where peer.isVoter {
-            guard now.nanoseconds(since: peer.lastReply) < timing.replyTimeout else { continue }
+            guard now.nanoseconds(since: peer.lastReply) < timing.voteTimeout else { continue }
             active += 1
             if peer.counts { counted += 1 }
         }

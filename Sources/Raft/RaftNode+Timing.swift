@@ -20,6 +20,8 @@ package struct ElectionTiming: Hashable, Sendable {
     package var heir: NodeID?
     /// How long the voters that a majority needs may take to reply, in nanoseconds.
     package var slowestReply: UInt64 = 0
+    /// What their disks add before they answer in a new term, in nanoseconds.
+    package var voteSyncs: UInt64 = 0
     /// The last leader's own election timeout, within which its heartbeats come.
     package var leaderTimeout = UInt64.max
     /// The voters campaign in a fixed order.
@@ -29,6 +31,8 @@ package struct ElectionTiming: Hashable, Sendable {
     var lease: UInt64 { min(electionTimeout, leaderTimeout) }
     /// How long to wait for a reply, since the election timeout may be configured below a round trip.
     package var replyTimeout: UInt64 { max(electionTimeout, slowestReply) }
+    /// How long to wait for a reply that needs a durable term.
+    package var voteTimeout: UInt64 { replyTimeout + voteSyncs }
     package var transferTimeout: UInt64 { max(transfer, 2 * slowestReply) }
 
     package init(

@@ -6,8 +6,8 @@ import Verification
 
 @Suite("Slow nodes and links")
 struct SlownessTests {
-    private func cluster() throws -> Cluster {
-        let cluster = try Cluster(hasDirectories: true) {
+    private func cluster(size: Int = 3) throws -> Cluster {
+        let cluster = try Cluster(hasDirectories: true, size: size) {
             ($0.timing, $0.placement) = (TimingSettings(), PlacementSettings())
             $0.requestHold = .seconds(60)
         }
@@ -84,10 +84,10 @@ struct SlownessTests {
     }
 
     @Test(
-        "the reply time outlasts a vote's syncs only if every majority has a slow disk",
+        "only the wait for votes covers their syncs, and only if every majority has a slow disk",
         arguments: [[1], [1, 2]]
     )
-    func replyTime(slow: [Int]) throws {
+    func voteTimeout(slow: [Int]) throws {
         let cluster = try cluster()
         let before = try #require(cluster.look(0) { $0.raft.timing })
         for node in slow { cluster.members[node].syncTime = .milliseconds(700) }
@@ -96,8 +96,22 @@ struct SlownessTests {
             cluster.run(for: .seconds(1))
         }
         let timing = try #require(cluster.look(0) { $0.raft.timing })
-        #expect((timing.replyTimeout > 1_400_000_000) == (slow.count == 2))
-        #expect(timing.electionTimeout == before.electionTimeout)
+        #expect((timing.voteTimeout > 1_400_000_000) == (slow.count == 2))
+        // The reply time also says how soon a node without a majority moves its calls.
+        #expect(timing.replyTimeout == before.replyTimeout)
+    }
+
+    @Test("a minority does not wait for its slow disks")
+    func slowMinority() throws {
+        let cluster = try cluster(size: 5)
+        for node in 1...3 { cluster.members[node].syncTime = .milliseconds(700) }
+        for number in 0..<10 {
+            try cluster.open("a\(number)", at: 0)
+            cluster.run(for: .seconds(1))
+        }
+        #expect(cluster.look(0) { $0.raft.timing.voteSyncs > 0 } == true)
+        for node in 2...4 { cluster.crash(node) }
+        #expect(cluster.run(atMost: .seconds(2)) { cluster.look(0) { $0.raft.role } != .leader })
     }
 
     @Test(

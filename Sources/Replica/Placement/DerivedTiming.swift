@@ -35,20 +35,25 @@ package struct DerivedTiming: Hashable, Sendable {
         100 * millisecond + roundTrip + roundTrip / 4
     }
 
-    /// How long the fastest majority takes to answer, with a margin for its jitter; a starved minority does not count.
+    /// The round trip to a voter, with a margin for its jitter.
+    static func peak(of voter: PeerState) -> UInt64 {
+        (voter.meter.least ?? 0) + voter.delays.jitter / 2 * 3
+    }
+
+    /// The peers that make the fastest majority with this node, so that a starved minority lengthens no timer.
     ///
-    /// Voters with slow disks count last. They answer a ping at once, but a vote only after two syncs.
-    static func majorityPeak(of voters: [PeerState], quorum: Int, at now: Instant)
-        -> (ping: UInt64, vote: UInt64)
+    /// Voters with slow disks count last. They answer pings at once, but a new leader only once its term is durable.
+    static func fastestMajority(of voters: [PeerState], quorum: Int, at now: Instant) -> [PeerState]
     {
-        func ping(_ voter: PeerState) -> UInt64 {
-            (voter.meter.least ?? 0) + voter.delays.jitter / 2 * 3
-        }
-        let fastest = voters.filter { $0.isReachable(at: now) }
-            .map { (order: $0.replyOrder(roundTrip: ping($0)), voter: $0) }
+        voters.filter { $0.isReachable(at: now) }
+            .map { (order: $0.replyOrder(roundTrip: peak(of: $0)), voter: $0) }
             .sorted { $0.order < $1.order }.prefix(quorum - 1).map(\.voter)
-        let votes = fastest.map { ping($0) + 2 * $0.slowSyncTime }
-        return (fastest.map(ping).max() ?? 0, votes.max() ?? 0)
+    }
+
+    /// A vote takes two syncs, after the one in progress; a minority has no vote to wait for.
+    static func voteSyncs(of fastest: [PeerState], quorum: Int) -> UInt64 {
+        guard fastest.count == quorum - 1 else { return 0 }
+        return min(3 * (fastest.map(\.slowSyncTime).max() ?? 0), 5000 * millisecond)
     }
 
     /// Needs neither settings nor all round trips, so it also holds with fixed timers or while a voter is down.

@@ -328,16 +328,19 @@ extension ReplicaNode {
         var timing = raft.timing
         let (survey, leader) = (survey(at: now), placement.lastLeader)
         let others = voters.compactMap { peers[$0] }
-        let peak = DerivedTiming.majorityPeak(of: others, quorum: raft.membership.quorum, at: now)
+        let quorum = raft.membership.quorum
+        let fastest = DerivedTiming.fastestMajority(of: others, quorum: quorum, at: now)
+        let peak = fastest.map(DerivedTiming.peak).max() ?? 0
+        timing.voteSyncs = DerivedTiming.voteSyncs(of: fastest, quorum: quorum)
         let needed = survey.neededPeers(leader: raft.leader)
-        timing.slowestReply = DerivedTiming.slowestReply(of: needed, peak: peak.vote)
+        timing.slowestReply = DerivedTiming.slowestReply(of: needed, peak: peak)
         timing.leaderTimeout = leader.flatMap { peers[$0]?.vitals?.electionTimeout } ?? .max
         let order = survey.succession(of: leader).voters.map(\.node)
         // A leader that hears nobody any more keeps the last one.
         timing.heir = order.first { $0 != node } ?? timing.heir
         if let settings = configuration.timing {
             if roundTrips.isComplete, voters.count > 1, voters.contains(node) {
-                let longest = max(survey.longestRoundTrip(among: needed), peak.ping)
+                let longest = max(survey.longestRoundTrip(among: needed), peak)
                 if DerivedTiming.follow(longest: longest, settings, in: &timing) {
                     let timeout = Duration.nanoseconds(Int64(timing.electionTimeout))
                     output.notices.append(.placement(.electionTimeout(timeout)))
@@ -346,7 +349,7 @@ extension ReplicaNode {
                 // A node that starts while a voter is down never learns the whole matrix.
                 timing.electionTimeout = max(
                     configuration.raft.electionTimeout.nanosecondCount,
-                    DerivedTiming.electionTimeout(longest: peak.ping, settings)
+                    DerivedTiming.electionTimeout(longest: peak, settings)
                 )
             }
         }

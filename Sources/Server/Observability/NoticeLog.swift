@@ -143,7 +143,7 @@ struct NoticeLog {
         case .diskStalled(let limit):
             log.error(
                 "disk",
-                "the disk has stalled; this node cannot lead until the write finishes",
+                "the disk has stalled; this node avoids leading until the write finishes",
                 ["after_ms": .number(Int64(limit / .milliseconds(1)))]
             )
         case .diskGetsOn(let time):
