@@ -29,6 +29,8 @@ final class Process {
     var erasures: [UInt64: ErasureRequest] = [:]
     /// The last term in which a pre-vote restarted its election timer.
     var lastYieldTerm = Term.zero
+    /// How often it has moved leadership, and when its backoff ends at the latest.
+    var moves = (count: 0, backoffEndsAt: UInt64(0))
 
     init(replica: consuming ReplicaNode, run: Int) {
         self.replica = replica

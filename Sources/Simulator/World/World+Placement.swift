@@ -33,6 +33,11 @@ extension World {
     private static let mostMoves = 2
 
     private func moved(_ host: Host) {
+        if let process = host.process, let settings = plan.placement {
+            let doubled = settings.firstBackoff * (1 << min(process.moves.count, 10))
+            let seconds = UInt64(min(doubled, settings.longestBackoff).components.seconds)
+            process.moves = (process.moves.count + 1, now + seconds * WorldPlan.second)
+        }
         guard healedAt != nil else { return }
         movesAfterHealing += 1
         guard movesAfterHealing > World.mostMoves else { return }
@@ -62,7 +67,8 @@ extension World {
             let leader = hosts.first(where: { $0.process?.replica.raft.role == .leader }),
             let process = leader.process,
             // An election in the last moments leaves no time for it.
-            now - leaderSince > 45 * WorldPlan.second
+            now - leaderSince > 45 * WorldPlan.second,
+            now > process.moves.backoffEndsAt + 5 * WorldPlan.second
         else { return }
         let infers = plan.infers[leader.number]
         let trips = plannedTrips
