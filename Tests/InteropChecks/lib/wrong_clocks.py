@@ -49,6 +49,12 @@ def await_status(trial, text):
     wait_until(f"status says {text}", lambda: text.encode() in subprocess.run(command, capture_output=True).stdout)
 
 
+def clocks_agree(trial):
+    """After a leap, a node keeps the old time until it has read its peers' clocks again."""
+    nodes = json.loads(verdict(trial, "status", "--json"))["nodes"]
+    return all(node.get("clock_correction_ms") == 0 for node in nodes)
+
+
 def pay(trial, name):
     """The backend checks the proof by the true time before it says this."""
     trial.phone("-")
@@ -75,6 +81,7 @@ def check(trial, incidents):
     for number, seconds in enumerate(incidents, 1):
         set_clocks(trial, 1000 * DAY)
         await_status(trial, "retention waits")
+        wait_until("every node uses the wrong time", lambda: clocks_agree(trial))
         assert "correct the wrong clocks first" in verdict(trial, "clock", "confirm", status=1)
         time.sleep(seconds)
         set_clocks(trial, 0)
