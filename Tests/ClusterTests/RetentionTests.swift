@@ -211,12 +211,16 @@ struct WrongClock {
         try confirm(hours: hours, in: cluster)
     }
 
+    /// Confirms a date after every outcome so far; one of the same millisecond would be kept through the next leap.
     func confirm(hours: Int64, in cluster: LocalCluster) throws {
-        try eventually("the date is confirmed") {
+        let token = cluster.document.tokens.operate
+        var dates: Set<String> = []
+        try eventually("a second, later date is confirmed") {
             let now = UInt64(Int64(Date().timeIntervalSince1970) + hours * 3600) * 1000
             let target = "/v1/cluster/clock?now=" + RFC3339.string(milliseconds: now)
-            return try cluster.send("POST", target, at: 1, token: cluster.document.tokens.operate)
-                .status == 200
+            let response = try cluster.send("POST", target, at: 1, token: token)
+            if response.status == 200 { dates.insert(response.text) }
+            return dates.count == 2
         }
     }
 
