@@ -4,10 +4,17 @@ import PackageDescription
 // The rooms and their import rules are held here: a target sees only what it lists. See
 // docs/internals/architecture.md for what lives where. No package dependency, by rule.
 
+// Another compiler has other warnings, which must not stop a user's build.
+#if compiler(>=6.3.1) && compiler(<6.3.2)
+let warnings = WarningLevel.error
+#else
+let warnings = WarningLevel.warning
+#endif
+
 let strict: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
     .strictMemorySafety(),
-    .treatAllWarnings(as: .error),
+    .treatAllWarnings(as: warnings),
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("InternalImportsByDefault"),
     .enableUpcomingFeature("MemberImportVisibility"),

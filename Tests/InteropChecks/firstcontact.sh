@@ -17,7 +17,7 @@ says() {
     output=$("${@:2}" 2>&1) || true
     [[ "$output" == *"$1"* ]] || { echo "expected \"$1\" from ${*:2}, got: $output" >&2 && return 1; }
 }
-post() { curl -sS -H "Authorization: Bearer $(./verdict local token ingest)" "http://127.0.0.1:$((port + $1))$2" --json "$3"; }
+post() { curl -sS -H "Authorization: Bearer $(./verdict local token ingest)" "http://127.0.0.1:$((port + $1))$2" -d "$3"; }
 
 says $'Try it:\n  local up' ./verdict --help
 says "No such file" ./verdict simulate --corpus missing

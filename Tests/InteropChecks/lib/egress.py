@@ -102,7 +102,7 @@ class Check:
         self.start_node(1)
         # Node 2 has a clock that is ten minutes ahead, and node 3 lacks the proxy's password.
         library = self.directory / "clock.so"
-        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-o", library, "-"], input=CLOCK, text=True, check=True)
+        subprocess.run(["clang", "-shared", "-fPIC", "-xc", "-o", library, "-"], input=CLOCK, text=True, check=True)
         self.start_node(2, f"LD_PRELOAD={library}")
         self.start_node(3, f"HTTPS_PROXY=127.0.0.1:{self.proxy}")
         self.cluster.start()

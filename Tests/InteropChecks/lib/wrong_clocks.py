@@ -24,7 +24,7 @@ def set_clocks(trial, seconds):
 def start_nodes(trial):
     """Only the nodes get the library that moves clocks."""
     library, page = trial.directory / "faults.so", trial.directory / "faults"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, "cluster/faults.c"], check=True)
+    subprocess.run(["clang", "-shared", "-fPIC", "-o", library, "cluster/faults.c"], check=True)
     page.write_bytes(bytes(4096))
     trial.script("down")
     secrets = trial.directory / "secrets.json5"
