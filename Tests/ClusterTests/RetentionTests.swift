@@ -187,19 +187,8 @@ struct WrongClock {
 
     init(in directory: String) throws {
         page = directory + "/clock"
-        let code = directory + "/clock.c"
-        let library = directory + "/clock.so"
-        try Data(WrongClock.source.utf8).write(to: URL(filePath: code))
+        let library = try compileLibrary(WrongClock.source, at: page)
         try Data(count: 4096).write(to: URL(filePath: page))
-        let compiler = try Child(
-            running: "/usr/bin/env",
-            ["env", "cc", "-shared", "-fPIC", "-o", library, code],
-            output: directory + "/cc.out",
-            errors: directory + "/cc.err"
-        )
-        guard try compiler.exitStatus(within: .seconds(60)) == 0 else {
-            throw Child.Failure(description: compiler.errors)
-        }
         variables = ["LD_PRELOAD": library, "VERDICT_TEST_CLOCK": page]
     }
 

@@ -24,13 +24,16 @@ enum Repository {
     static func entries(_ path: String = "") throws -> [String] {
         try FileManager.default
             .contentsOfDirectory(atPath: root.appendingPathComponent(path).path)
-            .filter { !isProduct($0) }
+            .filter { !isProduct($0) && !(path.isEmpty && madeByManual.contains($0)) }
             .sorted()
     }
 
+    /// What the manual's commands leave at the top level.
+    private static let madeByManual: Set<String> = ["backup", "new", "chaos.html"]
+
     private static func isProduct(_ name: String) -> Bool {
         name == ".git" || name.hasPrefix(".build") || name == ".verdict" || name.hasPrefix(".swp")
-            || name == "Package.resolved" || name.hasSuffix(".profraw")
+            || name == "Package.resolved" || name.hasSuffix(".profraw") || name == "__pycache__"
     }
 
     /// All text files under a directory, or the one file.

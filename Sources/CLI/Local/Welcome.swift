@@ -56,10 +56,10 @@ struct Welcome {
             A first request opens an attempt at node \(first.node):
               auth="Authorization: Bearer $(\(verdict) local token ingest\(directoryOption))"
               \(curl) -X PUT \(first.http)\(path) \\
-                --json '{"flow":"login","challenge":{"digits":"482913"}}'
+                -d '{"flow":"login","challenge":{"digits":"482913"}}'
             A callback with the caller's digits decides it at node \(second.node):
               \(curl) \(second.http)\(path)/callbacks \\
-                --json '{"call":"CA1","event":"digits","sequence":1,"digits":"482913"}'
+                -d '{"call":"CA1","event":"digits","sequence":1,"digits":"482913"}'
             """
     }
 
