@@ -23,6 +23,8 @@ struct ChaosChart {
         let bandsBegin = top
         chart.drawThroughput(at: top, height: 150)
         top += 150 + 46
+        chart.drawFailures(at: top, height: 60)
+        top += 60 + 34
         chart.drawLatency(at: top, height: 130)
         top += 130 + 34
         let end = chart.drawLeaders(at: top)
@@ -32,7 +34,7 @@ struct ChaosChart {
         return """
             <svg viewBox="0 0 \(Int(ChaosChart.width)) \(Int(height))" role="img"
             font-family="system-ui, Liberation Sans, DejaVu Sans, sans-serif" font-size="12">
-            <title>Faults, commits, latency and leaders over time</title>
+            <title>Faults, commits, failures, latency and leaders over time</title>
             \(bands)\(chart.parts)</svg>
             """
     }
@@ -190,26 +192,40 @@ struct ChaosChart {
 
     // MARK: Curves
 
-    private mutating func drawThroughput(at top: Double, height: Double) {
-        let slices = report.series.slices
-        let most = slices.map { max($0.decisions, $0.failures) }.max() ?? 1
-        let step = ChaosChart.roundStep(Double(max(1, most)) / 3)
-        let limit = max(step, (Double(most) / step).rounded(.up) * step)
-        func y(_ value: Double) -> Double { top + height * (1 - value / limit) }
-        label("Commits a second", x: ChaosChart.left, y: top - 8, anchor: "start", weight: "600")
-        label(
-            "failed or unanswered requests",
-            x: ChaosChart.left + 140,
-            y: top - 8,
-            anchor: "start",
-            color: "#b3261e"
-        )
-        var value = 0.0
-        while value <= limit + 0.5 {
+    /// Draws a title and a linear scale, and returns the height of each value on it.
+    private mutating func drawScale(_ title: String, of values: [Int], top: Double, height: Double)
+        -> (Double) -> Double
+    {
+        let most = Double(max(1, values.max() ?? 1))
+        let step = ChaosChart.roundStep(most / 3)
+        let limit = (most / step).rounded(.up) * step
+        let y = { (value: Double) in top + height * (1 - value / limit) }
+        label(title, x: ChaosChart.left, y: top - 8, anchor: "start", weight: "600")
+        for value in stride(from: 0, through: limit, by: step) {
             line(y(value))
             label("\(Int(value))", x: ChaosChart.left - 8, y: y(value) + 4)
-            value += step
         }
+        return y
+    }
+
+    private mutating func drawFailures(at top: Double, height: Double) {
+        let failures = report.series.slices.map(\.failures)
+        let y = drawScale(
+            "Failed or unanswered requests a second",
+            of: failures,
+            top: top,
+            height: height
+        )
+        for (second, count) in failures.enumerated() where count > 0 {
+            let (from, level) = (x(Double(second)), y(Double(count)))
+            let width = max(1, x(Double(second + 1)) - from - 0.5)
+            rectangle(from, level, width, y(0) - level, "#b3261e", "opacity=\"0.55\"")
+        }
+    }
+
+    private mutating func drawThroughput(at top: Double, height: Double) {
+        let slices = report.series.slices
+        let y = drawScale("Commits a second", of: slices.map(\.decisions), top: top, height: height)
         var points = "\(text(x(0.0))),\(text(y(0)))"
         for (second, slice) in slices.enumerated() {
             let level = text(y(Double(slice.decisions)))
@@ -219,12 +235,6 @@ struct ChaosChart {
         parts +=
             "<polygon points=\"\(points)\" fill=\"#1f6feb\" fill-opacity=\"0.25\" "
             + "stroke=\"#1f6feb\" stroke-width=\"1.3\"/>"
-        for (second, slice) in slices.enumerated() where slice.failures > 0 {
-            let from = x(Double(second))
-            let width = max(1, x(Double(second + 1)) - from - 0.5)
-            let level = y(min(limit, Double(slice.failures)))
-            rectangle(from, level, width, y(0) - level, "#b3261e", "opacity=\"0.55\"")
-        }
         for gap in report.series.gaps {
             let from = x(gap.began)
             let width = max(1.5, x(gap.ended) - from)

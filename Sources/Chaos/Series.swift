@@ -2,7 +2,7 @@
 package struct RunSeries: Sendable {
     /// One second.
     package struct Slice: Hashable, Sendable {
-        /// Callbacks and openings that were decided, repeats not counted.
+        /// Opens and callbacks that a majority committed before their response.
         package var decisions = 0
         /// All good answers.
         package var answers = 0
@@ -66,8 +66,8 @@ package struct RunSeries: Sendable {
             slices[place].slowest = latencies[place].last ?? 0
         }
         let all = latencies.flatMap { $0 }.sorted()
-        // Before the first decision nothing had been asked for long.
-        for (earlier, later) in zip(decisions, decisions.dropFirst() + [end])
+        let start = history.exchanges.lazy.map(\.invoked).min() ?? end
+        for (earlier, later) in zip([start] + decisions, decisions + [end])
         where later >= earlier + RunSeries.shortestGap {
             gaps.append(Gap(began: earlier, ended: later))
         }
@@ -76,11 +76,12 @@ package struct RunSeries: Sendable {
     }
 
     /// Whether an answer says that an entry was committed for this very request.
+    ///
+    /// A node answers `late` and `contradicted` from its own disk, without a majority.
     package static func isDecision(_ exchange: Exchange, _ answer: Exchange.Answer) -> Bool {
         switch exchange.kind {
         case .open: answer.status == 201
-        case .post:
-            answer.disposition.map { $0 != .repeated && $0 != .mismatched } ?? false
+        case .post: answer.disposition == .accepted || answer.disposition == .stale
         case .read, .localRead: false
         }
     }

@@ -75,6 +75,29 @@ struct ReportTests {
         #expect(report.series.median == 3_000_000)
     }
 
+    @Test("a cluster without a majority shows no commit", arguments: Disposition.allCases)
+    func withoutMajority(disposition: Disposition) {
+        var history = History()
+        let answer = Exchange.Answer(status: 200, disposition: disposition, told: .nothing, body: 0)
+        for time in stride(from: UInt64(0), to: 2_000_000_000, by: 100_000_000) {
+            history.add(
+                Exchange(
+                    client: 0,
+                    attempt: 0,
+                    node: 1,
+                    kind: .post(0),
+                    invoked: time,
+                    returned: time + 1,
+                    end: .answered(answer)
+                )
+            )
+        }
+        let series = RunSeries(history, end: 2_000_000_000)
+        let needsMajority = [.accepted, .stale].contains(disposition)
+        #expect(series.slices.map(\.decisions) == (needsMajority ? [10, 10] : [0, 0]))
+        #expect(series.gaps.map(\.length) == (needsMajority ? [] : [2_000_000_000]))
+    }
+
     @Test("a page needs nothing from elsewhere, and quotes what it was told")
     func page() {
         let page = report(good).page
