@@ -79,6 +79,13 @@ package struct Arguments: Sendable {
         return rest
     }
 
+    /// The options that were given, but for some, as words for a shell.
+    package func words(except left: [String]) -> [String] {
+        values.keys.sorted().filter { !left.contains($0) }.flatMap { name in
+            all(name).map { $0.isEmpty ? name : "\(name) \($0.shellQuoted)" }
+        }
+    }
+
     package func has(_ name: String) -> Bool { values[name] != nil }
     package func value(_ name: String) -> String? { values[name]?.first }
     package func all(_ name: String) -> [String] { values[name] ?? [] }

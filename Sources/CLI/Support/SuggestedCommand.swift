@@ -13,7 +13,7 @@ extension Arguments {
 extension String {
     /// The text as one word of a shell command.
     package var shellQuoted: String {
-        let isPlain = allSatisfy { $0.isLetter || $0.isNumber || "/._-:".contains($0) }
+        let isPlain = allSatisfy { $0.isLetter || $0.isNumber || "/._-:,+".contains($0) }
         return isPlain ? self : "'\(replacing("'", with: #"'\''"#))'"
     }
 }

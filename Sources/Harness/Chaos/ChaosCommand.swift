@@ -119,6 +119,11 @@ package enum ChaosCommand {
         }
         settings.faultsSource = arguments.value("--faults-source")
         if let binary = arguments.value("--binary") { settings.binary = binary }
+        let given = arguments.words(
+            except: RunDirectory.outputOptions + ["--seconds", "--seed", "--faults-source"]
+        )
+        settings.command = (["cluster/chaos --seconds \(settings.seconds) --seed \(seed)"] + given)
+            .joined(separator: " ")
         return settings
     }
 

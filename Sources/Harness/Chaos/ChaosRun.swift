@@ -25,6 +25,8 @@ final class ChaosRun: HarnessRun {
         var binary = ChildProcess.ownProgram
         var faultsSource: String?
         var directory = ""
+        /// Repeats the run.
+        var command = ""
     }
     /// It was told to stop at once.
     struct Aborted: Error {}
@@ -347,7 +349,7 @@ final class ChaosRun: HarnessRun {
             registerOperations: operations,
             notes: notes + director.notes,
             interrupted: isInterrupted,
-            command: "cluster/chaos --seconds \(settings.seconds) --seed \(settings.seed)"
+            command: settings.command
         )
         return (report, history)
     }

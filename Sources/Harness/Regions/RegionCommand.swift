@@ -135,17 +135,10 @@ package enum RegionCommand {
         settings.rounds = try arguments.integer("--rounds", 1...100_000) ?? 0
         settings.isPlainMeasured = !arguments.has("--no-plain")
         if let binary = arguments.value("--binary") { settings.binary = binary }
-        var command = "cluster/regions"
-        for name in [
-            "--nodes", "--matrix", "--seconds", "--warmup", "--rate", "--leader", "--rounds",
-        ] {
-            if let value = arguments.value(name) { command += " \(name) \(value)" }
-        }
-        for name in ["--calls", "--no-plain", "--failover"] where arguments.has(name) {
-            command += " \(name)"
-        }
-        if let losses = arguments.value("--losses") { command += " --losses \(losses)" }
-        settings.command = command
+        settings.command =
+            (["cluster/regions"] + arguments.words(except: RunDirectory.outputOptions)).joined(
+                separator: " "
+            )
         return settings
     }
 

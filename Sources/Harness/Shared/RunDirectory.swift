@@ -17,6 +17,9 @@ package struct RunDirectory {
         .init(name: "--keep", help: "keep the nodes' files afterwards"),
     ]
 
+    /// These only say where results go, so a command repeats a run without them.
+    static let outputOptions = ["--report", "--history", "--json", "--keep"]
+
     /// Creates it under `--data`, or under the temporary directory.
     init(_ arguments: Arguments) throws(CommandFailure) {
         var parent = try arguments.path("--data") ?? FileManager.default.temporaryDirectory.path
