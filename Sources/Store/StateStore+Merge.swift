@@ -70,7 +70,9 @@ extension StateStore {
             return held.run.oldestDecision < mark
                 && held.run.writtenAt < (needsSpace ? now.milliseconds : dueAt)
         }
-        if let partlyExpired, manifest?.head.first ?? 0 >= FeatureLevel.six.number {
+        if let partlyExpired,
+            FeatureLevel(manifest?.head.first ?? 1).rules.compactsPartlyExpiredFiles
+        {
             return [partlyExpired.handle]
         }
         if let erasure = retention.lastErasure,

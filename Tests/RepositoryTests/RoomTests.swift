@@ -163,19 +163,25 @@ struct RoomTests {
         "Simulator/", "Explorer/",
     ]
 
-    private static func comparesLevel(_ line: Substring) -> Bool {
-        let level = #"(FeatureLevel)?\.(one|two|three|four|newest)\b"#
-        let pattern = #"([<>]=?|[=!]=|\bcase) \#(level)|(^|[ (])\#(level) ([<>]=?|[=!]=)"#
-        return (try? line.contains(Regex(pattern).wordBoundaryKind(.simple))) ?? true
-    }
-
     @Test("only codecs, hashes and upgrade gates compare a feature level")
     func levels() throws {
-        #expect(["level >= .three", ".one == level", "case .two:"].allSatisfy(Self.comparesLevel))
+        let names = try Repository.files(under: "Sources/Verification/FeatureLevel.swift")[0].lines
+            .compactMap { $0.firstMatch(of: /static let (\w+) =/)?.1 }
+        let level = #"(FeatureLevel)?\.(\#(names.joined(separator: "|")))\b(\.number)?"#
+        let comparison = try Regex(
+            #"([<>]=?|[=!]=|\bcase) \#(level)|(^|[ (])\#(level) ([<>]=?|[=!]=)"#
+        )
+        .wordBoundaryKind(.simple)
+        for line in [
+            "level >= .five", ".one == level", "case .two:", "FeatureLevel.six.number < n",
+        ] {
+            #expect(line.contains(comparison))
+        }
         for file in try Repository.files(under: "Sources", withExtension: "swift")
         where !Self.mayCompareLevels.contains(where: { file.path.hasPrefix("Sources/" + $0) }) {
-            let places = file.places {
-                $0.contains(/\.(one|two|thr|fou|new)/) && Self.comparesLevel($0)
+            let used = names.map { ".\($0)" }.filter(file.contains)
+            let places = file.places { line in
+                used.contains { line.contains($0) } && line.contains(comparison)
             }
             #expect(
                 places.isEmpty,

@@ -144,6 +144,8 @@ package struct Rules: Sendable {
     package var explainsOutages: Bool { level >= .six }
     /// The refusal of a mismatched callback says what its key consists of.
     package var explainsMismatches: Bool { level >= .six }
+    /// A data file is rewritten once its oldest record has expired.
+    package var compactsPartlyExpiredFiles: Bool { level >= .six }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }
