@@ -43,6 +43,10 @@ package enum FaultStory: String, CaseIterable, Sendable {
     case congestedVoter = "congested-voter"
     /// One node's clocks run at another rate or leap, or most wall clocks are wrong, also at a start.
     case wrongClocks = "wrong-clocks"
+    /// A leader that has not heard of its successor gets reads.
+    case deposedLeader = "deposed-leader"
+    /// A new leader gets reads, and nothing to commit.
+    case idleLeader = "idle-leader"
 
     /// The size of the cluster when the scenario is asked for.
     var nodes: Int {

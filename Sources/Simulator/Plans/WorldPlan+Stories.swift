@@ -50,7 +50,7 @@ extension WorldPlan {
             if random.chance(percent: 50) { (faults, faultKinds) = ([], []) }
         case .fullStart: break
         case .slowCheckpoint, .slowDisks, .thinLink, .lastingFaults, .lostEgress, .lostRegion,
-            .congestedVoter, .wrongClocks:
+            .congestedVoter, .wrongClocks, .deposedLeader, .idleLeader:
             return
         case .lostChange: return spreadOut(&random)
         case .duplicateVotes:
@@ -77,7 +77,7 @@ extension WorldPlan {
             switch story {
             case .forming, .longAbsence, .shortTimeout, .lostChange, .slowCheckpoint, .slowDisks,
                 .lostEgress, .lostRegion, .congestedVoter,
-                .thinLink, .lastingFaults, .wrongClocks:
+                .thinLink, .lastingFaults, .wrongClocks, .deposedLeader, .idleLeader:
                 break
             case .duplicateVotes:
                 // Two nodes on their own must not win, however often they hear each other.

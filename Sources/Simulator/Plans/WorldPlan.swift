@@ -211,6 +211,11 @@ package struct WorldPlan: Sendable {
             retentions = clockOffsets.map { _ in ClockIncident.retention }
             clockIncidents = ClockIncident.draw(seed: seed, nodes: nodes, until: chaosEnds)
         }
+        if let reads = LeaderReadPlan(story, attempts: attempts, nodes: nodes, until: chaosEnds) {
+            useProductionSettings()
+            (faults, faultKinds, attempts) = (reads.transfers, [.transfer], reads.attempts)
+            requestHold = 3 * WorldPlan.second
+        }
         regions = RegionPlan(story, seed: seed, nodes: nodes)
         // A leap of log time would expire dials that must ring.
         if let regions { (delays, clockOffsets) = (regions.delays, clockOffsets.map { _ in 0 }) }
@@ -249,8 +254,8 @@ package struct WorldPlan: Sendable {
             self.outcomes.limits.upkeepSeconds = upkeep.upkeepSeconds
             state.merge.erasureSeconds = upkeep.erasureSeconds
         }
-        if options.without.contains(.dials) { dials = DialPlan() }
-        if options.without.contains(.pins) { pins = PINPlan() }
+        if options.without.contains(.dials) || story == .idleLeader { dials = DialPlan() }
+        if options.without.contains(.pins) || story == .idleLeader { pins = PINPlan() }
         applyExclusions(options)
     }
 
