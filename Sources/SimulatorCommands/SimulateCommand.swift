@@ -52,6 +52,7 @@ package enum SimulateCommand {
                 name: "--mutants",
                 help: "check that every mutant is detected (mutant builds only)"
             ),
+            .init(name: "--only", value: "LIST", help: "limit --mutants to these names"),
             .init(name: "--worker", help: "print results for a parent process"),
             .init(name: "--stride", value: "N", help: "distance between seeds"),
         ],
@@ -76,7 +77,16 @@ package enum SimulateCommand {
         )
         search.seconds = try arguments.integer("--seconds", 1...1_000_000)
         if arguments.has("--mutants") {
-            return try SimulateMutants.run(search, from: options.seed, upTo: UInt64(runs))
+            let names = try arguments.value("--only")?.split(separator: ",").map {
+                name throws(CommandFailure) in
+                try known(mutant: String(name), arguments)
+            }
+            return try SimulateMutants.run(
+                names ?? Mutants.names,
+                search,
+                from: options.seed,
+                upTo: UInt64(runs)
+            )
         }
         if let file = arguments.value("--corpus") { return try corpus(file, search) }
         Terminal.print("base seed \(options.seed)")
@@ -157,13 +167,19 @@ package enum SimulateCommand {
 
     static func mutant(_ arguments: Arguments) throws(CommandFailure) -> [String] {
         guard let name = arguments.value("--mutant") else { return [] }
+        return ["--mutant", try known(mutant: name, arguments)]
+    }
+
+    private static func known(mutant name: String, _ arguments: Arguments) throws(CommandFailure)
+        -> String
+    {
         guard Mutants.names.contains(name) else {
             throw arguments.failure(
                 Mutants.names.isEmpty
                     ? "this build has no mutants" : "there is no mutant \"\(name)\""
             )
         }
-        return ["--mutant", name]
+        return name
     }
 
     // MARK: One process

@@ -7,6 +7,7 @@ enum SimulateMutants {
     private static let scenarioRuns: UInt64 = 50
 
     static func run(
+        _ names: [String],
         _ search: SimulateSearch,
         from first: UInt64,
         upTo runs: UInt64
@@ -19,7 +20,7 @@ enum SimulateMutants {
         // Most mutants fall to the same few seeds, so each control run is made once.
         var clean: Set<RunOptions> = []
         // The simulator has no dialogue; `verdict explore` finds those.
-        for name in Mutants.names where !["promise-", "api-"].contains(where: name.hasPrefix) {
+        for name in names where !["promise-", "api-"].contains(where: name.hasPrefix) {
             var search = search
             search.extra = ["--mutant", name]
             if search.options.scenario == nil, search.options.nodes == nil {
