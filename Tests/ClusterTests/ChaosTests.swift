@@ -104,6 +104,7 @@ extension ClusterTests {
                     as: UTF8.self
                 )
                 #expect(page.contains("all promises held") && page.contains("<svg"))
+                #expect(page.contains(/--seed 5 .*--faults kill-all,\S+ --rate 20 --replays 3000</))
                 try checkHistory(directory + "/history")
                 #expect(left(in: directory) == [])
                 #expect(try processes(of: directory) == [])
