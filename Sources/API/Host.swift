@@ -1,4 +1,4 @@
-/// What a `FrontEnd` needs from the process that runs it.
+/// What a `FrontEnd` and the senders need from the process that runs them.
 package struct Host {
     let connections: any Connections
     let log: Log
@@ -6,15 +6,17 @@ package struct Host {
     let random: (_ count: Int) -> [UInt8]
     /// Monotonic nanoseconds, to bound the work of one loop iteration.
     let stopwatch: () -> UInt64
+    let connect: (Service) -> any ServiceClient
 
     package init(
         connections: any Connections,
         log: Log,
         random: @escaping (Int) -> [UInt8],
-        stopwatch: @escaping () -> UInt64
+        stopwatch: @escaping () -> UInt64,
+        connect: @escaping (Service) -> any ServiceClient
     ) {
-        (self.connections, self.log, self.random, self.stopwatch) = (
-            connections, log, random, stopwatch
+        (self.connections, self.log, self.random, self.stopwatch, self.connect) = (
+            connections, log, random, stopwatch, connect
         )
     }
 }

@@ -201,25 +201,20 @@ struct AdministrationTests {
 
     @Test("a replay beyond the end of the feed is refused, and one within it moves the cursor")
     func replay() throws {
-        func addWebhook(_ cluster: VirtualCluster) throws {
-            for node in cluster.numbers {
-                try cluster.edit(cluster.configuration(of: node)) {
-                    $0.replacingFirst(
-                        "flows: {",
-                        with: "webhooks: { crm: { url: 'http://127.0.0.1:1/' } }, flows: {"
-                    )
-                }
+        try withLeader(prepare: { try $0.configureWebhook() }) { cluster in
+            cluster.receiver.answer(200)
+            try cluster.edit(cluster.configuration(of: 3)) {
+                $0.replacing(
+                    "webhooks: {",
+                    with: "webhooks: { new: { url: 'http://127.0.0.1:1/' },"
+                )
             }
-        }
-        try withLeader(prepare: addWebhook) { cluster in
-            #expect(try cluster.post("webhooks/crm/pause").text.contains("is not registered"))
+            try cluster.start(3)
+            #expect(
+                try cluster.post("webhooks/new/pause", at: 3).text.contains("is not registered")
+            )
             try cluster.addOutcomes(0..<3)
-            // The leader's dispatcher does this in the server.
-            let name = try #require(cluster.settings(of: 1).webhooks.first).stateName
-            let registration = Command.webhook(WebhookCommand(.register, name: name))
-            cluster.replicas.with(0) {
-                _ = $0.submit(registration, context: .max, at: cluster.replicas.now)
-            }
+            cluster.replicas.run(for: .seconds(2))
             let refusal = try cluster.post("webhooks/crm/replay", #"{"from":9}"#, at: 2)
             #expect(refusal.status == 400 && refusal.text.contains("which has 3 items"))
             #expect(try cluster.get("/v1/webhooks", at: 3).text.contains(#""cursor":3,"lag":0"#))

@@ -27,14 +27,10 @@ extension Phone {
 struct CauseTests {
     private func start(_ cluster: VirtualCluster) throws {
         try cluster.configureChecker()
-        let carrier =
-            "{ name: 'main', provider: 'twilio', from: '+12025550100', api: 'http://127.0.0.1:1' }"
+        try cluster.configure([cluster.carrier(201, #"{"sid":"CA7"}"#)], rate: 1)
         for node in cluster.numbers {
             try cluster.edit(cluster.configuration(of: node)) {
-                $0.replacingFirst(
-                    "flows: {",
-                    with: "dialing: { allowed_prefixes: ['+49'], carriers: [\(carrier)] }, flows: {"
-                )
+                $0.replacing("['+1']", with: "['+49']")
             }
         }
         try cluster.start(
@@ -68,6 +64,9 @@ struct CauseTests {
         try call(open("verified"), "", VirtualCluster.digits)
         try call(open("wrong_code"), "111111", "222222", "333333")
         try call(open("wrong_code.then-gone"), "111111", "")
+        // The next dial waits a second for its turn.
+        try open("no_callback", "login", #""dial":{"to":"+493023125000"},"#)
+        try cluster.awaitDials(["placed"], of: "no_callback", [])
         try open(
             "locked.while-queued",
             "strict",
@@ -103,28 +102,11 @@ struct CauseTests {
 
         let payer = try open("check_failed", "pin")
         try payer.post()
-        try payer.press("482913") { try cluster.checker.next().fail() }
+        try payer.press("482913") { try cluster.checker.next().answer(500) }
         try payer.hangUp()
 
-        for cause in ["not_placed", "no_callback"] {
-            try open(cause, "login", #""dial":{"to":"+493023125000"},"#)
-        }
-        let origin = Origin(
-            node: 1,
-            region: "r1",
-            receivedAt: cluster.replicas.wall(0),
-            request: RequestID(node: 1, incarnation: 0, sequence: 0)
-        )
-        for attempt in ["no_callback", "locked.while-queued"] {
-            let claim = DialCommand(
-                .claim(dial: 1, carrier: "main"),
-                of: Example.id(attempt),
-                origin: origin
-            )
-            cluster.replicas.with(0) {
-                _ = $0.submit(.dial(claim), context: .max, at: cluster.replicas.now)
-            }
-        }
+        cluster.carriers[0].answer(401)
+        try open("not_placed", "login", #""dial":{"to":"+493023125000"},"#)
         cluster.replicas.run(for: .seconds(41))
 
         let stranded = try open("outage")
@@ -164,7 +146,7 @@ struct CauseTests {
             let counted = groups.flatMap { Array(repeating: $0.cause ?? "", count: $0.count) }
             #expect(counted.sorted() == items.map { $0.cause ?? "" }.sorted())
             #expect(
-                groups.map(\.verified).reduce(0, +) == 1 && groups.compactMap(\.carrier) == ["main"]
+                groups.map(\.verified).reduce(0, +) == 1 && groups.compactMap(\.carrier) == ["c0"]
             )
             #expect(groups.compactMap(\.country) == ["+49", "+49", "+49"])
             #expect(before.text.contains(#""hour":"2023-11-14T22:00:00.000Z","day":"2023-11-14""#))

@@ -47,11 +47,15 @@ extension VirtualCluster {
         return phone
     }
 
-    fileprivate func cutChecker(at cut: [Int]) {
-        for (number, node) in nodes {
-            node.unreachableCheckers = cut.contains(number) ? ["bank"] : []
+    fileprivate func cutChecker(at cut: [Int]) throws {
+        checker.service.faults = [.init(failure: .refused, nodes: cut)]
+        // A failed check of another attempt lets the nodes find out.
+        if let first = cut.first {
+            try ask("other", flow: "standing")
+            try Phone(self, "other", call: "CA0", at: first).post("?step=1", ["Digits": "482913"])
+            _ = try checker.next()
         }
-        replicas.run(for: .seconds(1))
+        replicas.run(for: .seconds(3))
     }
 }
 
@@ -105,8 +109,8 @@ struct RegionTests {
             let phone = try cluster.askForPIN()
             try phone.press("482913") {
                 let question = try cluster.checker.next()
-                cluster.cutChecker(at: [1, 2])
-                question.refuse()
+                try cluster.cutChecker(at: [1, 2])
+                question.fail(.refused)
             }
             #expect(try phone.document.isHold && phone.follow().text.contains("<Gather"))
             #expect(try phone.node == 3 && cluster.attempt("va_1").tries_left == 3)
@@ -121,7 +125,7 @@ struct RegionTests {
         try withCluster(starts: false) { cluster in
             let phone = try cluster.askForPIN()
             let prompt = phone.document.body
-            cluster.cutChecker(at: [1])
+            try cluster.cutChecker(at: [1])
             #expect(try phone.post().body == prompt, "a retry keeps its bytes")
             #expect(try phone.press("482913").isHold)
             let typed = try cluster.report(
@@ -134,7 +138,7 @@ struct RegionTests {
 
             let second = Phone(cluster, "va_1", call: "CA2")
             #expect(try second.post().isHold && second.follow().body == prompt && second.node == 2)
-            cluster.cutChecker(at: [])
+            try cluster.cutChecker(at: [])
             #expect(try cluster.get("/readyz", at: 1).text == "ready\n")
         }
     }
@@ -146,8 +150,8 @@ struct RegionTests {
                 $0.replacing("{ node: 3,", with: "{ node: 3, public: false,")
             }
             let phone = try cluster.askForPIN()
-            cluster.cutChecker(at: [1, 2])
-            for _ in 1...4 { try phone.press("482913") { try cluster.checker.next().refuse() } }
+            try cluster.cutChecker(at: [1, 2])
+            for _ in 1...4 { try phone.press("482913") }
             #expect(phone.document.text.contains("<Hangup/>"))
         }
     }

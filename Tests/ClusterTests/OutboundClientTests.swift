@@ -1,3 +1,4 @@
+import API
 import Configuration
 import HTTP
 import Raft
@@ -57,15 +58,16 @@ struct OutboundClientTests {
             self.servers = servers
             poller = try Poller()
             let origin = try #require(WebOrigin(url))
+            let tls = origin.isSecure ? try TLSContext.client(trusting: []) : nil
             client = OutboundClient(
                 origin,
                 route: ProxyEnvironment { $0.hasPrefix("http") ? proxy : nil }.route(to: origin),
-                limits: OutboundClient.Limits(),
+                limits: Service.Limits(),
                 poller: poller,
+                tls: { tls },
                 makeToken: { $0 },
                 lookUp: { [lookups] _ in lookups.count += 1 }
             )
-            if origin.isSecure { client.tls = try TLSContext.client(trusting: []) }
         }
 
         /// The clock stands still, until a server hangs.

@@ -1,28 +1,26 @@
-import API
-import Configuration
+package import Configuration
 import HTTP
-import Providers
-import Raft
-import Reactor
-import Replica
-import Requests
-import Verification
+package import Providers
+package import Raft
+package import Replica
+package import Requests
+package import Verification
 
 /// Sends reserved checks to the user's checkers, each with its own connections.
-final class Checkers {
+package final class Checkers {
     /// Per checker and node; a further check fails at once.
-    static let maxInFlight = 128
+    package static let maxInFlight = 128
 
-    struct Statistics {
-        var results: [DigitsEntry: UInt64] = [:]
-        var time = Histogram()
-        var inFlight = 0
+    package struct Statistics {
+        package var results: [DigitsEntry: UInt64] = [:]
+        package var time = Histogram()
+        package var inFlight = 0
     }
 
-    struct Finished {
-        let context: UInt64
+    package struct Finished {
+        package let context: UInt64
         /// With the result in its `entry`.
-        let callback: Callback
+        package let callback: Callback
     }
 
     private struct Check {
@@ -35,81 +33,56 @@ final class Checkers {
         var mayResend = true
     }
 
-    private(set) var current: [CheckerSettings] = []
+    package private(set) var current: [CheckerSettings] = []
     /// By name.
-    private(set) var statistics: [String: Statistics] = [:]
+    package private(set) var statistics: [String: Statistics] = [:]
     /// By slot: every version that a reload has brought, so that checks in flight end where they began.
     private var settings: [CheckerSettings] = []
-    private var clients: [OutboundClient] = []
-    private let poller: Poller
-    private let mailbox: Mailbox<LoopMessage>
-    private let trust: OutboundTrust
-    private let log: Log
+    private var clients: [any ServiceClient] = []
+    private let host: Host
     private var inFlight: [UInt64: Check] = [:]
     private var finished: [Finished] = []
     private var lastID: UInt64 = 0
     private var failureLines = LineLimit(perSecond: 5)
 
-    init(
-        _ settings: [CheckerSettings],
-        trust: OutboundTrust,
-        poller: Poller,
-        mailbox: Mailbox<LoopMessage>,
-        log: Log
-    ) {
-        (self.trust, self.poller, self.mailbox, self.log) = (trust, poller, mailbox, log)
+    package init(_ settings: [CheckerSettings], host: Host) {
+        self.host = host
         use(settings)
     }
 
-    func use(_ newer: [CheckerSettings]) {
+    package func use(_ newer: [CheckerSettings]) {
         current = newer
         settings += newer.filter { !settings.contains($0) }
         statistics.merge(newer.map { ($0.name, Statistics()) }) { counted, _ in counted }
-        var limits = OutboundClient.Limits()
+        var limits = Service.Limits()
         limits.connections = Self.maxInFlight
-        clients += settings.enumerated().dropFirst(clients.count).map { [mailbox] slot, checker in
-            OutboundClient(
-                checker.origin,
-                route: ProxyEnvironment.process.route(to: checker.origin),
-                limits: limits,
-                poller: poller,
-                makeToken: { PollToken.make(.checker, slot: slot, generation: $0) },
-                lookUp: { host throws(SystemError) in
-                    try Resolver.lookUp(host) { mailbox.post(.checkerResolved(slot: slot, $0)) }
-                }
+        clients += settings.dropFirst(clients.count).map {
+            host.connect(
+                Service(origin: $0.origin, trust: .authority($0.authority), limits: limits)
             )
         }
     }
 
-    var isBusy: Bool { !inFlight.isEmpty }
+    package var isBusy: Bool { !inFlight.isEmpty }
 
-    var deadline: Instant {
-        guard finished.isEmpty, !clients.contains(where: \.hasResults) else {
+    package var deadline: Instant {
+        guard finished.isEmpty, !clients.contains(where: { $0.hasResults }) else {
             return Instant(nanoseconds: 0)
         }
         return inFlight.values.reduce(.distantFuture) { min($0, $1.deadline) }
     }
 
-    func handle(_ event: Poller.Event, at now: Instant) {
-        clients[PollToken.slot(event.token)].handle(event, at: now)
-    }
-
-    func resolved(slot: Int, _ answer: OutboundClient.Addresses, at now: Instant) {
-        clients[slot].resolved(answer, at: now)
-    }
-
     /// Probes the checkers after a failed connection anywhere in the cluster, and returns the unreachable ones.
-    func watchEgress(_ replica: borrowing ReplicaNode, at now: Instant) -> [String] {
+    package func watchEgress(_ replica: borrowing ReplicaNode, at now: Instant) -> [String] {
         let failures = replica.peerStates.reduce(0) { $0 + ($1.vitals?.checkers?.unreachable ?? 0) }
         return current.compactMap(settings.firstIndex).compactMap { slot in
-            clients[slot].tls = trust.context(for: settings[slot])
-            clients[slot].watch(failures: failures, log: log, at: now)
+            clients[slot].watch(failures: failures, log: host.log, at: now)
             return clients[slot].reachability.isUnreachable ? settings[slot].name : nil
         }
     }
 
     /// Each order has one result in a later `takeFinished`.
-    func send(
+    package func send(
         _ order: CheckOrder,
         context: UInt64,
         _ secrets: Secrets,
@@ -157,11 +130,10 @@ final class Checkers {
         lastID += 1
         inFlight[lastID] = check
         statistics[settings[check.slot].name]?.inFlight += 1
-        client.tls = trust.context(for: settings[check.slot])
         client.send(check.request, id: lastID, at: now, until: check.deadline)
     }
 
-    func takeFinished(at now: Instant) -> [Finished] {
+    package func takeFinished(at now: Instant) -> [Finished] {
         for client in clients {
             client.expire(at: now)
             for (id, result) in client.takeResults() {
@@ -210,7 +182,7 @@ final class Checkers {
         guard result.0 == .failed || result.0 == .notSent, failureLines.allows(at: now) else {
             return
         }
-        log.warning(
+        host.log.warning(
             "check",
             "the checker gave no verdict",
             [

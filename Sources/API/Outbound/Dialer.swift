@@ -1,17 +1,17 @@
-import API
-import Configuration
+package import Configuration
 import HTTP
-import Providers
-import Raft
-import Reactor
-import Replica
+package import Providers
+package import Raft
+package import Replica
 import Requests
-import Verification
+package import Verification
 
 /// Carries the dispatcher's orders to the carriers, each with its own connections, and their results back.
-final class Dialer {
+package final class Dialer {
     /// Where the callbacks of a node's dials go.
-    typealias Origins = (NodeID, borrowing ReplicaNode) -> (PublicOrigin, fallback: PublicOrigin)?
+    package typealias Origins = (NodeID, borrowing ReplicaNode) -> (
+        PublicOrigin, fallback: PublicOrigin
+    )?
 
     /// An agent may talk to the caller for a while after the attempt's expiry; carriers allow four hours.
     private static let extraSeconds: UInt64 = 1800
@@ -20,7 +20,7 @@ final class Dialer {
     /// One version of a carrier's settings; it outlasts a reload, so that its dials end where they began.
     private struct Slot {
         let settings: CarrierSettings
-        let client: OutboundClient
+        let client: any ServiceClient
         let tokens: TokenSource?
         /// A replaced version keeps its own, so that no address gets another's credentials.
         var credentials: (carrier: any Carrier, provider: any Provider)?
@@ -29,56 +29,51 @@ final class Dialer {
 
         /// A carrier is of no use without its token endpoint.
         var reachability: Reachability {
-            neededTokens.map(\.reachability).flatMap { $0.isUnreachable ? $0 : nil }
+            neededTokens.map(\.client.reachability).flatMap { $0.isUnreachable ? $0 : nil }
                 ?? client.reachability
         }
     }
 
     /// Requests that this node has finished, by carrier and status.
-    private(set) var counts: [String: [Dial.Status: UInt64]] = [:]
+    package private(set) var counts: [String: [Dial.Status: UInt64]] = [:]
     private var settings = DialSettings()
     /// In the dispatcher's order.
     private var slots: [Slot] = []
     /// The slots that take new dials, in the configured order.
     private var current: [Int] = []
-    /// Those of all slots and token sources, by poll token.
-    private var clients: [OutboundClient] = []
-    private let poller: Poller
-    private let mailbox: Mailbox<LoopMessage>
-    private let trust: OutboundTrust
-    private let log: Log
-    private var dispatcher = DialDispatcher(carriers: [], context: PollToken.make(.carrier))
+    private let host: Host
+    private var dispatcher: DialDispatcher
     /// Not sent yet; only those that wait for a token outlast an iteration.
     private var orders: [(order: DialDispatcher.Order, since: Instant)] = []
     /// A reload may replace a carrier while its request is in flight.
     private var sent: [UInt64: (carrier: any Carrier, attempt: AttemptID, token: Secret?)] = [:]
     private var failureLines = LineLimit(perSecond: 5)
 
-    init(
-        _ settings: DialSettings?,
-        _ secrets: Secrets,
-        trust: OutboundTrust,
-        poller: Poller,
-        mailbox: Mailbox<LoopMessage>,
-        log: Log
-    ) {
-        (self.trust, self.poller, self.mailbox, self.log) = (trust, poller, mailbox, log)
+    /// Its commands complete under `context`, and need no handling.
+    package init(_ settings: DialSettings?, _ secrets: Secrets, host: Host, context: UInt64) {
+        (self.host, dispatcher) = (host, DialDispatcher(carriers: [], context: context))
         use(settings, secrets)
     }
 
-    var carriers: [CarrierSettings] { settings.carriers }
+    package var carriers: [CarrierSettings] { settings.carriers }
     /// Only the leader's are current.
-    var failingCarriers: Set<String> { Set(carriers.map(\.name).filter(dispatcher.isFailing)) }
+    package var failingCarriers: Set<String> {
+        Set(carriers.map(\.name).filter(dispatcher.isFailing))
+    }
 
-    func use(_ newer: DialSettings?, _ secrets: Secrets) {
+    package func use(_ newer: DialSettings?, _ secrets: Secrets) {
         settings = newer ?? DialSettings()
         let added = carriers.filter { carrier in !slots.contains { $0.settings == carrier } }
         for carrier in added {
             let tokens = carrier.tokenURL.map {
-                TokenSource(carrier, at: $0, client: addClient(to: $0.origin), trust: trust)
+                TokenSource(target: $0.target, client: connect(carrier, at: $0.origin))
             }
             slots.append(
-                Slot(settings: carrier, client: addClient(to: carrier.origin), tokens: tokens)
+                Slot(
+                    settings: carrier,
+                    client: connect(carrier, at: carrier.origin),
+                    tokens: tokens
+                )
             )
         }
         current = carriers.compactMap { carrier in slots.firstIndex { $0.settings == carrier } }
@@ -92,51 +87,33 @@ final class Dialer {
         )
     }
 
-    private func addClient(to origin: WebOrigin) -> OutboundClient {
-        var limits = OutboundClient.Limits()
+    private func connect(_ carrier: CarrierSettings, at origin: WebOrigin) -> any ServiceClient {
+        var limits = Service.Limits()
         (limits.connections, limits.time) = (
             DialDispatcher.maxInFlight, DialDispatcher.requestTimeout
         )
         limits.timeAfterStatus = .seconds(2)
         // A reset on a reused connection would leave it unknown whether there is a call.
         limits.reusesConnections = false
-        let (slot, mailbox) = (clients.count, mailbox)
-        let client = OutboundClient(
-            origin,
-            route: ProxyEnvironment.process.route(to: origin),
-            limits: limits,
-            poller: poller,
-            makeToken: { PollToken.make(.carrier, slot: slot, generation: $0) },
-            lookUp: { host throws(SystemError) in
-                try Resolver.lookUp(host) { mailbox.post(.carrierResolved(slot: slot, $0)) }
-            }
+        return host.connect(
+            Service(origin: origin, trust: .authority(carrier.authority), limits: limits)
         )
-        clients.append(client)
-        return client
     }
 
-    static func connectionLimit(_ configuration: NodeConfiguration) -> Int {
+    package static func connectionLimit(_ configuration: NodeConfiguration) -> Int {
         let carriers = configuration.dialing?.carriers ?? []
         return carriers.count * DialDispatcher.maxInFlight + carriers.count { $0.tokenURL != nil }
     }
 
-    var deadline: Instant { dispatcher.deadline }
-    var isBusy: Bool { dispatcher.isBusy }
+    package var deadline: Instant { dispatcher.deadline }
+    package var isBusy: Bool { dispatcher.isBusy }
 
-    func isDue(_ replica: borrowing ReplicaNode, at now: Instant) -> Bool {
+    package func isDue(_ replica: borrowing ReplicaNode, at now: Instant) -> Bool {
         replica.isServing && dispatcher.isDue(replica, at: now)
     }
 
-    func handle(_ event: Poller.Event, at now: Instant) {
-        clients[PollToken.slot(event.token)].handle(event, at: now)
-    }
-
-    func resolved(slot: Int, _ answer: OutboundClient.Addresses, at now: Instant) {
-        clients[slot].resolved(answer, at: now)
-    }
-
     /// Call it between applying entries and the replica's turn, which sends the dispatcher's commands.
-    func dispatch(
+    package func dispatch(
         _ replica: inout ReplicaNode,
         keys: AttemptKeys,
         origin: @autoclosure () -> Origin,
@@ -185,12 +162,11 @@ final class Dialer {
     }
 
     /// Call it a few times a second, in any role.
-    func watchEgress(_ replica: inout ReplicaNode, at now: Instant) {
+    package func watchEgress(_ replica: inout ReplicaNode, at now: Instant) {
         let failures = Egress.carriers.failures(knownTo: replica)
         for slot in current.map({ slots[$0] }) {
-            slot.client.tls = trust.context(for: slot.settings, at: slot.settings.origin)
-            slot.client.watch(failures: failures, log: log, at: now)
-            slot.neededTokens?.watch(failures: failures, log: log, at: now)
+            slot.client.watch(failures: failures, log: host.log, at: now)
+            slot.neededTokens?.client.watch(failures: failures, log: host.log, at: now)
         }
         reportEgress(to: &replica, at: now)
     }
@@ -202,9 +178,9 @@ final class Dialer {
 
     private func logHealth(of name: String) {
         if !dispatcher.isFailing(name) {
-            log.info("dial", "the carrier works again", ["carrier": .text(name)])
+            host.log.info("dial", "the carrier works again", ["carrier": .text(name)])
         } else {
-            log.warning(
+            host.log.warning(
                 "dial",
                 "the carrier keeps failing; new dials prefer any other",
                 ["carrier": .text(name)]
@@ -215,7 +191,7 @@ final class Dialer {
     /// Call it after clients and peers have been written to.
     ///
     /// - Returns: whether another iteration is due at once.
-    func send(
+    package func send(
         _ replica: inout ReplicaNode,
         keys: AttemptKeys,
         at now: Instant,
@@ -274,7 +250,6 @@ final class Dialer {
                 Int(pending.dial.terms.ringSeconds), pending.hangsUpOnMachine, wall
             )
             sent[order.id] = (carrier, pending.attempt, token)
-            slot.client.tls = trust.context(for: slot.settings, at: slot.settings.origin)
             slot.client.send(
                 OutboundRequest(carrier.request(for: call)),
                 id: order.id,
@@ -315,7 +290,7 @@ final class Dialer {
         dispatcher.finish(id, outcome, detail: result.detail)
         counts[slots[slot].settings.name, default: [:]][status, default: 0] += 1
         guard status != .placed, failureLines.allows(at: now) else { return }
-        log.warning(
+        host.log.warning(
             "dial",
             status == .refused
                 ? "the carrier placed no call" : "the carrier may or may not have placed the call",

@@ -1,19 +1,15 @@
-import API
 import Configuration
 import HTTP
 import Providers
 import Raft
-import Requests
 
 /// Gets and keeps one carrier's OAuth token, with one request at a time and only when a dial asks.
 final class TokenSource {
     /// For a request, and for a dial's wait; the rest of the dial's time is left to its own request.
     static let timeout = Duration.seconds(4)
 
-    private let carrier: CarrierSettings
-    private let endpoint: CarrierSettings.Endpoint
-    private let client: OutboundClient
-    private let trust: OutboundTrust
+    let client: any ServiceClient
+    private let target: String
     /// Whose token is cached or requested.
     private var owner: OAuthClient?
     private var cached: (grant: OAuthClient.Grant, renewAt: Instant, usableUntil: Instant)?
@@ -21,20 +17,8 @@ final class TokenSource {
     /// What the last `poll` has brought, for the dials that have waited.
     private var arrived: OAuthClient.Grant?
 
-    init(
-        _ carrier: CarrierSettings,
-        at endpoint: CarrierSettings.Endpoint,
-        client: OutboundClient,
-        trust: OutboundTrust
-    ) {
-        (self.carrier, self.endpoint, self.client, self.trust) = (carrier, endpoint, client, trust)
-    }
-
-    var reachability: Reachability { client.reachability }
-
-    func watch(failures: Int, log: Log, at now: Instant) {
-        client.tls = trust.context(for: carrier, at: endpoint.origin)
-        client.watch(failures: failures, log: log, at: now)
+    init(target: String, client: any ServiceClient) {
+        (self.target, self.client) = (target, client)
     }
 
     /// Call it once in each iteration, before `grant`.
@@ -63,9 +47,8 @@ final class TokenSource {
         }
         if requestedAt == nil, arrived == nil, now >= cached?.renewAt ?? now {
             requestedAt = now
-            client.tls = trust.context(for: carrier, at: endpoint.origin)
             client.send(
-                OutboundRequest(oauth.request(to: endpoint.target)),
+                OutboundRequest(oauth.request(to: target)),
                 id: 0,
                 at: now,
                 until: now.advanced(by: Self.timeout)

@@ -1,30 +1,26 @@
-import API
-import Configuration
-internal import Raft
-internal import Reactor
-internal import Replica
-internal import Requests
-internal import TLS
-internal import Verification
+package import Configuration
+import Raft
+import Replica
+import Requests
+import Verification
 
 /// Carries one endpoint's deliveries from its dispatcher to its client, and their results back.
-final class WebhookEndpoint {
+package final class WebhookEndpoint {
     /// The dispatcher starts again from the committed state when either changes.
     private struct Epoch: Equatable {
         let term: Term
         let revision: UInt64
     }
 
-    let settings: WebhookSettings
-    private(set) var delivered: UInt64 = 0
-    private(set) var failed: UInt64 = 0
-    private let client: OutboundClient
+    package let settings: WebhookSettings
+    package private(set) var delivered: UInt64 = 0
+    package private(set) var failed: UInt64 = 0
+    let client: any ServiceClient
     private let cluster: String
     private let node: NodeID
-    private let log: Log
+    private let host: Host
     /// Nanoseconds of a loop iteration for socket events, and as many for new requests.
     private let budget: UInt64
-    private var spent: UInt64 = 0
     private var dispatcher: WebhookDispatcher
     /// Nil unless this node leads.
     private var epoch: Epoch?
@@ -39,16 +35,22 @@ final class WebhookEndpoint {
         _ settings: WebhookSettings,
         of configuration: NodeConfiguration,
         context: UInt64,
-        client: OutboundClient,
         maxInFlight: Int,
         budget: UInt64,
-        log: Log
+        host: Host
     ) {
         self.settings = settings
-        self.client = client
+        var limits = Service.Limits()
+        (limits.connections, limits.budget) = (maxInFlight, budget)
+        limits.time = .seconds(settings.timeoutSeconds)
+        // The body is read only to keep the connection.
+        limits.timeAfterStatus = .seconds(1)
+        client = host.connect(
+            Service(origin: settings.origin, trust: .webhook(settings.name), limits: limits)
+        )
         (cluster, node) = (configuration.cluster, configuration.node)
         self.budget = budget
-        self.log = log
+        self.host = host
         dispatcher = WebhookDispatcher(
             name: settings.stateName,
             states: settings.states,
@@ -60,27 +62,8 @@ final class WebhookEndpoint {
     }
 
     var deadline: Instant { dispatcher.deadline }
-    var reachability: Reachability { client.reachability }
-
-    func watch(failures: Int, trust: OutboundTrust, at now: Instant) {
-        client.tls = trust.context(for: settings)
-        client.watch(failures: failures, log: log, at: now)
-    }
-
-    /// An event beyond the budget is reported again by the next wait.
-    func handle(_ event: Poller.Event, at now: Instant) {
-        guard spent < budget else { return }
-        let start = Clock.monotonic()
-        client.handle(event, at: now)
-        spent += Clock.monotonic() - start
-    }
-
-    func resolved(_ answer: OutboundClient.Addresses, at now: Instant) {
-        client.resolved(answer, at: now)
-    }
 
     func dispatch(_ replica: inout ReplicaNode, at now: Instant, wall: WallTime) {
-        spent = 0
         var current: Epoch?
         if replica.isCurrentLeader, let state = replica.machine.webhook(settings.stateName) {
             current = Epoch(term: replica.raft.currentTerm, revision: state.revision)
@@ -110,18 +93,17 @@ final class WebhookEndpoint {
             &replica,
             at: now,
             wall: wall,
-            isUnreachable: reachability.isUnreachable
+            isUnreachable: client.reachability.isUnreachable
         )
         if !queue.isEmpty { feedOrigin = replica.machine.feed.originText(cluster: cluster) }
     }
 
     /// - Returns: whether work is left that no event will announce.
-    func send(_ secrets: Secrets, trust: OutboundTrust, at now: Instant) -> Bool {
+    func send(_ secrets: Secrets, at now: Instant) -> Bool {
         guard !queue.isEmpty, let time, let credentials = secrets.webhooks[settings.name] else {
             return false
         }
-        client.tls = trust.context(for: settings)
-        let end = Clock.monotonic() + budget
+        let end = host.stopwatch() + budget
         while !queue.isEmpty, client.canSend {
             let delivery = queue.removeFirst()
             let request = WebhookMessage.request(
@@ -132,8 +114,8 @@ final class WebhookEndpoint {
                 at: time
             )
             sent[delivery.id] = delivery
-            client.send(request, id: delivery.id, at: now)
-            if Clock.monotonic() >= end { return true }
+            client.send(request, id: delivery.id, at: now, until: nil)
+            if host.stopwatch() >= end { return true }
         }
         return client.hasResults
     }
@@ -143,7 +125,7 @@ final class WebhookEndpoint {
         failed += 1
         guard failureLines.allows(at: now) else { return }
         let leftOut = failureLines.takeLeftOut()
-        log.warning(
+        host.log.warning(
             "webhook",
             "delivery failed",
             [

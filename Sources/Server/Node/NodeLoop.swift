@@ -36,6 +36,7 @@ final class NodeLoop {
     var replica: ReplicaNode
     let http: HTTPServer
     let peers: PeerTransport
+    private let outbound: OutboundPool
     let webhooks: WebhookSender
     let dialer: Dialer
     let checkers: Checkers
@@ -98,11 +99,13 @@ final class NodeLoop {
             log: log,
             at: now
         )
+        outbound = OutboundPool(trust: tls.outbound, poller: poller, mailbox: mailbox)
         let host = Host(
             connections: http,
             log: log,
             random: SecureRandom.bytes,
-            stopwatch: Clock.monotonic
+            stopwatch: Clock.monotonic,
+            connect: outbound.connect
         )
         frontEnd = FrontEnd(configuration, secrets, host: host, at: clocks)
         administration = Administration(configuration, secrets, frontEnd.metrics, host: host)
@@ -115,28 +118,16 @@ final class NodeLoop {
             log: log,
             at: now
         )
-        webhooks = try WebhookSender(
+        // Exchanges have contexts of the kind `http`.
+        let context = PollToken.make(.outbound)
+        dialer = Dialer(configuration.dialing, secrets, host: host, context: context)
+        webhooks = WebhookSender(
             configuration,
-            trust: tls.outbound,
-            poller: poller,
-            mailbox: mailbox,
-            log: log
+            host: host,
+            descriptors: try DescriptorLimit.raise(),
+            firstContext: context + 1
         )
-        dialer = Dialer(
-            configuration.dialing,
-            secrets,
-            trust: tls.outbound,
-            poller: poller,
-            mailbox: mailbox,
-            log: log
-        )
-        checkers = Checkers(
-            configuration.checkers,
-            trust: tls.outbound,
-            poller: poller,
-            mailbox: mailbox,
-            log: log
-        )
+        checkers = Checkers(configuration.checkers, host: host)
         try poller.add(self.signals.descriptor, token: PollToken.make(.signals), interest: .read)
         try poller.add(mailbox.event.descriptor, token: PollToken.make(.mailbox), interest: .read)
     }
@@ -161,6 +152,7 @@ final class NodeLoop {
         while true {
             try poller.wait(nanoseconds: timeout(), into: &events)
             readClocks()
+            outbound.renewBudgets()
             for event in events {
                 // What is left of the requests is told again with the next wait.
                 if PollToken.kind(event.token) == .http,
@@ -304,9 +296,7 @@ final class NodeLoop {
         case .peerListener: peers.accept()
         case .peerInbound: peers.readInbound(token: event.token)
         case .peerOutbound: peers.linkIsReady(event)
-        case .webhook: webhooks.handle(event, at: now)
-        case .carrier: dialer.handle(event, at: now)
-        case .checker: checkers.handle(event, at: now)
+        case .outbound: outbound.handle(event, at: now)
         case nil: log.error("node", "event of an unknown kind")
         }
         takePeerEvents()
@@ -377,12 +367,8 @@ final class NodeLoop {
             case .resolved(let slot, let result):
                 peers.resolved(slot: slot, result)
                 takePeerEvents()
-            case .webhookResolved(let slot, let result):
-                webhooks.resolved(slot: slot, result, at: now)
-            case .carrierResolved(let slot, let result):
-                dialer.resolved(slot: slot, result, at: now)
-            case .checkerResolved(let slot, let result):
-                checkers.resolved(slot: slot, result, at: now)
+            case .serviceResolved(let slot, let result):
+                outbound.resolved(slot: slot, result, at: now)
             case .probed(let node, let health): frontEnd.calls.probed(node, health, at: now)
             }
         }
@@ -490,9 +476,7 @@ enum LoopMessage: Sendable {
     case intake(DiskCompletion)
     /// Where the peer of this link is.
     case resolved(slot: Int, Result<[ResolvedAddress], SystemError>)
-    case webhookResolved(slot: Int, Result<[ResolvedAddress], SystemError>)
-    case carrierResolved(slot: Int, Result<[ResolvedAddress], SystemError>)
-    case checkerResolved(slot: Int, Result<[ResolvedAddress], SystemError>)
+    case serviceResolved(slot: Int, Result<[ResolvedAddress], SystemError>)
     /// What a peer's `/readyz` said.
     case probed(NodeID, PeerHealth)
 }

@@ -14,9 +14,7 @@ enum PollToken {
         case http = 5
         case peerInbound = 6
         case peerOutbound = 7
-        case webhook = 8
-        case carrier = 9
-        case checker = 10
+        case outbound = 8
     }
 
     static let generationMask: UInt64 = 0xff_ffff

@@ -371,7 +371,9 @@ struct MetricsPage {
     }
 
     private mutating func writeChecks(_ checkers: Checkers) {
-        let all = checkers.current.map { ($0.name, checkers.statistics[$0.name] ?? .init()) }
+        let all = checkers.current.compactMap { checker in
+            checkers.statistics[checker.name].map { (checker.name, $0) }
+        }
         text.begin(
             "verdict_checks_total",
             .counter,

@@ -1,32 +1,15 @@
-internal import API
+package import API
 package import Configuration
 internal import HTTP
 package import Raft
 package import Reactor
-internal import Requests
 package import TLS
 
 /// A non-blocking HTTP/1.1 client for one origin, with keep-alive and one request per connection at a time.
-///
-/// It never repeats a request and follows no redirect. Its owner passes on poll events and DNS answers, and calls
-/// `expire` a few times a second.
-package final class OutboundClient {
+package final class OutboundClient: ServiceClient {
     package typealias Addresses = Result<[ResolvedAddress], SystemError>
     /// Starts a lookup, which must lead to a later call of `resolved`.
     package typealias LookUp = (HostPort) throws(SystemError) -> Void
-
-    package struct Limits {
-        package var connections = 1
-        /// For one request, including DNS and connecting.
-        package var time = Duration.seconds(15)
-        /// For the rest of a response, once its status is known.
-        package var timeAfterStatus = Duration.seconds(15)
-        /// A longer response body is cut off.
-        package var bodyBytes = 64 * 1024
-        package var reusesConnections = true
-
-        package init() {}
-    }
 
     /// Shorter than the time after which firewalls silently forget a connection.
     private static let maxIdle = Duration.seconds(20)
@@ -66,15 +49,12 @@ package final class OutboundClient {
     }
 
     /// The authorities and the client certificate for an `https` origin; a new value applies to the next request.
-    package var tls: TLSContext?
-    private(set) var reachability: Reachability
-    /// Why it last failed to connect.
-    private var connectError = ""
-    private var wasLoggedUnreachable = false
+    private let currentTLS: () -> TLSContext?
+    package let monitor: ServiceMonitor
     private let origin: WebOrigin
     private let route: ProxyEnvironment.Route
     private let proxy: Proxy?
-    private let limits: Limits
+    private let limits: Service.Limits
     private let poller: Poller
     private let makeToken: (_ generation: UInt64) -> UInt64
     /// The proxy's, if there is one.
@@ -87,13 +67,14 @@ package final class OutboundClient {
     package init(
         _ origin: WebOrigin,
         route: ProxyEnvironment.Route,
-        limits: Limits,
+        limits: Service.Limits,
         poller: Poller,
+        tls: @escaping () -> TLSContext?,
         makeToken: @escaping (_ generation: UInt64) -> UInt64,
         lookUp: @escaping LookUp
     ) {
         self.origin = origin
-        reachability = Reachability(isForwarded: !origin.isSecure)
+        (monitor, currentTLS) = (ServiceMonitor(origin), tls)
         self.route = route
         self.limits = limits
         self.poller = poller
@@ -107,13 +88,11 @@ package final class OutboundClient {
     }
     package var hasResults: Bool { !results.isEmpty }
 
-    /// Each request has exactly one result, unless it is cancelled.
     package func takeResults() -> [(id: UInt64, result: OutboundResult)] {
         defer { results = [] }
         return results
     }
 
-    /// Needs `canSend`; `end` replaces the usual time limit.
     package func send(
         _ request: OutboundRequest,
         id: UInt64,
@@ -129,35 +108,17 @@ package final class OutboundClient {
         )
     }
 
-    /// Probes the origin if that is due, and logs a change of its `reachability`.
-    func watch(failures: Int, log: Log, at now: Instant) {
-        expire(at: now)
-        if reachability.takeProbe(failures: failures, at: now),
-            !connections.contains(where: \.isProbe)
-        {
-            start(
-                Job(id: 0, request: nil, deadline: now.advanced(by: Reachability.probeTimeout)),
-                at: now
-            )
-        }
-        guard wasLoggedUnreachable != reachability.isUnreachable else { return }
-        wasLoggedUnreachable.toggle()
-        if wasLoggedUnreachable {
-            log.warning(
-                "egress",
-                "cannot connect",
-                ["destination": .text("\(origin)"), "error": .text(connectError)]
-            )
-        } else {
-            log.info("egress", "connects again", ["destination": .text("\(origin)")])
-        }
+    package func probe(at now: Instant, until end: Instant) {
+        guard !connections.contains(where: \.isProbe) else { return }
+        start(Job(id: 0, request: nil, deadline: end), at: now)
     }
 
     private func start(_ job: Job, at now: Instant) {
-        func refuse(_ reason: String) { end(job, OutboundFailure(reason: reason), at: now) }
+        func refuse(_ reason: String) { end(job, .failed(.init(reason: reason)), at: now) }
         if case .invalid(let variable) = route {
             return refuse("the proxy in \(variable) must be http://[USER:PASSWORD@]HOST:PORT")
         }
+        let tls = currentTLS()
         guard tls != nil || !origin.isSecure else { return refuse("TLS is not set up") }
         let known: [ResolvedAddress]?
         do { known = try addresses.current(at: now) } catch { return refuse("\(error)") }
@@ -222,7 +183,7 @@ package final class OutboundClient {
         }
         guard connection.stream === stream else { return }
         if connection.phase == .handshaking, !stream.isHandshaking {
-            reachability.record(.connected, at: now)
+            monitor.connected(at: now)
             write(on: connection, at: now)
         } else {
             flush(connection, stream, at: now)
@@ -356,8 +317,7 @@ package final class OutboundClient {
         guard let response = connection.parser.response, let job = connection.job.take() else {
             return
         }
-        reachability.record(.answered, at: now)
-        results.append((job.id, .response(response, isComplete: connection.parser.isComplete)))
+        end(job, .response(response, isComplete: connection.parser.isComplete), at: now)
         // Another address may do better, but a rate limit is the whole service's.
         if response.status >= 300, response.status != 429 {
             if proxy == nil { demote(connection) }
@@ -410,17 +370,15 @@ package final class OutboundClient {
             isTimeout: isTimeout,
             isStaleConnection: connection.mayBeStale
         )
-        end(job, failure, at: now)
+        end(job, .failed(failure), at: now)
         guard connection.mayBeStale else { return }
         // The server has probably closed the others too.
         for other in connections where other.phase == .idle { close(other) }
     }
 
-    private func end(_ job: Job, _ failure: OutboundFailure, at now: Instant) {
-        if job.request != nil { results.append((job.id, .failed(failure))) }
-        guard !failure.isStaleConnection else { return }
-        reachability.record(failure.mayHaveBeenSent ? .notAnswered : .notConnected, at: now)
-        if !failure.mayHaveBeenSent { connectError = failure.reason }
+    private func end(_ job: Job, _ result: OutboundResult, at now: Instant) {
+        if job.request != nil { results.append((job.id, result)) }
+        monitor.record(result, at: now)
     }
 
     private func demote(_ connection: Connection) {

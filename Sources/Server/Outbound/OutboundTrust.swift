@@ -1,3 +1,4 @@
+import API
 import Configuration
 internal import TLS
 
@@ -68,11 +69,10 @@ final class OutboundTrust {
     }
 
     /// Nil for an `http` URL.
-    func context(for endpoint: WebhookSettings) -> TLSContext? { contexts[endpoint.name] }
-    func context(for carrier: CarrierSettings, at origin: WebOrigin) -> TLSContext? {
-        origin.isSecure ? contexts[Self.name(of: carrier.authority)] : nil
-    }
-    func context(for checker: CheckerSettings) -> TLSContext? {
-        checker.origin.isSecure ? contexts[Self.name(of: checker.authority)] : nil
+    func context(for service: Service) -> TLSContext? {
+        switch service.trust {
+        case .authority(let path): service.origin.isSecure ? contexts[Self.name(of: path)] : nil
+        case .webhook(let name): contexts[name]
+        }
     }
 }

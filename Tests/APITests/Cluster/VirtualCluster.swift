@@ -20,13 +20,16 @@ final class VirtualCluster: TestCluster {
     let document: ClusterDocument
     let replicas: Cluster
     private(set) lazy var checker = VirtualChecker(self)
+    var carriers: [VirtualService] = []
     private(set) var nodes: [Int: VirtualNode] = [:]
     /// A dead process refuses probes; a dead host is `unreachable`.
     var healthOfDeadNodes = PeerHealth.notReady
     private let started = Started()
+    private var services: [Int: VirtualService] = [:]
     private var files: [String: String] = [:]
     private var logs: [Int: String] = [:]
 
+    /// Without `timers`, they and the placement of the leader are those of production.
     init(nodes count: Int, timers: String) throws {
         document = VirtualFiles.document(nodes: count)
         replicas = try Cluster(hasDirectories: true, size: count, starting: []) {
@@ -47,7 +50,12 @@ final class VirtualCluster: TestCluster {
             replica.state.retention = node.state.retention
             // Its reports announce the release.
             replica.placement = PlacementSettings()
-            replica.placement?.moves = false
+            replica.placement?.moves = timers.isEmpty
+            replica.state.webhooks = node.webhooks.map(\.stateName)
+            guard timers.isEmpty else { return }
+            replica.timing = TimingSettings()
+            replica.raft.electionTimeout = node.timers.electionTimeout
+            replica.raft.heartbeatInterval = node.timers.heartbeat
         }
         files[secretsFile] = VirtualFiles.secrets(document)
         for node in document.nodes {
@@ -84,6 +92,13 @@ final class VirtualCluster: TestCluster {
         files[path] = new
     }
 
+    /// What nodes reach at that port.
+    func service(port: Int) -> VirtualService {
+        let service = services[port] ?? VirtualService(url: "http://127.0.0.1:\(port)")
+        services[port] = service
+        return service
+    }
+
     func secrets() throws -> Secrets { try Secrets(reading: file(secretsFile)) }
 
     func settings(of node: Int) throws -> NodeConfiguration {
@@ -116,7 +131,7 @@ final class VirtualCluster: TestCluster {
     }
 
     func reload(_ node: Int) throws {
-        try nodes[node]?.frontEnd.reload(settings(of: node), secrets())
+        try nodes[node]?.reload(settings(of: node), secrets())
     }
 
     func probe(_ node: NodeID, at address: SocketAddress) -> Result<PeerIdentity, ProbeFailure> {

@@ -2,22 +2,31 @@
 import API
 import Configuration
 import HTTP
+import Providers
 import Raft
 import Replica
 import Requests
 import Verification
 
-/// A `FrontEnd`, an `Administration` and their replica, driven in the server's order.
+/// A `FrontEnd`, an `Administration`, the three senders and their replica, driven in the server's order.
 final class VirtualNode {
+    private final class Pool { var clients: [VirtualClient] = [] }
+
     let frontEnd: FrontEnd
     let process: Cluster.Process
     let sockets = VirtualSockets()
-    /// What its connections to the checkers have found.
-    var unreachableCheckers: [String] = []
+    let dialer: Dialer
+    let checkers: Checkers
+    let webhooks: WebhookSender
+    private let pool = Pool()
+    private var configuration: NodeConfiguration
+    private var secrets: Secrets
+    private let keys: AttemptKeys
     private var administration: Administration
     private unowned let cluster: VirtualCluster
     private let index: Int
     private var nextSweepAt: Instant
+    private var deadline = Instant.distantFuture
 
     init(
         _ configuration: NodeConfiguration,
@@ -32,18 +41,39 @@ final class VirtualNode {
             connections: sockets,
             log: log,
             random: { (0..<$0).map { _ in random.next() } },
-            stopwatch: { 0 }
+            stopwatch: { 0 },
+            connect: { [unowned cluster, pool, index] in
+                let service = cluster.service(port: Int($0.origin.port ?? 0))
+                let client = VirtualClient($0, to: service, from: index + 1)
+                pool.clients.append(client)
+                return client
+            }
+        )
+        (self.configuration, secrets) = (configuration, try cluster.secrets())
+        keys = AttemptKeys(secrets.digestKey)
+        dialer = Dialer(configuration.dialing, secrets, host: host, context: 1 << 60)
+        checkers = Checkers(configuration.checkers, host: host)
+        webhooks = WebhookSender(
+            configuration,
+            host: host,
+            descriptors: 65_536,
+            firstContext: 1 << 61
         )
         let clocks = Clocks(now: nextSweepAt, wall: cluster.replicas.wall(index), process.replica)
-        frontEnd = FrontEnd(configuration, try cluster.secrets(), host: host, at: clocks)
-        administration = Administration(
-            configuration,
-            try cluster.secrets(),
-            frontEnd.metrics,
-            host: host
-        )
+        frontEnd = FrontEnd(configuration, secrets, host: host, at: clocks)
+        administration = Administration(configuration, secrets, frontEnd.metrics, host: host)
         frontEnd.calls.follow(process.replica.raft.committedMembership)
         process.turn = { [unowned self] in turn() }
+        process.deadline = { [unowned self] in
+            pool.clients.reduce(deadline) { min($0, $1.nextEventAt) }
+        }
+    }
+
+    func reload(_ newer: NodeConfiguration, _ fresh: Secrets) {
+        (configuration, secrets) = (newer, fresh)
+        dialer.use(newer.dialing, fresh)
+        checkers.use(newer.checkers)
+        frontEnd.reload(newer, fresh)
     }
 
     var readiness: Response { frontEnd.health.readiness(process.replica) }
@@ -95,11 +125,16 @@ final class VirtualNode {
         }
     }
 
-    /// The replica's pings give it a turn often enough for the sweeps.
     private func turn() {
         deliver { frontEnd, _ in frontEnd.needsTurn = false }
         let (now, wall) = (frontEnd.clocks.now, frontEnd.clocks.wall)
         process.needsTurn = false
+        for client in pool.clients { client.takeEvents(at: now) }
+        let isSweep = nextSweepAt <= now
+        if isSweep {
+            dialer.watchEgress(&process.replica, at: now)
+            webhooks.watchEgress(&process.replica, at: now)
+        }
         for step in TurnStep.order(for: process.replica) {
             var hasMore = false
             switch step {
@@ -107,27 +142,47 @@ final class VirtualNode {
             case .driveIndex: hasMore = process.replica.driveIndex(at: now)
             case .apply: hasMore = process.replica.applyCommitted(at: now)
             case .resumeChecks:
-                frontEnd.noteUnreachable(checkers: unreachableCheckers, &process.replica)
+                let finished = checkers.takeFinished(at: now)
+                if !finished.isEmpty || isSweep {
+                    let unreachable = checkers.watchEgress(process.replica, at: now)
+                    frontEnd.noteUnreachable(checkers: unreachable, &process.replica)
+                }
+                for done in finished {
+                    frontEnd.checked(done.callback, on: done.context, &process.replica)
+                }
                 frontEnd.resumeRetriesOfChecks(&process.replica)
             case .changeMembers:
                 perform(administration.driveMemberChange(&process.replica, at: now))
-            case .dispatchWebhooks, .dispatchDials: break
+            case .dispatchWebhooks: webhooks.dispatch(&process.replica, at: now, wall: wall)
+            case .dispatchDials:
+                dialer.dispatch(
+                    &process.replica,
+                    keys: keys,
+                    origin: configuration.origin(at: wall),
+                    isStopping: false,
+                    at: now
+                )
             case .runReplica: hasMore = process.replica.turn(at: now, wall: wall)
             case .carryOut: carryOut()
             }
             if hasMore { process.needsTurn = true }
         }
-        let isSweep = nextSweepAt <= now
         if isSweep { nextSweepAt = now.advanced(by: .milliseconds(250)) }
         frontEnd.endWaits(isSweep: isSweep, &process.replica)
         if isSweep { perform(administration.sweep(process.replica, at: now)) }
         while frontEnd.serveBulkRead(&process.replica) {}
         frontEnd.wakeReaders(isSweep: isSweep, process.replica)
         while frontEnd.serveReader(&process.replica) {}
+        send(at: now, wall: frontEnd.clocks.cluster)
+        if frontEnd.needsTurn { process.needsTurn = true }
+        deadline = min(min(nextSweepAt, webhooks.deadline), min(dialer.deadline, checkers.deadline))
+    }
+
+    private func send(at now: Instant, wall: WallTime) {
         while let action = frontEnd.nextAction() {
             switch action {
             case .check(let order, let context):
-                cluster.checker.ask(order, context: context, from: self)
+                checkers.send(order, context: context, secrets, keys: keys, at: now, wall: wall)
             case .probe(let peer):
                 let status = cluster.nodes[Int(peer.node.number)]?.readiness.status
                 frontEnd.calls.probed(
@@ -137,7 +192,17 @@ final class VirtualNode {
                 )
             }
         }
-        if frontEnd.needsTurn { process.needsTurn = true }
+        let hasWebhooks = webhooks.send(
+            secrets,
+            itemCount: process.replica.machine.itemCount,
+            at: now
+        )
+        let hasDialled = dialer.send(&process.replica, keys: keys, at: now, wall: wall) {
+            frontEnd.calls.origins(forDialOf: $0, $1, at: now)
+        }
+        if hasWebhooks || hasDialled || dialer.isDue(process.replica, at: now) {
+            process.needsTurn = true
+        }
     }
 
     private func carryOut() {

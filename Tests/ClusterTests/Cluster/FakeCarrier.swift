@@ -1,9 +1,10 @@
+@testable import TestSupport
 import HTTP
 import Reactor
 import Testing
 
 /// Twilio's create-call API on loopback; it only runs while `serve` is called.
-final class FakeCarrier {
+final class FakeCarrier: TestCarrier {
     /// The whole response to the next requests; with `nil` it hangs.
     var reply: String?
     /// The fields of each request so far.
@@ -39,14 +40,7 @@ final class FakeCarrier {
             guard case .request(let request) = streams[at].parser.next() else { continue }
             authorizations.append(request.headers.first("authorization") ?? "")
             let isJSON = request.headers.hasMediaType("application/json")
-            let form = try Form(isJSON ? [] : request.body)
-            let fields = (0..<form.count).map {
-                (
-                    String(decoding: form.name($0), as: UTF8.self),
-                    String(decoding: form.value($0), as: UTF8.self)
-                )
-            }
-            requests.append(Dictionary(fields) { $1 })
+            requests.append(try Form(isJSON ? [] : request.body).dictionary)
             stream.output.bytes += (reply ?? "").utf8
             _ = stream.flush()
         }

@@ -18,6 +18,8 @@ final class Cluster {
         var needsTurn = true
         /// Takes the place of the bare replica's turn.
         var turn: (() -> Void)?
+        /// When `turn` is due, apart from the replica's own deadline.
+        var deadline: () -> Instant = { .distantFuture }
         init(_ replica: consuming ReplicaNode) { self.replica = replica }
     }
     struct Member {
@@ -280,6 +282,7 @@ final class Cluster {
                 guard let process = members[node].process else { continue }
                 if process.needsTurn { next = now }
                 next = min(next, process.replica.nextDeadline(at: now, wall: wall(node)))
+                next = min(next, process.deadline())
             }
             if next >= end {
                 now = end
@@ -304,7 +307,7 @@ final class Cluster {
             guard let process = members[node].process else { continue }
             let wall = wall(node)
             let deadline = process.replica.nextDeadline(at: now, wall: wall)
-            guard process.needsTurn || deadline <= now else { continue }
+            guard process.needsTurn || min(deadline, process.deadline()) <= now else { continue }
             if let turn = process.turn {
                 turn()
                 continue

@@ -1,0 +1,51 @@
+package import Configuration
+package import Raft
+
+/// A carrier, token endpoint, checker or webhook receiver, and how to connect to it.
+package struct Service {
+    /// Selects the certificates for an `https` origin.
+    package enum Trust {
+        /// A file of authorities; `nil` for the system's.
+        case authority(String?)
+        /// That endpoint's authorities and client certificate.
+        case webhook(String)
+    }
+
+    package struct Limits {
+        package var connections = 1
+        /// For one request, including DNS and connecting.
+        package var time = Duration.seconds(15)
+        /// For the rest of a response, once its status is known.
+        package var timeAfterStatus = Duration.seconds(15)
+        /// A longer response body is cut off.
+        package var bodyBytes = 64 * 1024
+        package var reusesConnections = true
+        /// Nanoseconds of a loop iteration for its socket events.
+        package var budget = UInt64.max
+
+        package init() {}
+    }
+
+    package let origin: WebOrigin
+    package let trust: Trust
+    package let limits: Limits
+}
+
+/// Carries requests to one service. It never repeats a request, and follows no redirect.
+package protocol ServiceClient: AnyObject {
+    /// The client tells it how each request and probe goes.
+    var monitor: ServiceMonitor { get }
+    var canSend: Bool { get }
+    var hasResults: Bool { get }
+
+    /// Needs `canSend`; `end` replaces the usual time limit.
+    func send(_ request: OutboundRequest, id: UInt64, at now: Instant, until end: Instant?)
+    /// Each request has exactly one result, unless it is cancelled.
+    func takeResults() -> [(id: UInt64, result: OutboundResult)]
+    /// Fails what has taken too long.
+    func expire(at now: Instant)
+    /// Leaves only probes running.
+    func cancelAll()
+    /// Only connects, unless a probe is running already.
+    func probe(at now: Instant, until end: Instant)
+}
