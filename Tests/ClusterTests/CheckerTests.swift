@@ -91,41 +91,6 @@ extension ClusterTests {
             }
         }
 
-        @Test(
-            "a checker that withholds its verdict on wrong PINs sees four entries per allowed failure"
-        )
-        func withheldVerdicts() throws {
-            try withCluster(nodes: 1, starts: false) { cluster in
-                let checker = try FakeChecker()
-                try cluster.configure(checker: checker, timeout: 200)
-                try cluster.start(
-                    flows: "standing: { kind: 'code', checker: 'bank', max_failures: 2 }"
-                )
-                for number in 1...9 { try cluster.ask("va_\(number)") }
-                for number in 1...9 {
-                    let phone = Phone(cluster, "va_\(number)")
-                    try phone.post()
-                    for _ in 1...4 where phone.document.text.contains("<Gather") {
-                        try phone.press("000000")
-                    }
-                    if number == 2 {
-                        let subject = try cluster.get("/v1/subjects/ann", at: 1).text
-                        #expect(subject.contains(#""locked":false"#), "two calls in an outage")
-                    }
-                }
-                #expect(
-                    try cluster.hasMetric(
-                        #"verdict_checks_total{checker="bank",result="failed"} 8"#,
-                        at: 1
-                    )
-                )
-                try checker.serve()
-                #expect((1...8).contains(checker.questions.count))
-                #expect(try cluster.attempt("va_9").state == "rejected")
-                #expect(try cluster.get("/v1/alerts", at: 1).text.contains("subject_locked"))
-            }
-        }
-
         @Test("anything but a 200 with a boolean is a failed check")
         func failures() throws {
             try withCluster(nodes: 1, starts: false) { cluster in

@@ -46,9 +46,12 @@ final class VirtualConnection: TestConnection {
         node.receive(request, on: context)
     }
 
+    /// Does not wait.
+    func takeResponse() -> Response? { node.sockets.responses.removeValue(forKey: context) }
+
     func receive(within limit: Duration, isHead: Bool) throws -> Received {
         replicas.run(atMost: limit) { node.sockets.responses[context] != nil }
-        guard let response = node.sockets.responses.removeValue(forKey: context) else {
+        guard let response = takeResponse() else {
             throw ConnectionFailure(description: "no answer within \(limit)")
         }
         return .response(response, keepsAlive: true)

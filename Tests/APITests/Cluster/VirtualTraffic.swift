@@ -1,0 +1,171 @@
+@testable import TestSupport
+import API
+import HTTP
+import Raft
+import Testing
+
+/// Three nodes with production's timers, and overlapping calls of people who enter the right code once.
+final class VirtualTraffic {
+    enum Kind: CaseIterable { case carrier, checker, receiver }
+
+    final class Call {
+        let number: Int
+        let node: Int
+        fileprivate let openedAt: Instant
+        /// Until that service first took the call's request.
+        fileprivate(set) var wait: [Kind: Duration] = [:]
+        fileprivate(set) var rings = 0
+        fileprivate(set) var hasPassed = false
+        /// It was sent to another node.
+        fileprivate(set) var wasMoved = false
+
+        fileprivate init(_ number: Int, at node: Int, _ now: Instant) {
+            (self.number, self.node, openedAt) = (number, node, now)
+        }
+
+        var attempt: String { "va_\(number)" }
+    }
+
+    private static let step = Duration.milliseconds(20)
+
+    let cluster: VirtualCluster
+    /// They take the calls in turn.
+    var nodes = [1, 2, 3]
+    private(set) var calls: [Call] = []
+    private let kinds: [Kind]
+    private var ringing: [(call: Call, query: String)] = []
+    private var waiting: [(connection: VirtualConnection, resume: (Response) throws -> Void)] = []
+
+    /// Each call uses these kinds of service.
+    init(_ kinds: [Kind], carriers: Int = 1, callsPerSecond: Int = 50) throws {
+        (self.kinds, cluster) = (kinds, try VirtualCluster(nodes: 3, timers: ""))
+        if kinds.contains(.carrier) {
+            let all = (0..<carriers).map { _ in cluster.carrier(nil) }
+            for carrier in all { carrier.handle = { [unowned self] in ring($0) } }
+            try cluster.configure(all, "max_calls_per_hour: 100000,", rate: callsPerSecond)
+        }
+        if kinds.contains(.receiver) { try cluster.configureWebhook() }
+        if kinds.contains(.checker) { try cluster.configureChecker(timeout: 2000) }
+        for kind in [Kind.checker, .receiver] {
+            self[kind].handle = { [unowned self] in
+                note($0, at: kind)
+                $0.answer(right: true)
+            }
+        }
+        try cluster.start(
+            flows: "played: { kind: 'code', \(kinds.contains(.checker) ? "checker: 'bank'" : "") }"
+        )
+        try wait(seconds: 2)
+    }
+
+    subscript(kind: Kind) -> VirtualService {
+        switch kind {
+        case .carrier: cluster.carriers[0]
+        case .checker: cluster.checker.service
+        case .receiver: cluster.receiver
+        }
+    }
+
+    /// Opens attempts at an even rate, whatever becomes of the earlier ones.
+    @discardableResult
+    func play(perSecond: Int, seconds: Int) throws -> [Call] {
+        let (first, steps) = (calls.count, seconds * Int(.seconds(1) / Self.step))
+        for step in 0..<steps {
+            while (calls.count - first) * steps <= step * perSecond * seconds { try open() }
+            try advance()
+        }
+        return Array(calls[first...])
+    }
+
+    func wait(seconds: Int) throws {
+        let end = cluster.replicas.now.advanced(by: .seconds(seconds))
+        while cluster.replicas.now < end {
+            if waiting.isEmpty {
+                cluster.replicas.run(atMost: time(from: cluster.replicas.now, to: end)) {
+                    !ringing.isEmpty
+                }
+            }
+            try advance()
+        }
+    }
+
+    /// Every request to a service names its attempt before any random text.
+    func call(of exchange: VirtualService.Exchange) -> Call {
+        let body = exchange.request.body ?? []
+        let start = body.firstRange(of: Array("va_".utf8))?.upperBound ?? 0
+        return calls[body[start...].prefix { $0 &- 48 < 10 }.reduce(0) { $0 * 10 + Int($1 - 48) }]
+    }
+
+    private func time(from start: Instant, to end: Instant) -> Duration {
+        .nanoseconds(end.nanoseconds(since: start))
+    }
+
+    private func advance() throws {
+        cluster.replicas.run(for: Self.step)
+        for (call, query) in exchange(&ringing, with: []) {
+            try expect(phone(of: call).send(query)) { [unowned self] _ in try enterCode(call) }
+        }
+        for one in exchange(&waiting, with: []) {
+            if let response = one.connection.takeResponse() {
+                try one.resume(response)
+            } else {
+                waiting.append(one)
+            }
+        }
+    }
+
+    private func expect(_ sent: any TestConnection, resume: @escaping (Response) throws -> Void) {
+        if let sent = sent as? VirtualConnection { waiting.append((sent, resume)) }
+    }
+
+    private func phone(of call: Call) -> Phone {
+        Phone(cluster, call.attempt, call: "CA\(call.number)", at: call.node)
+    }
+
+    private func open() throws {
+        let call = Call(calls.count, at: nodes[calls.count % nodes.count], cluster.replicas.now)
+        calls.append(call)
+        let code =
+            kinds.contains(.checker)
+            ? #""subject":"s\#(call.number)""# : #""challenge":{"digits":"482913"}"#
+        let dial =
+            kinds.contains(.carrier) ? #","dial":{"to":"+1500\#(5_000_000 + call.number)"}"# : ""
+        let body =
+            #"{"flow":"played","targets":{"verified":"\#(Phone.verifiedTarget)"},\#(code)\#(dial)}"#
+        let connection = try cluster.connect(call.node)
+        try connection.send(
+            Wire.request(
+                "PUT",
+                "/v1/attempts/\(call.attempt)",
+                token: cluster.document.tokens.ingest,
+                body: body
+            )
+        )
+        expect(connection) { [unowned self] response in
+            guard response.status == 201 else { throw TestFailure(description: response.text) }
+            if dial.isEmpty { try enterCode(call) }
+        }
+    }
+
+    private func enterCode(_ call: Call) throws {
+        try expect(phone(of: call).send("?step=1", ["Digits": "482913"])) {
+            (call.hasPassed, call.wasMoved) = ($0.passes, $0.isHold)
+        }
+    }
+
+    @discardableResult
+    private func note(_ exchange: VirtualService.Exchange, at kind: Kind) -> Call {
+        let call = call(of: exchange)
+        call.wait[kind] = call.wait[kind] ?? time(from: call.openedAt, to: exchange.sentAt)
+        return call
+    }
+
+    private func ring(_ exchange: VirtualService.Exchange) {
+        let call = note(exchange, at: .carrier)
+        call.rings += 1
+        exchange.answer(201, #"{"sid":"CA\#(call.number)"}"#)
+        ringing.append(
+            (call, String((exchange.fields["Url"] ?? "").drop { $0 != "?" }.prefix { $0 != "#" }))
+        )
+    }
+}
