@@ -209,6 +209,13 @@ struct AdministrationTests {
                     with: "webhooks: { new: { url: 'http://127.0.0.1:1/' },"
                 )
             }
+            try cluster.edit(cluster.secretsFile) {
+                $0.replacing(
+                    "webhooks: {",
+                    with:
+                        "webhooks: { new: { secrets: ['whsec_\(String(repeating: "cdab", count: 8))'] },"
+                )
+            }
             try cluster.start(3)
             #expect(
                 try cluster.post("webhooks/new/pause", at: 3).text.contains("is not registered")

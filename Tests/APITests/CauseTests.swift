@@ -146,7 +146,8 @@ struct CauseTests {
             let counted = groups.flatMap { Array(repeating: $0.cause ?? "", count: $0.count) }
             #expect(counted.sorted() == items.map { $0.cause ?? "" }.sorted())
             #expect(
-                groups.map(\.verified).reduce(0, +) == 1 && groups.compactMap(\.carrier) == ["c0"]
+                groups.map(\.verified).reduce(0, +) == 1
+                    && groups.compactMap(\.carrier) == ["c0", "c0"]
             )
             #expect(groups.compactMap(\.country) == ["+49", "+49", "+49"])
             #expect(before.text.contains(#""hour":"2023-11-14T22:00:00.000Z","day":"2023-11-14""#))

@@ -11,6 +11,8 @@ struct PolicyTests {
             let phone = Phone(cluster, "va_1")
             try phone.post()
             for node in 0..<3 { cluster.replicas.cutOff(node) }
+            // Until the leader notices the cut, it is ready.
+            cluster.replicas.run(for: .seconds(1))
             try phone.press(VirtualCluster.digits)
             for _ in 0..<10 { #expect(try phone.follow().isHold && phone.node == 1) }
             cluster.replicas.heal()

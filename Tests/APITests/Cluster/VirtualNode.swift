@@ -49,7 +49,9 @@ final class VirtualNode {
                 return client
             }
         )
-        (self.configuration, secrets) = (configuration, try cluster.secrets())
+        (self.configuration, secrets) = (
+            configuration, try cluster.secrets().matched(with: configuration)
+        )
         keys = AttemptKeys(secrets.digestKey)
         dialer = Dialer(configuration.dialing, secrets, host: host, context: 1 << 60)
         checkers = Checkers(configuration.checkers, host: host)
@@ -69,11 +71,11 @@ final class VirtualNode {
         }
     }
 
-    func reload(_ newer: NodeConfiguration, _ fresh: Secrets) {
-        (configuration, secrets) = (newer, fresh)
-        dialer.use(newer.dialing, fresh)
+    func reload(_ newer: NodeConfiguration, _ fresh: Secrets) throws {
+        (configuration, secrets) = (newer, try fresh.matched(with: newer))
+        dialer.use(newer.dialing, secrets)
         checkers.use(newer.checkers)
-        frontEnd.reload(newer, fresh)
+        frontEnd.reload(newer, secrets)
     }
 
     var readiness: Response { frontEnd.health.readiness(process.replica) }

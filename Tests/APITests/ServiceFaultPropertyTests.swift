@@ -1,0 +1,160 @@
+@testable import TestSupport
+import FoundationEssentials
+import Raft
+import Testing
+
+/// `FAULT_SEED` and `FAULT_RUNS` select other seeds.
+private func seeds() -> Range<UInt64> {
+    let environment = ProcessInfo.processInfo.environment
+    let first = environment["FAULT_SEED"].flatMap { UInt64($0) } ?? 1
+    return first..<first + (environment["FAULT_RUNS"].flatMap { UInt64($0) } ?? 24)
+}
+
+@Suite("a small fault of another service does small harm")
+struct ServiceFaultPropertyTests {
+    struct Draw: CustomTestStringConvertible {
+        enum Extent { case oneRequest, share, shareAtLeader, total, totalAtLeader, realLimit }
+
+        let seed: UInt64
+        let kind: VirtualTraffic.Kind
+        let extent: Extent
+        let failure: VirtualService.Failure
+        let percent, seconds, responseMilliseconds, carriers: Int
+        var perSecond: Int
+
+        init(seed: UInt64) {
+            var random = SeededGenerator(seed: seed)
+            func pick<Value>(_ values: Value...) -> Value { values[random.below(values.count)] }
+            self.seed = seed
+            kind = pick(.carrier, .checker, .receiver)
+            extent = pick(
+                .oneRequest,
+                .share,
+                .share,
+                .share,
+                .share,
+                .shareAtLeader,
+                .total,
+                .totalAtLeader,
+                .realLimit
+            )
+            switch extent {
+            // After a 503 a dial may be ringing, so only 429 tells of a carrier's limit.
+            case .realLimit: failure = .status(kind == .carrier ? 429 : pick(429, 503))
+            case .totalAtLeader:
+                failure = pick(.noName, .refused, .droppedPackets, .reset, .hanging, .status(503))
+            default:
+                failure = pick(
+                    .noName,
+                    .refused,
+                    .droppedPackets,
+                    .reset,
+                    .hanging,
+                    .status(429),
+                    .status(500),
+                    .status(502)
+                )
+            }
+            percent = [.share, .shareAtLeader].contains(extent) ? pick(2, 10, 25, 50) : 100
+            (seconds, responseMilliseconds, carriers) = (
+                pick(3, 20, 40), pick(5, 50, 300), pick(1, 2)
+            )
+            perSecond = pick(1, 3, 6, kind == .receiver ? 24 : 12)
+            // Hanging requests and their retries must leave room in max_in_flight.
+            if hangs, percent < 100, kind != .checker { perSecond = min(perSecond, 75 / percent) }
+        }
+
+        var hangs: Bool { failure == .hanging || failure == .droppedPackets }
+
+        var testDescription: String {
+            "seed \(seed): \(kind), \(extent), \(percent) % \(failure) for \(seconds) s, "
+                + "\(perSecond)/s, \(responseMilliseconds) ms, \(carriers) carriers"
+        }
+    }
+
+    @Test("the harm is in proportion to the fault", arguments: seeds().map(Draw.init))
+    func property(draw: Draw) throws {
+        let traffic = try VirtualTraffic([draw.kind], carriers: draw.carriers)
+        let service = traffic[draw.kind]
+        service.random = SeededGenerator(seed: ~draw.seed)
+        service.responseTime = .milliseconds(draw.responseMilliseconds)
+        try traffic.play(perSecond: draw.perSecond, seconds: 3)
+        let term = traffic.term
+        switch draw.extent {
+        case .totalAtLeader: try loseEgress(traffic, draw)
+        case .realLimit: try exceedLimit(traffic, draw)
+        default:
+            var fault = VirtualService.Fault(failure: draw.failure, percent: draw.percent)
+            if draw.extent == .oneRequest { fault.count = 1 }
+            if draw.extent == .shareAtLeader { fault.nodes = [try traffic.cluster.leader()] }
+            service.faults = [fault]
+            try traffic.play(perSecond: draw.perSecond, seconds: draw.seconds)
+        }
+        (service.faults, service.capacity) = ([], nil)
+        try traffic.wait(seconds: 60)
+
+        // Half of the runs must become clean without traffic.
+        if draw.seed.isMultiple(of: 2) {
+            let later = try traffic.play(perSecond: draw.perSecond, seconds: 4)
+            try traffic.wait(seconds: 3)
+            let late = later.late(at: draw.kind)
+            #expect(late == 0, "new requests are prompt")
+        }
+        try traffic.awaitNoWarnings(seconds: 830)
+        #expect(traffic.warnings == [])
+        #expect(traffic.calls.map(\.rings).max() ?? 0 <= 1)
+        if draw.extent != .totalAtLeader { #expect(traffic.term == term, "the leader stays") }
+
+        if draw.kind == .receiver || draw.kind == .carrier && draw.failure == .status(429) {
+            let lost = traffic.calls.count { $0.wait[draw.kind] == nil }
+            #expect(lost == 0)
+        }
+        guard ![.total, .totalAtLeader].contains(draw.extent) else { return }
+        let (moved, others) = (
+            traffic.calls.count(where: \.wasMoved), traffic.spared(by: draw.kind)
+        )
+        #expect(moved == 0)
+        guard draw.kind == .checker || draw.failure != .status(429) && draw.extent != .realLimit
+        else { return }
+        let (late, allowed) = (others.late(at: draw.kind), others.count / 100)
+        #expect(late <= allowed, "only the failed requests suffer")
+    }
+
+    /// The bounds are those of docs/explain/performance.md, in whole seconds.
+    private func loseEgress(_ traffic: VirtualTraffic, _ draw: Draw) throws {
+        let leader = try traffic.cluster.leader()
+        traffic.nodes = [leader]
+        for service in traffic.cluster.carriers + [traffic[draw.kind]] {
+            service.faults = [.init(failure: draw.failure, nodes: [leader])]
+        }
+        let hanging = [VirtualTraffic.Kind.carrier: 19, .receiver: 24, .checker: 5][draw.kind] ?? 0
+        let (quick, dropped) = draw.kind == .checker ? (2, 4) : (7, 12)
+        let bound = draw.failure == .hanging ? hanging : draw.hangs ? dropped : quick
+        let first = try traffic.play(perSecond: draw.perSecond, seconds: bound)
+        #expect(
+            draw.kind == .checker || traffic.cluster.replicas.leader != leader - 1,
+            "the leader has moved"
+        )
+        let later = try traffic.play(perSecond: draw.perSecond, seconds: 2)
+        try traffic.wait(seconds: 25)
+        let stranded = ((draw.failure.arrives ? [] : first) + later).count {
+            !$0.hasPassed && !$0.wasMoved
+        }
+        #expect(stranded == 0)
+        for carrier in traffic.cluster.carriers { carrier.faults = [] }
+    }
+
+    private func exceedLimit(_ traffic: VirtualTraffic, _ draw: Draw) throws {
+        guard case .status(let status) = draw.failure else { return }
+        let (service, limit, seconds) = (traffic[draw.kind], max(2, draw.perSecond / 2), 30)
+        let before = service.exchanges.count
+        service.capacity = (limit, status)
+        // A check cannot wait, so a checker gets every entry.
+        try traffic.play(
+            perSecond: draw.kind == .checker ? limit * 3 / 2 : limit * 3,
+            seconds: seconds
+        )
+        let requests = service.exchanges.count - before + service.probes.count
+        #expect(requests < 2 * limit * seconds, "no storm")
+    }
+}

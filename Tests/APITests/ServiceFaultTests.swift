@@ -1,0 +1,166 @@
+@testable import TestSupport
+import API
+import HTTP
+import Raft
+import Testing
+
+@Suite("ordinary faults of carriers, checkers and receivers")
+struct ServiceFaultTests {
+    @Test("one lost connection to the checker makes nobody type again")
+    func lostConnection() throws {
+        let traffic = try VirtualTraffic([.checker])
+        traffic.nodes = [1]
+        traffic[.checker].faults = [.init(failure: .refused, count: 1)]
+        try traffic.play(perSecond: 10, seconds: 4)
+        try traffic.wait(seconds: 1)
+        #expect(traffic.calls.late(at: .checker) == 0)
+    }
+
+    @Test("a spare carrier's old failures are forgotten without another dial")
+    func oldFailures() throws {
+        let traffic = try VirtualTraffic([.carrier], carriers: 2)
+        for carrier in traffic.cluster.carriers { carrier.faults = [.init(failure: .noName)] }
+        try traffic.play(perSecond: 2, seconds: 3)
+        for carrier in traffic.cluster.carriers { carrier.faults = [] }
+        try traffic.wait(seconds: 10)
+        #expect(traffic.warnings == ["failing carrier"])
+        try traffic.wait(seconds: 300)
+        #expect(traffic.warnings == [])
+    }
+
+    @Test("a follower that misses the removal of a carrier does not take the lead")
+    func missedReload() throws {
+        let traffic = try VirtualTraffic([.carrier], carriers: 2)
+        let (cluster, term, leader) = (traffic.cluster, traffic.term, try traffic.cluster.leader())
+        for node in [leader, leader % 3 + 1] {
+            try cluster.edit(cluster.configuration(of: node)) {
+                $0.replacing(/\{ name: 'c0'.*?\},/, with: "")
+            }
+            try cluster.reload(node)
+        }
+        try traffic.play(perSecond: 1, seconds: 20)
+        #expect(traffic.term == term && cluster.carriers.map(\.exchanges.count) == [0, 20])
+    }
+
+    @Test(
+        "a redeployed receiver or a wrong URL moves no leader, and blames no node",
+        arguments: [VirtualService.Failure.reset, .refused, .status(404)]
+    )
+    func redeployment(failure: VirtualService.Failure) throws {
+        let traffic = try VirtualTraffic([.receiver])
+        let term = traffic.term
+        traffic[.receiver].faults = [.init(failure: failure)]
+        try traffic.play(perSecond: 3, seconds: 20)
+        traffic[.receiver].faults = []
+        try traffic.wait(seconds: 4)
+        #expect(traffic.term == term && !traffic.warnings.contains("receiver_unreachable"))
+        let probes = traffic[.receiver].probes.map(\.request)
+        #expect(probes.isEmpty == (failure == .status(404)))
+        #expect(
+            probes.allSatisfy {
+                $0.method == "HEAD" && $0.target == "/hook" && $0.headers.isEmpty && $0.body == nil
+            }
+        )
+    }
+
+    @Test(
+        "calls that are declined without a ring count against their carrier",
+        arguments: [false, true]
+    )
+    func spamBlock(hasRung: Bool) throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            let (main, spare) = (cluster.carrier(201), cluster.carrier(201))
+            try cluster.configure([main, spare])
+            try cluster.startAll()
+            for place in 0..<3 {
+                _ = try cluster.dial("va_\(place)", "+1202555010\(place)")
+                try cluster.awaitDials(["placed"], of: "va_\(place)", [])
+                for (number, status) in ((hasRung ? ["ringing"] : []) + ["failed"]).enumerated() {
+                    try Phone(cluster, "va_\(place)", call: "CA\(place)").post(
+                        main.query(place),
+                        [
+                            "CallStatus": status, "SipResponseCode": "603",
+                            "SequenceNumber": "\(number)", "CallbackSource": "call-progress-events",
+                        ]
+                    )
+                }
+            }
+            cluster.replicas.run(for: .seconds(1))
+            #expect(cluster.nodes[1]?.dialer.failingCarriers == (hasRung ? [] : ["c0"]))
+            // The restart closes the circuit breaker, so the attempt's own history chooses.
+            try cluster.startAll()
+            _ = try cluster.redial("va_0", key: "a")
+            let again = try cluster.awaitDials(["placed", "placed"], of: "va_0", [])
+            #expect(again.dials[1].carrier == (hasRung ? "c0" : "c1"))
+            cluster.replicas.run(for: .seconds(31))
+            let (cause, status) = hasRung ? ("busy", "busy") : ("call_failed", "failed")
+            #expect(
+                try cluster.get("/v1/attempts/va_1", at: 1).text.contains(#""cause":"\#(cause)""#)
+            )
+            #expect(
+                try cluster.timelineResponse("va_1", at: 1).text.contains(#""status":"\#(status)""#)
+            )
+        }
+    }
+
+    @Test(
+        "one bad instance of a receiver delays only its own outcomes",
+        arguments: [(12, 25, VirtualService.Failure.status(502)), (50, 2, .hanging)]
+    )
+    func badInstance(perSecond: Int, percent: Int, failure: VirtualService.Failure) throws {
+        let traffic = try VirtualTraffic([.receiver])
+        traffic[.receiver].faults = [.init(failure: failure, percent: percent)]
+        try traffic.play(perSecond: perSecond, seconds: 30)
+        try traffic.wait(seconds: 2)
+        let late = traffic.spared(by: .receiver).late(at: .receiver)
+        #expect(late == 0)
+    }
+
+    @Test("dials that the only carrier answers with 429 ring a little later, once each")
+    func fullCarrier() throws {
+        let traffic = try VirtualTraffic([.carrier])
+        traffic[.carrier].faults = [.init(failure: .status(429))]
+        try traffic.play(perSecond: 5, seconds: 3)
+        traffic[.carrier].faults = []
+        try traffic.play(perSecond: 5, seconds: 5)
+        try traffic.wait(seconds: 2)
+        #expect(traffic.calls.map(\.rings) == Array(repeating: 1, count: 40))
+    }
+
+    @Test(
+        "only a full carrier is asked again, as seldom as it says",
+        arguments: [(429, "{}", 4), (429, #"{"code":21216}"#, 1), (401, "{}", 1)]
+    )
+    func lastingRefusal(status: Int, body: String, requests: Int) throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            let carrier = cluster.carrier(nil)
+            carrier.handle = { $0.answer(status, body, headers: [("Retry-After", "30")]) }
+            try cluster.configure([carrier])
+            try cluster.startAll()
+            _ = try cluster.dial("va_1")
+            cluster.replicas.run(for: .seconds(121))
+            #expect(try cluster.awaitDials(["refused"], []).outcome?.reason == "not_placed")
+            #expect(carrier.exchanges.count == requests)
+        }
+    }
+
+    @Test("a carrier that drops a tenth of its connections builds no queue, and loses no call")
+    func droppedConnections() throws {
+        let traffic = try VirtualTraffic([.carrier], callsPerSecond: 6)
+        traffic[.carrier].faults = [.init(failure: .refused, percent: 10)]
+        try traffic.play(perSecond: 5, seconds: 40)
+        try traffic.wait(seconds: 10)
+        let late = traffic.spared(by: .carrier).late(at: .carrier)
+        #expect(late == 0 && traffic.calls.allSatisfy { $0.rings == 1 })
+    }
+
+    @Test("a leader whose proxy answers 503 hands over, and later dials ring")
+    func inspectingProxy() throws {
+        let traffic = try VirtualTraffic([.carrier])
+        traffic[.carrier].faults = [
+            .init(failure: .status(503), nodes: [try traffic.cluster.leader()])
+        ]
+        try traffic.play(perSecond: 1, seconds: 20)
+        #expect(traffic.calls[0].rings == 0 && traffic.calls[2...].allSatisfy { $0.rings == 1 })
+    }
+}
