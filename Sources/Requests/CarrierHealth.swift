@@ -3,13 +3,11 @@ package import Verification
 
 /// A circuit breaker for one carrier, in the leader's memory.
 ///
-/// Requests and calls are counted apart, since a carrier can accept every request and ring no phone. Each number
-/// counts once, since it may be the one at fault.
+/// Failures for several numbers in a row open it; one number may itself be at fault. A success closes it, and so do
+/// five minutes without a dial. Requests and calls count apart: a carrier can accept all requests and ring no phone.
 package struct CarrierHealth {
     /// In the order of preference.
-    package enum Status: Comparable, Sendable {
-        case working, callsFail, requestsFail
-    }
+    package enum Status: Comparable, Sendable { case working, callsFail, requestsFail }
 
     package struct Call: Sendable {
         package let attempt: AttemptID
@@ -46,13 +44,14 @@ package struct CarrierHealth {
     /// Placed calls whose result may still change, oldest first.
     private var watched: [Call] = []
     private var nextProbeAt = Instant.distantFuture
+    private var forgetsAt: Instant?
     /// As of the last `update`.
     package private(set) var status = Status.working
 
     package init() {}
 
     /// Whether `update` may find something new without another dial.
-    var isWatching: Bool { !watched.isEmpty }
+    var isWatching: Bool { !watched.isEmpty || status != .working }
 
     /// Orders the carriers for a new dial; one that is due for a probe takes its usual place.
     package func rank(at now: Instant) -> Status { now >= nextProbeAt ? .working : status }
@@ -62,6 +61,7 @@ package struct CarrierHealth {
     }
 
     package mutating func record(_ outcome: DialDispatcher.Outcome, of call: Call) {
+        forgetsAt = nil
         switch outcome {
         case .placed:
             failedRequests.numbers = []
@@ -79,6 +79,8 @@ package struct CarrierHealth {
 
     /// Counts what has become of the placed calls; `result` is `nil` for one that is no longer known.
     package mutating func update(at now: Instant, result: (Call) -> CallResult?) {
+        if let forgetsAt, forgetsAt <= now { self = CarrierHealth() }
+        forgetsAt = forgetsAt ?? now.advanced(by: .seconds(300))
         var waiting: [Call] = []
         for var call in watched {
             switch result(call) {

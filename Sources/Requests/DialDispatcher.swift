@@ -60,15 +60,9 @@ package struct DialDispatcher {
         var nextCommandAt = Instant(nanoseconds: 0)
     }
 
-    private struct Pace {
-        var nextClaimAt = Instant(nanoseconds: 0)
-        /// Commits take varying times, so paced claims alone could bunch.
-        var nextSendAt = Instant(nanoseconds: 0)
-    }
-
     private var carriers: [Carrier]
     private let context: UInt64
-    private var paces: [Pace]
+    private var paces: [DialPace]
     /// By name, so that it outlasts a change of the carrier's settings.
     private var health: [String: CarrierHealth] = [:]
     /// Only the leader has one.
@@ -88,13 +82,13 @@ package struct DialDispatcher {
     /// Commands complete under `context`, and need no handling.
     package init(carriers: [Carrier], context: UInt64) {
         (self.carriers, self.context) = (carriers, context)
-        paces = carriers.map { _ in Pace() }
+        paces = carriers.map { DialPace(interval: $0.interval) }
     }
 
     /// Call it when `route` has changed; earlier carriers keep their indexes, and finish the dials that they have.
     package mutating func reconfigure(adding more: [Carrier]) {
         carriers += more
-        paces += more.map { _ in Pace() }
+        paces += more.map { DialPace(interval: $0.interval) }
         (needsRouting, seenChanges) = (true, nil)
     }
 
@@ -291,7 +285,7 @@ package struct DialDispatcher {
             deadline = min(deadline, paces[carrier].nextSendAt)
             return nil
         }
-        paces[carrier].nextSendAt = now.advanced(by: carriers[carrier].interval)
+        paces[carrier].sent(at: now)
         own.claims = []
         lastID += 1
         let order = Order(id: lastID, carrier: carrier, pending: pending)
@@ -334,16 +328,32 @@ package struct DialDispatcher {
             deadline = min(deadline, paces[carrier].nextClaimAt)
             return nil
         }
-        paces[carrier].nextClaimAt = now.advanced(by: carriers[carrier].interval)
+        paces[carrier].claimed(at: now)
         return .claim(dial: dial.number, carrier: carriers[carrier].name)
     }
 
+    /// Call it before the `finish` of a request that got 429. Dials that can fail over are not held up.
+    package mutating func slowDown(after id: UInt64, retryAfterSeconds: UInt64, at now: Instant) {
+        guard let (order, route) = inFlight[id], route.count == 1 else { return }
+        paces[order.carrier].slowDown(retryAfterSeconds: retryAfterSeconds, at: now)
+    }
+
     /// Records how a request has ended; `detail` goes into the log.
-    package mutating func finish(_ id: UInt64, _ outcome: Outcome, detail: String) {
-        guard let (order, route) = inFlight.removeValue(forKey: id) else { return }
+    ///
+    /// If the last carrier has declined it for a reason that `isTransient`, the dial waits for another try.
+    @discardableResult
+    package mutating func finish(
+        _ id: UInt64,
+        _ outcome: Outcome,
+        detail: String,
+        isTransient: Bool = false
+    ) -> DialResult? {
+        guard let (order, route) = inFlight.removeValue(forKey: id) else { return nil }
+        if case .placed = outcome { paces[order.carrier].placed() }
         let result: DialResult =
             switch outcome {
             case .placed(let call): .placed(call: call)
+            case .declined where isTransient && route.count == 1: .notSent
             case .declined: .refused(triesNext: route.count > 1)
             case .blocked: .refused(triesNext: false)
             case .unknown: .unknown
@@ -358,6 +368,7 @@ package struct DialDispatcher {
             )
         )
         record(result, of: order, detail: detail)
+        return result
     }
 
     private mutating func record(_ result: DialResult, of order: Order, detail: String) {

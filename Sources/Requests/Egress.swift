@@ -8,7 +8,8 @@ package enum Egress: Sendable {
     /// Tells the cluster how many of these services this node reaches.
     package func report(_ all: [Reachability], to replica: inout ReplicaNode, at now: Instant) {
         var preference = replica.leaderPreference
-        let services = Reachability.count(all, at: now)
+        let reached = all.count { !$0.isUnreachable }
+        let services = LeaderPreference.Services(reached: reached, of: all.count)
         switch self {
         case .carriers: preference.carriers = services
         case .receivers: preference.receivers = services

@@ -1,62 +1,54 @@
 package import Raft
-package import Replica
 
-/// Whether this node can connect to one carrier, webhook receiver or checker, and when to probe it.
+/// Whether this node reaches one carrier, webhook receiver or checker, and when to probe it.
 ///
-/// A probe only connects, so it can ring no phone. Nothing is probed until a request has failed somewhere.
+/// A failed request, here or at a peer, only starts a few rounds of probes. Any answer ends them. The service is
+/// unreachable once all have failed or stayed unanswered, and is then probed every 2 s until it answers.
 package struct Reachability: Sendable {
-    package enum Event: Sendable {
-        /// Through the proxy and the TLS handshake, if there are any.
-        case connected
-        case notConnected
-        /// With any status.
-        case answered
-        case notAnswered
-    }
+    package enum Event: Sendable { case answered, requestFailed, probeFailed }
 
-    package static let probeTimeout = Duration.seconds(3)
-    private static let probeInterval = Duration.seconds(2)
-    private static let maxUnanswered = 3
-    private static let silenceMemory = Duration.seconds(300)
+    /// A late answer still counts, so that a slow service is not unreachable for ever.
+    package static let probeTimeout = Duration.seconds(10)
+    /// A service that fails half of all requests fails these 17 once in 131,072 times.
+    private static let rounds = [1, 4, 12]
+    private static let roundInterval = Duration.milliseconds(200)
 
-    /// A local forwarder accepts connections whether or not it gets out, so no probe can judge it.
-    private let isForwarded: Bool
+    /// How long the last round may stay unanswered.
+    package var maxWait = Duration.milliseconds(2500)
     package private(set) var isUnreachable = false
-    private var unanswered = 0
-    private var silentUntil = Instant(nanoseconds: 0)
-    private var nextProbeAt = Instant.distantFuture
-    private var seenFailures = 0
+    private var (round, failedProbes, seenFailures) = (0, 0, 0)
+    private var nextProbeAt: Instant?
 
-    package init(isForwarded: Bool = false) { self.isForwarded = isForwarded }
+    package init() {}
+
+    /// Something has failed, and the probes have no result yet.
+    package var isSuspect: Bool { nextProbeAt != nil && !isUnreachable }
 
     package mutating func record(_ event: Event, at now: Instant) {
         switch event {
-        case .connected: (isUnreachable, nextProbeAt) = (false, .distantFuture)
-        case .notConnected:
-            isUnreachable = true
-            nextProbeAt = min(nextProbeAt, now.advanced(by: Self.probeInterval))
-        case .answered: (unanswered, silentUntil) = (0, now)
-        case .notAnswered:
-            // A reused connection hides that the route is gone.
-            guard isForwarded else { return nextProbeAt = now }
-            unanswered += 1
-            if unanswered >= Self.maxUnanswered {
-                (unanswered, silentUntil) = (0, now.advanced(by: Self.silenceMemory))
-            }
+        case .answered: (isUnreachable, round, failedProbes, nextProbeAt) = (false, 0, 0, nil)
+        // A busy service answers another request meanwhile, and gets no probe.
+        case .requestFailed: nextProbeAt = nextProbeAt ?? now.advanced(by: Self.roundInterval)
+        case .probeFailed:
+            if round > 0 { failedProbes += 1 }
+            if failedProbes >= Self.rounds.reduce(0, +) { isUnreachable = true }
         }
     }
 
-    /// `failures` is the cluster's sum for this kind of service; each change makes every node test its own route.
-    package mutating func takeProbe(failures: Int, at now: Instant) -> Bool {
-        defer { seenFailures = failures }
-        guard nextProbeAt <= now || failures > 0 && failures != seenFailures else { return false }
-        nextProbeAt = isUnreachable ? now.advanced(by: Self.probeInterval) : .distantFuture
-        return true
-    }
-
-    /// Silence is weak evidence, so it counts only if no service works.
-    package static func count(_ all: [Reachability], at now: Instant) -> LeaderPreference.Services {
-        let noneWorks = all.allSatisfy { $0.isUnreachable || now < $0.silentUntil }
-        return .init(reached: noneWorks ? 0 : all.count { !$0.isUnreachable }, of: all.count)
+    /// Returns how many probes to send; `failures` is the cluster's sum of unreachable services of this kind.
+    package mutating func takeProbes(failures: Int, at now: Instant) -> Int {
+        // A peer's finding differs from this node's, so test again.
+        if isUnreachable ? failures < seenFailures : !isSuspect && failures > seenFailures {
+            (round, nextProbeAt) = (0, now)
+        }
+        seenFailures = failures
+        guard let due = nextProbeAt, due <= now else { return 0 }
+        guard round < Self.rounds.count else {
+            (isUnreachable, nextProbeAt) = (true, now.advanced(by: .seconds(2)))
+            return 1
+        }
+        round += 1
+        nextProbeAt = now.advanced(by: round < Self.rounds.count ? Self.roundInterval : maxWait)
+        return Self.rounds[round - 1]
     }
 }

@@ -25,8 +25,10 @@ package struct WebhookDispatcher {
     package enum Cause: Sendable {
         /// Nothing: the receiver may accept other items.
         case refused
-        /// It is overloaded or cannot be reached.
+        /// It says that it gets too many requests.
         case overloaded
+        /// No response, or a gateway's error; that may or may not depend on the rate.
+        case unavailable
         case timedOut
         /// It wants no more requests.
         case gone
@@ -160,8 +162,10 @@ package struct WebhookDispatcher {
         let asked = retryAfter.map { min($0, Self.maxRetryAfterSeconds) }
         switch cause {
         case .refused: current.pace.answered(sentAt: sentAt, inFlight: inFlight, at: now)
-        case .overloaded: current.pace.overloaded(pauseSeconds: asked, at: now)
-        case .timedOut: current.pace.timedOut()
+        case .overloaded, .unavailable:
+            let isStated = cause == .overloaded || asked != nil
+            current.pace.failed(isStated: isStated, pauseSeconds: asked, at: now)
+        case .timedOut: current.pace.timedOut(sentAt: sentAt)
         case .gone: current.isGone = true
         }
         let time = current.clock.log + now.nanoseconds(since: current.clock.now) / 1_000_000
@@ -172,7 +176,7 @@ package struct WebhookDispatcher {
         ).pausing(seconds: (pause + 999_999_999) / 1_000_000_000)
 
         let wasTooFast =
-            cause == .overloaded && current.pace.isAccepting
+            (cause == .overloaded || cause == .unavailable) && current.pace.isAccepting
             && current.heldAt.map { sentAt < $0.advanced(by: .seconds(1)) } == true
         var delay: UInt64 = 1
         if cause == .gone || wasTooFast && freeTries < Self.maxFreeTries {

@@ -113,7 +113,7 @@ struct LeaderChoiceTests {
         let cluster = try Cluster.measured()
         cluster.prefer(2, carriers: nil, receivers: nil, lead: false)
         cluster.prefer(0, carriers: 1)
-        cluster.run(for: Reachability.probeTimeout)
+        cluster.run(for: Reachability().maxWait + .seconds(1))
         cluster.prefer(1, carriers: 1)
         #expect(cluster.keepsTerm(at: 0, seconds: 60) && cluster.leader == 0)
         cluster.prefer(1, receivers: 1)

@@ -5,36 +5,42 @@ import Testing
 
 @Suite("Whether a node can call out")
 struct ReachabilityTests {
-    private func at(_ seconds: UInt64) -> Instant { Instant(nanoseconds: seconds * 1_000_000_000) }
+    private var service = Reachability()
+    private var now = Instant(nanoseconds: 0)
 
-    @Test("a working service is probed once per change, and a failing one until it connects")
-    func probes() {
-        var service = Reachability()
-        func probes(_ seconds: Range<UInt64>, failures: Int) -> [UInt64] {
-            seconds.filter { service.takeProbe(failures: failures, at: at($0)) }
+    /// The probes of each sweep that sends any.
+    private mutating func sweep(_ count: Int, failures: Int = 0, result: Reachability.Event?)
+        -> [Int]
+    {
+        (0..<count).compactMap { _ in
+            now = now.advanced(by: .milliseconds(250))
+            let probes = service.takeProbes(failures: failures, at: now)
+            for _ in 0..<probes { if let result { service.record(result, at: now) } }
+            return probes > 0 ? probes : nil
         }
-        #expect(probes(0..<10, failures: 0) == [])
-        #expect(probes(10..<20, failures: 1) == [10])
-        service.record(.notConnected, at: at(20))
-        #expect(probes(20..<27, failures: 1) == [22, 24, 26])
-        service.record(.connected, at: at(27))
-        #expect(probes(27..<40, failures: 0) == [] && !service.isUnreachable)
     }
 
-    @Test("silence counts only behind a local forwarder, while nothing else works, and for minutes")
-    func silence() {
-        var (direct, forwarded) = (Reachability(), Reachability(isForwarded: true))
-        for _ in 0..<3 {
-            #expect(Reachability.count([forwarded], at: at(1)).unreachable == 0)
-            direct.record(.notAnswered, at: at(1))
-            forwarded.record(.notAnswered, at: at(1))
-        }
-        let counts = [[direct], [forwarded], [direct, forwarded], []].map {
-            Reachability.count($0, at: at(2)).unreachable
-        }
-        #expect(counts == [0, 1, 0, 0])
-        #expect(Reachability.count([forwarded], at: at(301)).unreachable == 0)
-        forwarded.record(.answered, at: at(3))
-        #expect(Reachability.count([forwarded], at: at(3)).unreachable == 0)
+    @Test("a working service gets one probe after a failure, here or at a peer")
+    mutating func working() {
+        #expect(sweep(40, result: .answered) == [])
+        for _ in 1...100 { service.record(.requestFailed, at: now) }
+        #expect(service.isSuspect)
+        #expect(sweep(40, result: .answered) == [1])
+        #expect(sweep(40, failures: 1, result: .answered) == [1])
+        #expect(!service.isSuspect && !service.isUnreachable)
+    }
+
+    @Test(
+        "only all probes' failure or silence makes it unreachable",
+        arguments: [Reachability.Event.probeFailed, nil]
+    )
+    mutating func failing(result: Reachability.Event?) {
+        service.record(.requestFailed, at: now)
+        #expect(sweep(3, result: result) == [1, 4, 12])
+        #expect(service.isUnreachable == (result != nil))
+        #expect(sweep(18, failures: 3, result: result) == [1, 1])
+        #expect(service.isUnreachable)
+        #expect(sweep(1, failures: 2, result: .answered) == [1], "a peer has reached it again")
+        #expect(!service.isUnreachable)
     }
 }

@@ -101,7 +101,7 @@ struct WebhookDispatcherTests {
     func recovery() throws {
         let rig = try Rig(schedule: [7200])
         try rig.cluster.decide(0..<400)
-        rig.respond = { _ in .failed(.overloaded, reason: "connection refused") }
+        rig.respond = { _ in .failed(.unavailable, reason: "connection refused") }
         let failed = Set(rig.run(seconds: 30))
         #expect(failed.count < 60)
         rig.respond = { _ in .delivered }
@@ -147,7 +147,7 @@ struct WebhookDispatcherTests {
     func occasionalFailures() throws {
         let rig = try Rig(schedule: [600])
         try rig.cluster.decide(0..<400)
-        rig.respond = { $0 % 20 == 19 ? .failed(.overloaded, reason: "status 502") : .delivered }
+        rig.respond = { $0 % 20 == 19 ? .failed(.unavailable, reason: "status 502") : .delivered }
         #expect(Set(rig.run(seconds: 2)).count == 400)
     }
 

@@ -30,6 +30,8 @@ package final class Checkers {
         let request: OutboundRequest
         let startedAt: Instant
         let deadline: Instant
+        /// The caller's request can wait until then.
+        let callerDeadline: Instant
         var mayResend = true
     }
 
@@ -41,6 +43,8 @@ package final class Checkers {
     private var clients: [any ServiceClient] = []
     private let host: Host
     private var inFlight: [UInt64: Check] = [:]
+    /// They got no connection, and wait for the probes: the call may have to move to another node.
+    private var unsent: [(check: Check, reason: String)] = []
     private var finished: [Finished] = []
     private var lastID: UInt64 = 0
     private var failureLines = LineLimit(perSecond: 5)
@@ -57,26 +61,28 @@ package final class Checkers {
         var limits = Service.Limits()
         limits.connections = Self.maxInFlight
         clients += settings.dropFirst(clients.count).map {
-            host.connect(
+            limits.time = $0.timeout
+            return host.connect(
                 Service(origin: $0.origin, trust: .authority($0.authority), limits: limits)
             )
         }
     }
 
-    package var isBusy: Bool { !inFlight.isEmpty }
+    package var isBusy: Bool { !inFlight.isEmpty || !unsent.isEmpty }
 
     package var deadline: Instant {
         guard finished.isEmpty, !clients.contains(where: { $0.hasResults }) else {
             return Instant(nanoseconds: 0)
         }
-        return inFlight.values.reduce(.distantFuture) { min($0, $1.deadline) }
+        let first = unsent.map(\.check.callerDeadline).min() ?? .distantFuture
+        return inFlight.values.reduce(first) { min($0, $1.deadline) }
     }
 
     /// Probes the checkers after a failed connection anywhere in the cluster, and returns the unreachable ones.
     package func watchEgress(_ replica: borrowing ReplicaNode, at now: Instant) -> [String] {
         let failures = replica.peerStates.reduce(0) { $0 + ($1.vitals?.checkers?.unreachable ?? 0) }
         return current.compactMap(settings.firstIndex).compactMap { slot in
-            clients[slot].watch(failures: failures, log: host.log, at: now)
+            clients[slot].watch(settings[slot].target, failures: failures, log: host.log, at: now)
             return clients[slot].reachability.isUnreachable ? settings[slot].name : nil
         }
     }
@@ -114,7 +120,8 @@ package final class Checkers {
                 at: wall
             ),
             startedAt: now,
-            deadline: min(order.deadline, now.advanced(by: settings[slot].timeout))
+            deadline: min(order.deadline, now.advanced(by: settings[slot].timeout)),
+            callerDeadline: order.deadline
         )
         send(check, at: now)
     }
@@ -143,9 +150,21 @@ package final class Checkers {
                 if case .failed(let failure) = result, failure.isStaleConnection, check.mayResend {
                     check.mayResend = false
                     send(check, at: now)
+                } else if case .failed(let failure) = result, !failure.mayHaveBeenSent {
+                    unsent.append((check, failure.reason))
                 } else {
                     finish(check, CheckMessage.read(result), now)
                 }
+            }
+        }
+        for (check, reason) in exchange(&unsent, with: []) {
+            let state = clients[check.slot].reachability
+            if state.isSuspect, now < check.callerDeadline {
+                unsent.append((check, reason))
+            } else if state.isUnreachable || now >= check.deadline {
+                finish(check, (.notSent, reason), now)
+            } else {
+                send(check, at: now)
             }
         }
         defer { finished = [] }

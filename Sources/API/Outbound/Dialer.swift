@@ -126,15 +126,26 @@ package final class Dialer {
             if client.hasResults { reportEgress(to: &replica, at: now) }
             for (id, result) in client.takeResults() {
                 guard let (carrier, attempt, token) = sent.removeValue(forKey: id) else { continue }
-                if let token, case .response(let response, _) = result, response.status == 401 {
-                    slots[slot].tokens?.discard(token)
+                var isTransient = false
+                if case .failed(let failure) = result, !failure.mayHaveBeenSent {
+                    if dispatcher.release(id) { continue }
+                    isTransient = !client.reachability.isUnreachable
+                } else if case .response(let response, _) = result {
+                    if let token, response.status == 401 { slots[slot].tokens?.discard(token) }
+                    if response.status == 429 {
+                        isTransient = true
+                        let pause = response.retryAfterSeconds(at: origin().receivedAt) ?? 0
+                        dispatcher.slowDown(after: id, retryAfterSeconds: pause, at: now)
+                    }
                 }
-                if case .failed(let failure) = result, !failure.mayHaveBeenSent,
-                    dispatcher.release(id)
-                {
-                    continue
-                }
-                finish(id, Self.read(result, from: carrier), of: attempt, slot: slot, at: now)
+                finish(
+                    id,
+                    Self.read(result, from: carrier),
+                    isTransient: isTransient,
+                    of: attempt,
+                    slot: slot,
+                    at: now
+                )
             }
         }
         // An attempt may have been decided while its dial waited for a token.
@@ -178,7 +189,11 @@ package final class Dialer {
 
     private func logHealth(of name: String) {
         if !dispatcher.isFailing(name) {
-            host.log.info("dial", "the carrier works again", ["carrier": .text(name)])
+            host.log.info(
+                "dial",
+                "the carrier works again, or its failures are old",
+                ["carrier": .text(name)]
+            )
         } else {
             host.log.warning(
                 "dial",
@@ -204,9 +219,16 @@ package final class Dialer {
         orders = []
         for (order, since) in due {
             let (slot, pending) = (slots[order.carrier], order.pending)
-            func decline(_ detail: String) {
+            func decline(_ detail: String, isTransient: Bool = false) {
                 let result = CarrierResult(.declined, detail: detail)
-                finish(order.id, result, of: pending.attempt, slot: order.carrier, at: now)
+                finish(
+                    order.id,
+                    result,
+                    isTransient: isTransient,
+                    of: pending.attempt,
+                    slot: order.carrier,
+                    at: now
+                )
             }
             guard let (carrier, provider) = slot.credentials,
                 let callee = keys.callee(pending.destination, of: pending.attempt, pending.salt),
@@ -227,7 +249,8 @@ package final class Dialer {
                 case .token(let granted, _)?: token = granted
                 case .failed(let reason)?:
                     reportEgress(to: &replica, at: now)
-                    if !dispatcher.release(order.id) { decline("no OAuth token: \(reason)") }
+                    if dispatcher.release(order.id) { continue }
+                    decline("no OAuth token: \(reason)", isTransient: source.isWorthRetrying)
                     continue
                 case nil:
                     orders.append((order, since))
@@ -276,6 +299,7 @@ package final class Dialer {
     private func finish(
         _ id: UInt64,
         _ result: CarrierResult,
+        isTransient: Bool,
         of attempt: AttemptID,
         slot: Int,
         at now: Instant
@@ -287,7 +311,7 @@ package final class Dialer {
             case .blocked: (.blocked, .refused)
             case .unknown: (.unknown, .unknown)
             }
-        dispatcher.finish(id, outcome, detail: result.detail)
+        dispatcher.finish(id, outcome, detail: result.detail, isTransient: isTransient)
         counts[slots[slot].settings.name, default: [:]][status, default: 0] += 1
         guard status != .placed, failureLines.allows(at: now) else { return }
         host.log.warning(

@@ -1,4 +1,5 @@
 package import HTTP
+import Verification
 
 /// A request to another service; the client adds `Host`, `User-Agent` and `Content-Length`.
 package struct OutboundRequest: Sendable {
@@ -52,5 +53,16 @@ package struct OutboundFailure: Sendable {
     ) {
         (self.reason, self.mayHaveBeenSent) = (reason, mayHaveBeenSent)
         (self.isTimeout, self.isStaleConnection) = (isTimeout, isStaleConnection)
+    }
+}
+
+extension Response {
+    /// Reads a number of seconds or a date (RFC 9110 §10.2.3).
+    func retryAfterSeconds(at wall: WallTime) -> UInt64? {
+        guard let text = headers.first("retry-after") else { return nil }
+        if !text.isEmpty, text.utf8.allSatisfy(\.isDigit) { return UInt64(text) ?? .max }
+        return InternetMessageDate.parse(text).map {
+            (max($0, wall.milliseconds) - wall.milliseconds + 999) / 1000
+        }
     }
 }

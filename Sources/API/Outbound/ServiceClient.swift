@@ -37,6 +37,8 @@ package protocol ServiceClient: AnyObject {
     var monitor: ServiceMonitor { get }
     var canSend: Bool { get }
     var hasResults: Bool { get }
+    /// The start of the oldest request that has no connection yet.
+    var connectingSince: Instant? { get }
 
     /// Needs `canSend`; `end` replaces the usual time limit.
     func send(_ request: OutboundRequest, id: UInt64, at now: Instant, until end: Instant?)
@@ -46,6 +48,6 @@ package protocol ServiceClient: AnyObject {
     func expire(at now: Instant)
     /// Leaves only probes running.
     func cancelAll()
-    /// Only connects, unless a probe is running already.
-    func probe(at now: Instant, until end: Instant)
+    /// Uses a new connection beyond the limit, and tells only the monitor its result.
+    func probe(_ request: OutboundRequest, at now: Instant, until end: Instant)
 }

@@ -1,27 +1,37 @@
 package import Configuration
+import HTTP
 package import Raft
 import Requests
 
 /// Feeds one service's `Reachability` with what its client reports, and logs each change.
 package final class ServiceMonitor {
-    fileprivate var reachability: Reachability
+    fileprivate var reachability = Reachability()
     private let origin: WebOrigin
-    private var lastError = ""
+    private var lastError: String?
     private var wasLoggedUnreachable = false
 
-    package init(_ origin: WebOrigin) {
-        (self.origin, reachability) = (origin, Reachability(isForwarded: !origin.isSecure))
+    package init(_ origin: WebOrigin, limits: Service.Limits) {
+        self.origin = origin
+        // A caller waits for a checker, whose time limit is short.
+        reachability.maxWait = min(reachability.maxWait, max(limits.time / 2, .seconds(1)))
     }
 
-    package func connected(at now: Instant) { reachability.record(.connected, at: now) }
-
-    package func record(_ result: OutboundResult, at now: Instant) {
-        guard case .failed(let failure) = result else {
-            return reachability.record(.answered, at: now)
+    package func record(_ result: OutboundResult, isProbe: Bool, at now: Instant) {
+        switch result {
+        case .response(let response, _):
+            // A proxy without a route answers so, but asks for no pause.
+            guard (502...504).contains(response.status), response.headers.count("retry-after") == 0
+            else {
+                lastError = nil
+                return reachability.record(.answered, at: now)
+            }
+            lastError = "status \(response.status)"
+        case .failed(let failure):
+            // A probe times out long after its round was judged.
+            if failure.isStaleConnection || isProbe && failure.isTimeout { return }
+            lastError = failure.reason
         }
-        guard !failure.isStaleConnection else { return }
-        reachability.record(failure.mayHaveBeenSent ? .notAnswered : .notConnected, at: now)
-        if !failure.mayHaveBeenSent { lastError = failure.reason }
+        reachability.record(isProbe ? .probeFailed : .requestFailed, at: now)
     }
 
     fileprivate func logChange(to log: Log) {
@@ -31,7 +41,7 @@ package final class ServiceMonitor {
             log.warning(
                 "egress",
                 "cannot connect",
-                ["destination": .text("\(origin)"), "error": .text(lastError)]
+                ["destination": .text("\(origin)"), "error": .text(lastError ?? "timed out")]
             )
         } else {
             log.info("egress", "connects again", ["destination": .text("\(origin)")])
@@ -43,10 +53,16 @@ extension ServiceClient {
     var reachability: Reachability { monitor.reachability }
 
     /// Probes the service if that is due; call it a few times a second.
-    func watch(failures: Int, log: Log, at now: Instant) {
+    ///
+    /// A load balancer may route only the path of `target`. The query is left out, since it may hold a key.
+    func watch(_ target: String = "/", failures: Int, log: Log, at now: Instant) {
         expire(at: now)
-        if monitor.reachability.takeProbe(failures: failures, at: now) {
-            probe(at: now, until: now.advanced(by: Reachability.probeTimeout))
+        if let connectingSince, connectingSince.advanced(by: reachability.maxWait) <= now {
+            monitor.reachability.record(.requestFailed, at: now)
+        }
+        for _ in 0..<monitor.reachability.takeProbes(failures: failures, at: now) {
+            let request = OutboundRequest("HEAD", String(target.prefix { $0 != "?" }))
+            probe(request, at: now, until: now.advanced(by: Reachability.probeTimeout))
         }
         monitor.logChange(to: log)
     }

@@ -2,6 +2,7 @@ import Configuration
 import HTTP
 import Providers
 import Raft
+import Requests
 
 /// Gets and keeps one carrier's OAuth token, with one request at a time and only when a dial asks.
 final class TokenSource {
@@ -14,12 +15,16 @@ final class TokenSource {
     private var owner: OAuthClient?
     private var cached: (grant: OAuthClient.Grant, renewAt: Instant, usableUntil: Instant)?
     private var requestedAt: Instant?
+    private var wasRefused = false
     /// What the last `poll` has brought, for the dials that have waited.
     private var arrived: OAuthClient.Grant?
 
     init(target: String, client: any ServiceClient) {
         (self.target, self.client) = (target, client)
     }
+
+    /// False if the endpoint is unreachable, or has refused the last request for good.
+    var isWorthRetrying: Bool { !wasRefused && !client.reachability.isUnreachable }
 
     /// Call it once in each iteration, before `grant`.
     func poll(at now: Instant) {
@@ -33,6 +38,9 @@ final class TokenSource {
             case .failed(let failure): .failed(String(failure.reason.prefix(120)))
             }
         (requestedAt, arrived) = (nil, grant)
+        if case .response(let response, _) = result {
+            wasRefused = response.status < 500 && response.status != 429
+        }
         guard case .token(_, let lifetime) = grant else { return }
         // A token must still be valid when its request reaches the carrier.
         let margin = min(lifetime / 4, .seconds(30))
@@ -46,7 +54,7 @@ final class TokenSource {
             (owner, cached, requestedAt, arrived) = (oauth, nil, nil, nil)
         }
         if requestedAt == nil, arrived == nil, now >= cached?.renewAt ?? now {
-            requestedAt = now
+            (requestedAt, wasRefused) = (now, false)
             client.send(
                 OutboundRequest(oauth.request(to: target)),
                 id: 0,

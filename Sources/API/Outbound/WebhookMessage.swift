@@ -51,31 +51,22 @@ enum WebhookMessage {
         switch result {
         case .failed(let failure):
             let isSlow = failure.isTimeout && failure.mayHaveBeenSent
-            return .failed(isSlow ? .timedOut : .overloaded, reason: "\(failure.reason) \(sender)")
+            return .failed(isSlow ? .timedOut : .unavailable, reason: "\(failure.reason) \(sender)")
         case .response(let response, _):
             let (cause, note): (WebhookDispatcher.Cause, String)
             switch response.status {
             case 200..<300: return .delivered
             case 300..<400: (cause, note) = (.refused, "; redirects are not followed")
             case 410: (cause, note) = (.gone, "; the endpoint is paused until resume")
-            case 429, 502, 503, 504: (cause, note) = (.overloaded, "")
+            case 429: (cause, note) = (.overloaded, "")
+            case 502...504: (cause, note) = (.unavailable, "")
             default: (cause, note) = (.refused, "")
             }
             return .failed(
                 cause,
                 reason: "status \(response.status)\(note) \(sender)",
-                retryAfterSeconds: response.headers.first("retry-after").flatMap {
-                    seconds(retryAfter: $0, at: wall)
-                }
+                retryAfterSeconds: response.retryAfterSeconds(at: wall)
             )
-        }
-    }
-
-    /// Reads a number of seconds or a date (RFC 9110 §10.2.3).
-    private static func seconds(retryAfter text: String, at wall: WallTime) -> UInt64? {
-        if !text.isEmpty, text.utf8.allSatisfy(\.isDigit) { return UInt64(text) ?? .max }
-        return InternetMessageDate.parse(text).map {
-            (max($0, wall.milliseconds) - wall.milliseconds + 999) / 1000
         }
     }
 }

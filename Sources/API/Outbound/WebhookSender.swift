@@ -53,7 +53,9 @@ package final class WebhookSender {
     /// Call it a few times a second, in any role.
     package func watchEgress(_ replica: inout ReplicaNode, at now: Instant) {
         let failures = Egress.receivers.failures(knownTo: replica)
-        for endpoint in endpoints { endpoint.client.watch(failures: failures, log: log, at: now) }
+        for endpoint in endpoints {
+            endpoint.client.watch(endpoint.settings.target, failures: failures, log: log, at: now)
+        }
         Egress.receivers.report(endpoints.map(\.client.reachability), to: &replica, at: now)
     }
 

@@ -29,6 +29,8 @@ final class LoopbackServer: HarnessWatcher {
     private var buffer = [UInt8](repeating: 0, count: 64 * 1024)
     /// Gets each request, and may reply later; a reply to a client that has left is dropped.
     var handle: (Request, _ reply: @escaping (Reply) -> Void) -> Void = { $1(.close) }
+    /// Sees each request first, and may fail it.
+    var fault: (Request) -> Reply? = { _ in nil }
 
     init(_ loop: HarnessLoop) throws(SystemError) {
         self.loop = loop
@@ -58,12 +60,19 @@ final class LoopbackServer: HarnessWatcher {
             case .sendContinue: continue
             case .failed: return close(connection)
             case .request(let request):
-                handle(request) { [weak self, weak connection] reply in
+                serve(request) { [weak self, weak connection] reply in
                     guard let connection else { return }
                     self?.send(reply, on: connection, keepsAlive: request.keepsAlive)
                 }
             }
         }
+    }
+
+    private func serve(_ request: Request, _ reply: @escaping (Reply) -> Void) {
+        if let failure = fault(request) { return reply(failure) }
+        // A node's probe.
+        if request.method == .head { return reply(.respond(status: "405 Method Not Allowed")) }
+        handle(request, reply)
     }
 
     private func send(_ reply: Reply, on connection: Connection, keepsAlive: Bool) {

@@ -1,5 +1,8 @@
-/// A node's own reasons not to lead; the lesser of two values leads better.
-package struct LeaderPreference: Hashable, Comparable, Sendable {
+/// A node's own reasons not to lead.
+///
+/// They weigh in this order: stopping, carriers, receivers, the setting. Of each kind of service, having none is
+/// worst, then reaching none, then each one that is unreachable. Merely having more is no reason to lead.
+package struct LeaderPreference: Hashable, Sendable {
     /// A node's carriers, its webhook receivers or its checkers.
     package struct Services: Hashable, Sendable {
         private static let most = 127
@@ -20,6 +23,7 @@ package struct LeaderPreference: Hashable, Comparable, Sendable {
         var packed: UInt32 { UInt32(reached << 7 | configured) }
         package var unreachable: Int { configured - reached }
         var areAllLost: Bool { reached == 0 && configured > 0 }
+        var rank: Int { reached > 0 ? unreachable : Self.most + (configured > 0 ? 0 : 1) }
     }
 
     package var isStopping = false
@@ -30,17 +34,11 @@ package struct LeaderPreference: Hashable, Comparable, Sendable {
 
     package init() {}
 
-    /// A node that has a service beats one that lacks it, also while that service is down.
-    ///
-    /// The setting comes last: a drained region still leads if only it can call out.
-    private var key: (Int, Int, Int, Int, Int, Int) {
-        (
-            isStopping ? 1 : 0, -carriers.reached, -carriers.configured, -receivers.reached,
-            -receivers.configured, isOptedOut ? 1 : 0
-        )
+    /// The lesser leads better.
+    var rank: Int {
+        (isStopping ? 1 << 24 : 0) | carriers.rank << 16 | receivers.rank << 8
+            | (isOptedOut ? 1 : 0)
     }
-
-    package static func < (a: Self, b: Self) -> Bool { a.key < b.key }
 
     /// What this node assumes of a peer whose release reports none: it is worth a try only if no phone rings here.
     var assumedOfOlderPeer: LeaderPreference {

@@ -44,14 +44,14 @@ package struct LeaderRanking: Sendable {
 
         package init(_ node: NodeID) { self.node = node }
 
-        fileprivate var key: (Health, LeaderPreference, Int, Int, UInt64, NodeID) {
+        fileprivate var key: (Health, Int, Int, Int, UInt64, NodeID) {
             let delay = (hasSlowDisk ? 2 : 0) + (lacksEntries ? 1 : 0)
-            return (health, preference, unheardVoters, delay, latency, node)
+            return (health, preference.rank, unheardVoters, delay, latency, node)
         }
 
         /// Whether a leader should give way to this voter, whatever the latency.
         func isPreferred(to leader: Voter) -> Bool {
-            health.isWell && health <= leader.health && preference < leader.preference
+            health.isWell && health <= leader.health && preference.rank < leader.preference.rank
         }
     }
 

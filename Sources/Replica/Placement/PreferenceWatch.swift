@@ -3,7 +3,7 @@ import Raft
 /// Decides when a leader gives way to a voter with a better `LeaderPreference`.
 struct PreferenceWatch {
     /// Time for the peers' probes: if a service itself is down, they fail too, and nothing moves.
-    private static let probingTime = Duration.seconds(5)
+    private static let probingTime = Duration.milliseconds(4250)
 
     private(set) var own = LeaderPreference()
     private var outrankedSince: Instant?

@@ -259,7 +259,8 @@ extension ReplicaNode {
         // A voter with a worse preference would only hand leadership back, unless no phone rings here.
         let own = leaderPreference
         for voter in successors(at: now).voters
-        where voter.health.isWell && (voter.preference <= own || own.carriers.areAllLost) {
+        where voter.health.isWell && (voter.preference.rank <= own.rank || own.carriers.areAllLost)
+        {
             let candidate = voter.node
             guard voters.contains(candidate), !lost.contains(candidate),
                 let peer = peers[candidate],

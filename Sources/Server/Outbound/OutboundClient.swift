@@ -15,9 +15,10 @@ package final class OutboundClient: ServiceClient {
     private static let maxIdle = Duration.seconds(20)
 
     private struct Job {
-        let id: UInt64
         /// Nil for a probe, which has no result.
-        let request: OutboundRequest?
+        let id: UInt64?
+        let request: OutboundRequest
+        let startedAt: Instant
         let deadline: Instant
     }
 
@@ -39,7 +40,7 @@ package final class OutboundClient: ServiceClient {
         var mayBeStale = false
         var parser = LenientResponseParser(maxBodyBytes: 0)
 
-        var isProbe: Bool { job != nil && job?.request == nil }
+        var isProbe: Bool { job != nil && job?.id == nil }
 
         init(_ job: Job, tls: TLSContext?) {
             self.job = job
@@ -74,7 +75,7 @@ package final class OutboundClient: ServiceClient {
         lookUp: @escaping LookUp
     ) {
         self.origin = origin
-        (monitor, currentTLS) = (ServiceMonitor(origin), tls)
+        (monitor, currentTLS) = (ServiceMonitor(origin, limits: limits), tls)
         self.route = route
         self.limits = limits
         self.poller = poller
@@ -87,6 +88,9 @@ package final class OutboundClient: ServiceClient {
         connections.count { $0.phase != .idle && !$0.isProbe } < limits.connections
     }
     package var hasResults: Bool { !results.isEmpty }
+    package var connectingSince: Instant? {
+        connections.first { $0.phase != .waiting && $0.job?.id != nil }?.job?.startedAt
+    }
 
     package func takeResults() -> [(id: UInt64, result: OutboundResult)] {
         defer { results = [] }
@@ -103,14 +107,18 @@ package final class OutboundClient: ServiceClient {
             return results.append((id, .failed(.init(reason: "the request has an invalid head"))))
         }
         start(
-            Job(id: id, request: request, deadline: end ?? now.advanced(by: limits.time)),
+            Job(
+                id: id,
+                request: request,
+                startedAt: now,
+                deadline: end ?? now.advanced(by: limits.time)
+            ),
             at: now
         )
     }
 
-    package func probe(at now: Instant, until end: Instant) {
-        guard !connections.contains(where: \.isProbe) else { return }
-        start(Job(id: 0, request: nil, deadline: end), at: now)
+    package func probe(_ request: OutboundRequest, at now: Instant, until end: Instant) {
+        start(Job(id: nil, request: request, startedAt: now, deadline: end), at: now)
     }
 
     private func start(_ job: Job, at now: Instant) {
@@ -127,7 +135,7 @@ package final class OutboundClient: ServiceClient {
             limits.reusesConnections && $0.addresses.first == known?.first && $0.tls === tls
                 && now < $0.reusableUntil
         }
-        if let reusable, job.request != nil {
+        if let reusable, job.id != nil {
             reusable.job = job
             reusable.mayBeStale = true
             return write(on: reusable, at: now)
@@ -183,7 +191,6 @@ package final class OutboundClient: ServiceClient {
         }
         guard connection.stream === stream else { return }
         if connection.phase == .handshaking, !stream.isHandshaking {
-            monitor.connected(at: now)
             write(on: connection, at: now)
         } else {
             flush(connection, stream, at: now)
@@ -238,11 +245,7 @@ package final class OutboundClient: ServiceClient {
 
     private func write(on connection: Connection, at now: Instant) {
         guard let job = connection.job, let stream = connection.stream else { return }
-        guard let request = job.request else {
-            // The server still waits for the end of the handshake.
-            _ = stream.flush()
-            return close(connection)
-        }
+        let request = job.request
         connection.parser = LenientResponseParser(
             maxBodyBytes: limits.bodyBytes,
             headOnly: request.method == "HEAD"
@@ -318,12 +321,15 @@ package final class OutboundClient: ServiceClient {
             return
         }
         end(job, .response(response, isComplete: connection.parser.isComplete), at: now)
+        // Most services refuse a probe, which is no fault of the address.
+        if job.id == nil, !(502...504).contains(response.status) { return close(connection) }
         // Another address may do better, but a rate limit is the whole service's.
         if response.status >= 300, response.status != 429 {
             if proxy == nil { demote(connection) }
             if proxy != nil, response.status >= 500 { return close(connection) }
         }
-        guard connection.parser.keepsAlive, connection.stream?.output.isEmpty == true else {
+        guard job.id != nil, connection.parser.keepsAlive, connection.stream?.output.isEmpty == true
+        else {
             return close(connection)
         }
         connection.phase = .idle
@@ -377,8 +383,8 @@ package final class OutboundClient: ServiceClient {
     }
 
     private func end(_ job: Job, _ result: OutboundResult, at now: Instant) {
-        if job.request != nil { results.append((job.id, result)) }
-        monitor.record(result, at: now)
+        if let id = job.id { results.append((id, result)) }
+        monitor.record(result, isProbe: job.id == nil, at: now)
     }
 
     private func demote(_ connection: Connection) {

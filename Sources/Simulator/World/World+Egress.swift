@@ -53,9 +53,10 @@ extension World {
         guard plan.regions != nil else { return }
         func probe(_ kind: Egress, _ all: inout [Reachability]) {
             let failures = kind.failures(knownTo: process.replica)
-            for service in all.indices
-            where all[service].takeProbe(failures: failures, at: instant(of: process)) {
-                connect(kind, service, for: .probe, host, timeout: Reachability.probeTimeout)
+            for service in all.indices {
+                for _ in 0..<all[service].takeProbes(failures: failures, at: instant(of: process)) {
+                    connect(kind, service, for: .probe, host, timeout: Reachability.probeTimeout)
+                }
             }
         }
         probe(.carriers, &process.carriers)
@@ -87,7 +88,9 @@ extension World {
 
     func connectEnded(_ connect: Connect, _ host: Host, run: Int) {
         guard let process = host.process, process.run == run else { return }
-        let event: Reachability.Event = connect.succeeds ? .connected : .notConnected
+        let failure: Reachability.Event =
+            if case .probe = connect.purpose { .probeFailed } else { .requestFailed }
+        let event = connect.succeeds ? .answered : failure
         trace.note(now, "n\(host.number + 1) → \(connect.kind) \(connect.service): \(event)")
         switch connect.kind {
         case .carriers: process.carriers[connect.service].record(event, at: instant(of: process))
@@ -98,11 +101,18 @@ extension World {
         switch connect.purpose {
         case .probe: break
         case .delivery(let id):
-            let failure = WebhookDispatcher.Outcome.failed(.overloaded, reason: "no connection")
+            let failure = WebhookDispatcher.Outcome.failed(.unavailable, reason: "no connection")
             process.dispatchers[connect.service].finish(id, failure, at: instant(of: process))
         case .dial(let order):
             guard !process.dialer.release(order.id) else { return }
-            process.dialer.finish(order.id, .declined, detail: "")
+            let isTransient = !process.carriers[connect.service].isUnreachable
+            let result = process.dialer.finish(
+                order.id,
+                .declined,
+                detail: "",
+                isTransient: isTransient
+            )
+            guard result != .notSent else { return }
             if let wrong = telephony.oracle.check(order, from: host, .declined, checker.model) {
                 checker.fail("dials", "\(order.pending.attempt): \(wrong)", at: now)
             }

@@ -49,7 +49,7 @@ package enum DialResult: Hashable, Sendable {
     case refused(triesNext: Bool)
     /// There may be a call.
     case unknown
-    /// The claim was committed too late to be used, so the dial may be claimed again.
+    /// The claim has certainly led to no call, and the dial may be claimed again.
     case notSent
 }
 

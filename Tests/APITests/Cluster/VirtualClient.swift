@@ -22,11 +22,12 @@ final class VirtualClient: ServiceClient {
 
     init(_ settings: Service, to service: VirtualService, from node: Int) {
         (self.service, limits, self.node) = (service, settings.limits, node)
-        monitor = ServiceMonitor(settings.origin)
+        monitor = ServiceMonitor(settings.origin, limits: limits)
     }
 
     var canSend: Bool { jobs.count { $0.id != nil } < limits.connections }
     var hasResults: Bool { !results.isEmpty }
+    var connectingSince: Instant? { jobs.first { $0.id != nil && !$0.connects }?.exchange.sentAt }
 
     /// When a socket would wake the node.
     var nextEventAt: Instant {
@@ -39,10 +40,8 @@ final class VirtualClient: ServiceClient {
         start(request, id: id, at: now, until: end ?? now.advanced(by: limits.time))
     }
 
-    func probe(at now: Instant, until end: Instant) {
-        guard !jobs.contains(where: { $0.id == nil }) else { return }
-        start(OutboundRequest("HEAD", "/"), id: nil, at: now, until: end)
-        jobs.removeAll { $0.id == nil && $0.connects }
+    func probe(_ request: OutboundRequest, at now: Instant, until end: Instant) {
+        start(request, id: nil, at: now, until: end)
     }
 
     func takeResults() -> [(id: UInt64, result: OutboundResult)] { exchange(&results, with: []) }
@@ -67,7 +66,6 @@ final class VirtualClient: ServiceClient {
         let job = Job(id: id, exchange: .init(request, from: node, at: now), deadline: end)
         jobs.append(job)
         service.receive(job.exchange, isProbe: id == nil)
-        if job.connects { monitor.connected(at: now) }
     }
 
     private func finish(at now: Instant, _ result: (Job) -> OutboundResult?) {
@@ -75,7 +73,7 @@ final class VirtualClient: ServiceClient {
         jobs.removeAll { job in
             guard let result = result(job) else { return false }
             if let id = job.id { results.append((id, result)) }
-            monitor.record(result, at: now)
+            monitor.record(result, isProbe: job.id == nil, at: now)
             return true
         }
     }

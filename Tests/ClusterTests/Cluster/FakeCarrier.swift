@@ -38,6 +38,10 @@ final class FakeCarrier: TestCarrier {
             guard case .bytes(let count) = stream.read(into: &buffer) else { continue }
             streams[at].parser.feed(Array(buffer[..<count]))
             guard case .request(let request) = streams[at].parser.next() else { continue }
+            if request.method == .head {
+                stream.output.bytes += "HTTP/1.1 405 X\r\n\r\n".utf8
+                continue
+            }
             authorizations.append(request.headers.first("authorization") ?? "")
             let isJSON = request.headers.hasMediaType("application/json")
             requests.append(try Form(isJSON ? [] : request.body).dictionary)

@@ -60,6 +60,11 @@ final class FakeChecker {
             streams[at].parser.feed(Array(buffer[..<count]))
             guard case .request(let request) = streams[at].parser.next() else { continue }
             let body = try? JSONDecoder().decode(Question.Body.self, from: Data(request.body))
+            if request.method == .head {
+                stream.output.bytes += "HTTP/1.1 405 X\r\n\r\n".utf8
+                _ = stream.flush()
+                continue
+            }
             questions.append(Question(request: request, body: body, stream: stream))
         }
     }

@@ -350,7 +350,7 @@ class Check:
         page.sees("Verified at", "by call CAdial1", within=".sentence")
         page.look("attempt-failover")
         dial("va_declined", DECLINED)
-        page.sees("the call was not placed", "carrier spare did not take the call (status 429)", within=".sentence")
+        page.sees("the call was not placed", "carrier spare did not take the call (status 402)", within=".sentence")
         page.sees("Call not placed", within=".decided")
         page.look("attempt-not-placed")
         dial("va_unknown", UNKNOWN)

@@ -16,7 +16,7 @@ class Handler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         number = urllib.parse.parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())["To"][0]
         is_spare = "/ACspare/" in self.path
-        status = {PLACED: 201, FAILS_OVER: 201 if is_spare else 429, DECLINED: 429, UNKNOWN: 500}[number]
+        status = {PLACED: 201, FAILS_OVER: 201 if is_spare else 429, DECLINED: 402, UNKNOWN: 500}[number]
         body = json.dumps({"sid": f"CAdial{number[-1]}"} if status == 201 else {}).encode()
         self.send_response(status)
         self.send_header("Content-Length", str(len(body)))
