@@ -42,6 +42,7 @@ package struct ProviderTraits: Sendable {
     /// How long a callback may wait in all: the platform's read timeout, less the time on the network.
     package var maxHoldSeconds: UInt8
     package var authentication: Authentication
+    package var reportsRinging = true
     package var needsAbsoluteURLs = false
     /// After an error status the platform asks a fallback URL; otherwise the call would end.
     package var hasFallbackURL = false

@@ -19,7 +19,9 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     package static let five = FeatureLevel(5)
     /// Release 0.6: a wrong clock does no lasting harm.
     package static let six = FeatureLevel(6)
-    package static let newest = six
+    /// Release 0.7: only a phone that rang can decline.
+    package static let seven = FeatureLevel(7)
+    package static let newest = seven
 
     package static func < (a: FeatureLevel, b: FeatureLevel) -> Bool { a.number < b.number }
     package var description: String { "\(number)" }

@@ -120,7 +120,7 @@ struct SurvivorTests {
         let log = try LogInspection(&disk, entries: 1...9999)
         #expect(UInt64(log.places.count) == survivor.last.index.number)
         #expect(!log.places.contains { $0.entry.kind == .configuration })
-        #expect(log.identity?.level == (isUpgraded ? 6 : 1))
+        #expect(log.identity?.level == (isUpgraded ? 7 : 1))
 
         let new = try LoneNode(
             on: disk,

@@ -47,7 +47,7 @@ struct BandwidthClient: PlatformClient {
         case .completed: "hangup"
         case .busy: "busy"
         case .noAnswer: "timeout"
-        case .failed: "error"
+        case .failed, .declined: "error"
         case .canceled: "cancel"
         }
     }

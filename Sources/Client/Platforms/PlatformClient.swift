@@ -101,7 +101,7 @@ package struct CallEvent: Sendable {
         case .ended(.completed): "completed"
         case .ended(.busy): "busy"
         case .ended(.noAnswer): "no-answer"
-        case .ended(.failed): "failed"
+        case .ended(.failed), .ended(.declined): "failed"
         case .ended(.canceled): "canceled"
         }
     }

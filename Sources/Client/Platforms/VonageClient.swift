@@ -65,7 +65,7 @@ struct VonageClient: PlatformClient {
         case .ended(.completed): "completed"
         case .ended(.busy): "busy"
         case .ended(.noAnswer): "unanswered"
-        case .ended(.failed): "failed"
+        case .ended(.failed), .ended(.declined): "failed"
         case .ended(.canceled): "cancelled"
         }
     }

@@ -12,6 +12,7 @@ package struct BandwidthProvider: Provider {
     package let traits = ProviderTraits(
         maxHoldSeconds: 10,
         authentication: .credentialsAndToken,
+        reportsRinging: false,
         takesFallbackURLs: true,
         postsSilence: true,
         keysExtensionByVerb: true,

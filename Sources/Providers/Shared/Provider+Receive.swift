@@ -161,7 +161,8 @@ private struct CallbackReader {
 
     private func progress(_ reported: CallStatus) -> NormalizedCallback {
         let isDeclined = report.isDeclined && reported.end != nil && context.rules.mergesCallReports
-        let status = isDeclined ? .ended(.busy) : reported
+        let needsRing = context.rules.declinesNeedRing && traits.reportsRinging
+        let status = isDeclined ? .ended(needsRing ? .declined : .busy) : reported
         var callback = NormalizedCallback(
             call: report.call,
             event: status.event,
@@ -172,7 +173,7 @@ private struct CallbackReader {
         )
         // Otherwise it would have the key of the call's first request, or of an end with another status.
         if report.sequence == nil, !traits.alwaysNumbersEvents {
-            callback.label = status.end?.name ?? "status"
+            callback.label = isDeclined ? EndStatus.busy.name : status.end?.name ?? "status"
         }
         return callback
     }

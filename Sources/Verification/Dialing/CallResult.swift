@@ -8,21 +8,21 @@ package enum CallResult: Comparable, Sendable {
     case failed
     /// It has also reported that it was `unanswered`.
     case failedAfterRing
-    /// Also declined.
+    /// Also declined by the person.
     case busy
     case answered
 
     init(of call: String?, in callbacks: [CallbackRecord]) {
         let reports = callbacks.filter {
             $0.call == call && $0.event.isOfCall && $0.disposition != .mismatched
-        }.map(Self.init)
+        }.map { Self($0.event, $0.status(among: callbacks)) }
         self = reports.max() ?? .unknown
         if self == .failed, reports.contains(.unanswered) { self = .failedAfterRing }
     }
 
-    private init(_ report: CallbackRecord) {
+    private init(_ event: EventKind, _ status: EndStatus?) {
         self =
-            switch (report.event, report.status) {
+            switch (event, status) {
             case (.initiated, _), (.ended, nil): .unknown
             case (.ended, .canceled): .cancelled
             case (.ringing, _), (.ended, .noAnswer): .unanswered
@@ -33,4 +33,12 @@ package enum CallResult: Comparable, Sendable {
     }
 
     var isFailure: Bool { [.cancelled, .failed, .failedAfterRing].contains(self) }
+}
+
+extension CallbackRecord {
+    /// Never `declined`: only a phone that rang can decline, and the ring may be reported later.
+    func status(among callbacks: [CallbackRecord]) -> EndStatus? {
+        guard status == .declined else { return status }
+        return callbacks.contains { $0.call == call && $0.event == .ringing } ? .busy : .failed
+    }
 }

@@ -336,7 +336,7 @@ extension AttemptRecord {
         line.call = record.call
         line.sequence = record.sequence
         line.channel = record.channel
-        line.status = record.status
+        line.status = record.status(among: callbacks)
         line.claimed = record.outcome
         line.check = record.check
         line.isFollowedBySilence = record.isFollowedBySilence

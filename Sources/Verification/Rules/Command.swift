@@ -343,13 +343,18 @@ package enum EndStatus: UInt8, Hashable, Sendable, CaseIterable {
     case noAnswer = 3
     case failed = 4
     case canceled = 5
+    /// From level 7 on; it is shown as `busy` if the call has rung, and else as `failed`.
+    case declined = 6
+
+    /// Those that the API names.
+    package static let allCases: [EndStatus] = [.completed, .busy, .noAnswer, .failed, .canceled]
 
     package var name: String {
         switch self {
         case .completed: "completed"
         case .busy: "busy"
         case .noAnswer: "no_answer"
-        case .failed: "failed"
+        case .failed, .declined: "failed"
         case .canceled: "canceled"
         }
     }

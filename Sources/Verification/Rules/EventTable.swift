@@ -113,7 +113,7 @@ package enum EventTable {
         if wasAnswered { return .abandoned }
         switch status {
         case .completed: return .abandoned
-        case .busy, .noAnswer, .failed, .canceled, nil: return .unreachable
+        case .busy, .noAnswer, .failed, .canceled, .declined, nil: return .unreachable
         }
     }
 }

@@ -146,6 +146,11 @@ package struct Rules: Sendable {
     package var explainsMismatches: Bool { level >= .six }
     /// A data file is rewritten once its oldest record has expired.
     package var compactsPartlyExpiredFiles: Bool { level >= .six }
+
+    // MARK: Level 7
+
+    /// A declined call is busy only if it has rung; networks signal a spam block in the same way.
+    package var declinesNeedRing: Bool { level >= .seven }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }

@@ -33,6 +33,21 @@ struct CallResultTests {
         }
     }
 
+    @Test(
+        "only a phone that rang can decline, where rings are reported",
+        arguments: Platform.signed
+    )
+    func declinedWithoutRing(platform: Platform) throws {
+        for order in orders(endings(platform)[2]) {
+            let stage = try Stage(platform)
+            for report in order { try stage.send(.status(report.word), changing: report.fields) }
+            stage.pass(seconds: 30)
+            // Asterisk's agent tells the two apart itself.
+            let isBusy = platform == .bandwidth || platform == .asterisk
+            #expect(stage.view?.outcome?.cause == (isBusy ? .busy : .callFailed))
+        }
+    }
+
     @Test("every order gives the same cause", arguments: Platform.signed)
     func causes(platform: Platform) throws {
         let progress: [Report] = ["initiated", "started", "trying", "ringing"].filter {
