@@ -2000,8 +2000,8 @@ components:
               failed_dials:
                 type: integer
                 description: >-
-                  Those of recent_dials that were refused or unknown. Present only if they are at least 5, and more
-                  than a quarter.
+                  Those of recent_dials that were refused or unknown. Present only if failing is true, or if they are
+                  at least 5 and more than a quarter.
               recent_dials:
                 type: integer
                 description: Dials in results from the last hour; present only with failed_dials.

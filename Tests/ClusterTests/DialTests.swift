@@ -19,7 +19,7 @@ extension ClusterTests {
                     try cluster.awaitDials(["refused"], of: "va_\(count)", [carrier])
                     let status = try cluster.command("status", "--cluster", cluster.clusterFile)
                     let line = "carrier c0: \(count) of its last \(count) dials were refused"
-                    #expect(status.status == 0 && status.output.contains(line) == (count == 5))
+                    #expect(status.status == 0 && status.output.contains(line) == (count >= 3))
                     #expect(status.output.contains("it is failing") == (count >= 3))
                 }
             }

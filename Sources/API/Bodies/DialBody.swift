@@ -90,7 +90,9 @@ package enum DialBody {
                 }
                 // A few refusals are normal, since people mistype numbers.
                 let failed = recent.count { $0.status != .placed }
-                if failed >= 5, failed * 4 > recent.count {
+                if failed >= 5 && failed * 4 > recent.count
+                    || failing?.contains(carrier.name) == true
+                {
                     json.member("failed_dials", failed)
                     json.member("recent_dials", recent.count)
                 }

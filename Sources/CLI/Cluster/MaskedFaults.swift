@@ -12,7 +12,7 @@ struct MaskedFaults: Encodable, Sendable {
     private var broken_links: [[Int]] = []
     private let critical_regions: RegionLayout
     private var failing_carriers: [CarrierList.Carrier] = []
-    /// Not failing, yet many of their dials are refused, for example as blocked numbers.
+    /// Those of them with a closed circuit breaker: many dials are refused, for example as blocked numbers.
     private var refusing_carriers: [CarrierList.Carrier] = []
     private var failing_webhooks: [Webhook] = []
     private var paused_webhooks: [String] = []
@@ -37,10 +37,14 @@ struct MaskedFaults: Encodable, Sendable {
     }
 
     mutating func add(_ carriers: CarrierList?, _ webhooks: WebhookList?) {
-        failing_carriers =
-            carriers?.carriers.filter { $0.failing ?? ($0.failed_dials != nil) } ?? []
-        refusing_carriers =
-            carriers?.carriers.filter { $0.failing == false && $0.failed_dials != nil } ?? []
+        for var carrier in carriers?.carriers ?? []
+        where carrier.failing == true || carrier.failed_dials != nil {
+            // A node of 0.6.0 may omit the counts.
+            carrier.failed_dials = carrier.failed_dials ?? 0
+            carrier.recent_dials = carrier.recent_dials ?? 0
+            failing_carriers.append(carrier)
+        }
+        refusing_carriers = failing_carriers.filter { $0.failing == false }
         paused_webhooks = (webhooks?.webhooks ?? []).filter(\.paused).map(\.name)
         failing_webhooks = (webhooks?.webhooks ?? [])
             .map { Webhook(name: $0.name, dead_letters: $0.dead_letter_sequences.count) }
@@ -51,10 +55,12 @@ struct MaskedFaults: Encodable, Sendable {
         let links = broken_links.map {
             "the link between nodes \($0[0]) and \($0[1]) is broken; check the network and the peer port's firewall"
         }
-        let carriers = (failing_carriers + refusing_carriers).map { carrier in
+        let carriers = failing_carriers.map { carrier in
             let findings = [
-                carrier.failed_dials.map {
-                    "\($0) of its last \(carrier.recent_dials ?? 0) dials were refused or unknown"
+                carrier.failed_dials.flatMap {
+                    $0 == 0
+                        ? nil
+                        : "\($0) of its last \(carrier.recent_dials ?? 0) dials were refused or unknown"
                 },
                 carrier.failing == true
                     ? "it is failing, so its circuit breaker prefers any other" : nil,

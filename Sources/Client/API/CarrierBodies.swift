@@ -7,7 +7,7 @@ package struct CarrierList: Decodable, Sendable {
         package var failing: Bool?
         /// Its placed calls of the last hour that no callback followed.
         package var unreported_calls: Int?
-        /// Both are set while many of its recent dials are refused or unknown.
+        /// Both are set while it is failing, or many of its recent dials are refused or unknown.
         package var failed_dials: Int?
         package var recent_dials: Int?
     }

@@ -136,7 +136,7 @@
  * @property {number} calls_per_second
  * @property {number} [unreported_calls]
  * @property {boolean} [failing] its circuit breaker is open; only the leader says
- * @property {number} [failed_dials] present while many of `recent_dials` are refused or unknown
+ * @property {number} [failed_dials] present while it is failing, or many of `recent_dials` are refused or unknown
  * @property {number} [recent_dials]
  * @property {{at: string, status: string, detail?: string}[]} results newest first
  */

@@ -9,14 +9,15 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from cluster import Cluster, substitute
 
-PLACED, FAILS_OVER, DECLINED, UNKNOWN = (f"+1500555010{digit}" for digit in range(4))
+PLACED, FAILS_OVER, DECLINED, UNKNOWN, BLOCKED = (f"+1500555010{digit}" for digit in range(5))
 
 
 class Handler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         number = urllib.parse.parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())["To"][0]
         is_spare = "/ACspare/" in self.path
-        status = {PLACED: 201, FAILS_OVER: 201 if is_spare else 429, DECLINED: 402, UNKNOWN: 500}[number]
+        statuses = {PLACED: 201, FAILS_OVER: 201 if is_spare else 429, DECLINED: 402, UNKNOWN: 500, BLOCKED: 400}
+        status = statuses[PLACED[:-1] + number[-1]]
         body = json.dumps({"sid": f"CAdial{number[-1]}"} if status == 201 else {}).encode()
         self.send_response(status)
         self.send_header("Content-Length", str(len(body)))
@@ -29,7 +30,7 @@ class Handler(BaseHTTPRequestHandler):
 
 @contextlib.contextmanager
 def carriers(cluster: Cluster) -> Iterator[None]:
-    """Serves the carrier `trial`, and adds `spare` after it. The dialled number chooses the response."""
+    """Serves the carrier `trial`, and adds `spare` after it. The number's last digit chooses the response."""
     server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
     old, api = (f'api: "http://127.0.0.1:{port}" }},' for port in (cluster.port, server.server_port))
     spare = 'name: "spare", provider: "twilio", from: "+15005550002", calls_per_second: 10'
