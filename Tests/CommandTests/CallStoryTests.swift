@@ -26,6 +26,18 @@ struct CallStoryTests {
         #expect(fault("no_callback") == "was wrongly delivered as no_callback")
     }
 
+    @Test("among flaky services, only a call's own failed request excuses its trouble")
+    func flaky() {
+        var story = CallStory(attempt: "a", askedAt: .seconds(1))
+        story.outcome = "no_callback"
+        #expect(story.fault(in: .flaky) == "did not ring, though none of its requests failed")
+        (story.rings, story.outcome) = (1, "verified")
+        story.end = .init(failure: nil, entries: 2, longestWait: .zero)
+        #expect(story.fault(in: .flaky) != nil && story.fault(in: .cut) == nil)
+        story.failedRequests = 1
+        #expect(story.fault(in: .flaky) == nil)
+    }
+
     @Test("only a dial from the first 10 s may stay silent, and its cause must say so")
     func silent() {
         #expect(fault(at: 9, rings: 0, "not_placed") == nil)

@@ -16,6 +16,8 @@ package enum RegionCommand {
             and loses the leader's region in each way. The platform has one timeout, one fallback URL and no
             other retry. Exits 1 if an answered call is not verified, an outcome is wrong or not delivered,
             a phone rings twice, or a dial does not ring that was asked for 10 s or more after the loss.
+            The loss flaky fails a tenth of the requests to the carriers, the checker and the receiver instead.
+            Only the calls of those requests may then miss their ring or be asked again.
 
             Built-in matrices: \(RegionMatrix.known.map(\.name).joined(separator: ", ")). A file is
             JSON5: {regions: ["a", "b", "c"], round_trip_ms: [[0, 80, 150], [80, 0, 220], [150, 220, 0]]}.
@@ -126,8 +128,8 @@ package enum RegionCommand {
             try arguments.cases("--losses")
             ?? (playsCalls
                 ? RegionLoss.allCases : arguments.has("--failover") ? RegionLoss.ofCommits : [])
-        guard playsCalls || !settings.losses.contains(.noEgress) else {
-            throw arguments.failure("--losses no-egress needs --calls")
+        for loss in settings.losses where !playsCalls && !RegionLoss.ofCommits.contains(loss) {
+            throw arguments.failure("--losses \(loss.rawValue) needs --calls")
         }
         guard !playsCalls || arguments.value("--rounds") == nil else {
             throw arguments.failure("--rounds cannot be combined with --calls")

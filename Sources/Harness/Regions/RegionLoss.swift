@@ -17,9 +17,11 @@ package enum RegionLoss: String, CaseIterable, Sendable {
     case cutFromOne = "cut-from-one"
     /// It reaches its peers, but no carrier, checker or webhook receiver.
     case noEgress = "no-egress"
+    /// No region is lost, but a tenth of every node's requests to those services fail.
+    case flaky
 
     /// Those that affect commits, and not only calls.
-    static let ofCommits = allCases.filter { $0 != .noEgress }
+    static let ofCommits = allCases.filter { $0 != .noEgress && $0 != .flaky }
 
     package var words: String {
         switch self {
@@ -30,6 +32,7 @@ package enum RegionLoss: String, CaseIterable, Sendable {
         case .mute: "cut off one way: is not heard"
         case .cutFromOne: "cut off from one region"
         case .noEgress: "without egress"
+        case .flaky: "among flaky services"
         }
     }
 
@@ -41,7 +44,7 @@ package enum RegionLoss: String, CaseIterable, Sendable {
         let (region, distances) = (matrix.nodes(inRegionOf: node), matrix.milliseconds[node - 1])
         let border = nodes.relays.filter { region.contains($0.from) != region.contains($0.to) }
         switch self {
-        case .killed, .paused, .noEgress: return []
+        case .killed, .paused, .noEgress, .flaky: return []
         case .cut: return border
         case .deaf: return border.filter { region.contains($0.to) }
         case .mute: return border.filter { region.contains($0.from) }

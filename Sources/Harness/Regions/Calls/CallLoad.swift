@@ -57,6 +57,15 @@ final class CallLoad {
         }
     }
 
+    /// Finds the attempt in the body of a request that a service has failed; a probe names none.
+    func noteFailure(of body: String, isDial: Bool) {
+        guard let number = body.firstMatch(of: /-(?:code|pin)-(\d+)["%]/).flatMap({ Int($0.1) }),
+            stories.indices.contains(number)
+        else { return }
+        stories[number].failedRequests += 1
+        if isDial { stories[number].hasFailedDial = true }
+    }
+
     func stop() {
         isStopped = true
         client.abandon()
@@ -102,5 +111,6 @@ final class CallLoad {
             let number = numbers[event.data.attempt]
         else { return }
         stories[number].outcome = event.data.cause ?? event.data.state
+        stories[number].deliveredAt = stories[number].deliveredAt ?? .now
     }
 }

@@ -5,6 +5,7 @@ package struct CallStory: Sendable {
         let failure: String?
         let entries: Int
         let longestWait: Duration
+        fileprivate let time = ContinuousClock.now
 
         package init(failure: String?, entries: Int, longestWait: Duration) {
             (self.failure, self.entries, self.longestWait) = (failure, entries, longestWait)
@@ -21,6 +22,10 @@ package struct CallStory: Sendable {
     package var end: End?
     /// As delivered: `verified`, or else the cause.
     package var outcome: String?
+    var deliveredAt: ContinuousClock.Instant?
+    /// Its requests that a flaky service has failed.
+    package var failedRequests = 0
+    package var hasFailedDial = false
 
     package init(attempt: String, askedAt: Duration) {
         (self.attempt, self.askedAt) = (attempt, askedAt)
@@ -30,10 +35,23 @@ package struct CallStory: Sendable {
     /// Nothing more can change its `fault`, apart from another ring.
     var isOver: Bool { end?.failure != nil || outcome != nil && (rings == 0 || end != nil) }
 
+    /// It did not ring, or its caller had to type again, or the caller or the webhook waited for over 2 s.
+    var isAffected: Bool {
+        guard let end, let deliveredAt, hasPassed else { return true }
+        return end.entries > 1 || max(end.longestWait, deliveredAt - end.time) > .seconds(2)
+    }
+
+    /// Among flaky services, a call must not suffer for the requests of others.
+    package func fault(in loss: RegionLoss) -> String? {
+        guard loss == .flaky, failedRequests == 0, end?.entries != 1 else { return fault }
+        return fault
+            ?? "\(rings == 0 ? "did not ring" : "was asked again"), though none of its requests failed"
+    }
+
     /// Why it counts as lost.
     package var fault: String? {
         if rings > 1 { return "rang \(rings) times" }
-        if rings == 0, askedAt >= Self.recovery { return "did not ring" }
+        if rings == 0, !hasFailedDial, askedAt >= Self.recovery { return "did not ring" }
         if rings == 1, !hasPassed { return "was not verified: \(end?.failure ?? "it never ended")" }
         guard let outcome else { return "has no delivered outcome" }
         // After a leader's crash, nobody can know whether the carrier got its request.

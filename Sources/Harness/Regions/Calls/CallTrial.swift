@@ -50,6 +50,9 @@ struct CallTrial {
         run.lostNodes = loss == .killed ? matrix.nodes(inRegionOf: leader) : []
         try loss.begin(at: leader, in: matrix, nodes)
         if loss == .noEgress { services.cutOff(matrix.nodes(inRegionOf: leader)) }
+        if loss == .flaky {
+            services.becomeFlaky { [weak load] in load?.noteFailure(of: $0, isDial: $1) }
+        }
         try wait(seconds: settings.seconds)
         try wait(seconds: Self.maxTailSeconds) { load.stories.allSatisfy(\.isOver) }
 
@@ -61,7 +64,7 @@ struct CallTrial {
         try wait(seconds: 30) { monitor.allReady }
         try wait(seconds: 1)
         for number in stories.indices { stories[number].rings = load.stories[number].rings }
-        progress.say("\(loss.rawValue): \(stories.count { $0.fault != nil }) calls lost")
+        progress.say("\(loss.rawValue): \(stories.count { $0.fault(in: loss) != nil }) calls lost")
         return CallsReport.Row(loss, of: region, stories)
     }
 }

@@ -6,6 +6,8 @@ struct CallsReport: Encodable {
     struct Row: Encodable {
         let loss, region: String
         let asked, rung, verified, delivered, asked_again, longest_wait_ms, lost: Int
+        /// Only for the loss `flaky`.
+        var affected, failed_requests: Int?
         /// One sentence for each lost call.
         let faults: [String]
 
@@ -20,9 +22,12 @@ struct CallsReport: Encodable {
             faults = stories.compactMap { story in
                 let seconds = Int((story.askedAt / .seconds(1)).rounded())
                 let time = "\(abs(seconds)) s \(seconds < 0 ? "before" : "after") the loss"
-                return story.fault.map { "\(story.attempt), asked for \(time), \($0)" }
+                return story.fault(in: loss).map { "\(story.attempt), asked for \(time), \($0)" }
             }
             lost = faults.count
+            guard loss == .flaky else { return }
+            affected = stories.count(where: \.isAffected)
+            failed_requests = stories.reduce(0) { $0 + $1.failedRequests }
         }
 
         fileprivate var cells: [String] {
@@ -49,7 +54,20 @@ struct CallsReport: Encodable {
 
     private var result: String {
         let asked = losses.reduce(0) { $0 + $1.asked }
-        return lost == 0 ? "None of \(asked) calls was lost." : "Lost \(lost) of \(asked) calls."
+        // Such a dial may have placed a call, so Verdict must not repeat it.
+        let unrung = losses.filter { $0.affected != nil }.reduce(0) { $0 + $1.asked - $1.rung }
+        let exception = unrung == 0 ? "" : ", apart from \(unrung) whose dial the carrier failed"
+        return lost == 0
+            ? "None of \(asked) calls was lost\(exception)." : "Lost \(lost) of \(asked) calls."
+    }
+
+    private var notes: [String] {
+        Self.legend
+            + losses.compactMap { row in
+                row.affected.map {
+                    "flaky: \(row.failed_requests ?? 0) requests failed, and \($0) calls were affected (not rung, asked again, or over 2 s late)"
+                }
+            }
     }
 
     private var examples: [String] {
@@ -65,7 +83,7 @@ struct CallsReport: Encodable {
             right: Set(2..<Self.headings.count)
         )
         let title = "\(matrix): dialled calls while the leader's region is lost\n"
-        return [[title, table], Self.legend, [""], examples, [result]].joined()
+        return [[title, table], notes, [""], examples, [result]].joined()
             .joined(separator: "\n")
     }
 
@@ -89,7 +107,7 @@ struct CallsReport: Encodable {
             <p>Dialled calls in every region while the leader's region is lost. The platform has one timeout,
             one fallback URL and no other retry.</p></header>
             <table>\(rows)</table>
-            <p class="legend">\(Self.legend.joined(separator: "<br>"))</p>
+            <p class="legend">\(notes.joined(separator: "<br>"))</p>
             \(examples.map { "<p class=\"no\">\(ChaosReport.escaped($0))</p>" }.joined())
             <footer>Run it again: <code>\(ChaosReport.escaped(command))</code></footer>
             </body></html>

@@ -1,4 +1,5 @@
 import CLI
+import Chaos
 import Client
 import HTTP
 import Reactor
@@ -54,6 +55,19 @@ final class RegionServices {
         let lines = [Self.flows, carriers.settings, receiver.settings, checkerAccount.settings]
         return own.reduce(lines.joined(separator: "\n")) { text, route in
             text.replacing("127.0.0.1:\(route.to)", with: "127.0.0.1:\(route.port)")
+        }
+    }
+
+    /// A tenth of all requests and probes lose their connection or get 502; `failed` gets each such request.
+    func becomeFlaky(failed: @escaping (_ body: String, _ isDial: Bool) -> Void) {
+        var random = ChaosRandom(seed: 0, stream: "flaky")
+        for server in carriers.servers + [receiver.server, checker] {
+            let isCarrier = carriers.servers.contains { $0 === server }
+            server.fault = { request in
+                guard random.chance(percent: 10) else { return nil }
+                failed(String(decoding: request.body, as: UTF8.self), isCarrier)
+                return random.pick([.reset, .close, .respond(status: "502 Bad Gateway")])
+            }
         }
     }
 
