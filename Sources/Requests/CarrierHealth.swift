@@ -4,7 +4,7 @@ package import Verification
 /// A circuit breaker for one carrier, in the leader's memory.
 ///
 /// Failures for several numbers in a row open it; one number may itself be at fault. A success closes it, and so do
-/// five minutes without a dial. Requests and calls count apart: a carrier can accept all requests and ring no phone.
+/// five minutes without a failure. Requests and calls count apart: a carrier can accept requests and ring no phone.
 package struct CarrierHealth {
     /// In the order of preference.
     package enum Status: Comparable, Sendable { case working, callsFail, requestsFail }
@@ -25,10 +25,17 @@ package struct CarrierHealth {
     private struct Streak {
         let limit: Int
         var numbers: Set<[UInt8]> = []
+        var expiresAt: Instant?
 
-        var isFull: Bool { numbers.count >= limit }
+        mutating func add(_ call: Call) {
+            if numbers.count < limit { numbers.insert(call.number) }
+            expiresAt = nil
+        }
 
-        mutating func add(_ call: Call) { if !isFull { numbers.insert(call.number) } }
+        mutating func isOpen(at now: Instant) -> Bool {
+            expiresAt = expiresAt ?? now.advanced(by: .seconds(300))
+            return numbers.count >= limit && now < expiresAt ?? now
+        }
     }
 
     private static let probeInterval = Duration.seconds(30)
@@ -44,7 +51,6 @@ package struct CarrierHealth {
     /// Placed calls whose result may still change, oldest first.
     private var watched: [Call] = []
     private var nextProbeAt = Instant.distantFuture
-    private var forgetsAt: Instant?
     /// As of the last `update`.
     package private(set) var status = Status.working
 
@@ -61,7 +67,6 @@ package struct CarrierHealth {
     }
 
     package mutating func record(_ outcome: DialDispatcher.Outcome, of call: Call) {
-        forgetsAt = nil
         switch outcome {
         case .placed:
             failedRequests.numbers = []
@@ -79,8 +84,6 @@ package struct CarrierHealth {
 
     /// Counts what has become of the placed calls; `result` is `nil` for one that is no longer known.
     package mutating func update(at now: Instant, result: (Call) -> CallResult?) {
-        if let forgetsAt, forgetsAt <= now { self = CarrierHealth() }
-        forgetsAt = forgetsAt ?? now.advanced(by: .seconds(300))
         var waiting: [Call] = []
         for var call in watched {
             switch result(call) {
@@ -105,11 +108,9 @@ package struct CarrierHealth {
             }
         }
         watched = waiting
-        status =
-            failedRequests.isFull
-            ? .requestsFail : failedCalls.isFull || busyCalls.isFull ? .callsFail : .working
-        nextProbeAt =
-            status == .working
-            ? .distantFuture : min(nextProbeAt, now.advanced(by: Self.probeInterval))
+        let callsFail = [failedCalls.isOpen(at: now), busyCalls.isOpen(at: now)].contains(true)
+        status = failedRequests.isOpen(at: now) ? .requestsFail : callsFail ? .callsFail : .working
+        let probeAt = min(nextProbeAt, now.advanced(by: Self.probeInterval))
+        nextProbeAt = status == .working ? .distantFuture : probeAt
     }
 }

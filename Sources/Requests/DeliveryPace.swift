@@ -28,7 +28,7 @@ struct DeliveryPace {
     private var fastest = Double.infinity
     private var newestAnswered = Instant(nanoseconds: 0)
     /// Since the last cut: the failures beyond the successes while they lead, and the successes in a row.
-    private var (surplus, streak) = ((failures: 0, tries: 0), (now: 0, longest: 0))
+    private var (surplus, streak) = ((failures: 0, tries: 0), (now: 0.0, longest: 0.0))
 
     init(maxInFlight: Int, timeoutSeconds: Int) {
         (maxWindow, timeout) = (maxInFlight, Double(timeoutSeconds))
@@ -77,9 +77,8 @@ struct DeliveryPace {
         count(accepted: 0, failed: 1, at: now)
         if let pauseSeconds { pause(seconds: pauseSeconds, at: now) }
         let (accepted, failed) = recent.reduce((0, 0)) { ($0.0 + $1.accepted, $0.1 + $1.failed) }
-        let isAtLimit =
-            Double(streak.longest) >= min(20, 2 * rate) && Double(accepted + failed) > 0.7 * rate
-        let isFrequent = failed >= 3 && 4 * failed >= accepted && (isStated || isAtLimit)
+        let atLimit = streak.longest >= min(20, 2 * rate) && Double(accepted + failed) > 0.7 * rate
+        let isFrequent = failed >= 3 && 4 * failed >= accepted && (isStated || atLimit)
         // By 4.5 standard deviations of a fair coin.
         let mostFail = surplus.failures * surplus.failures >= 20 * surplus.tries
         // A rate is judged by a second of its own results, unless the receiver objects earlier.
@@ -104,8 +103,8 @@ struct DeliveryPace {
         recent[recent.count - 1].failed += failed
         surplus = (surplus.failures + failed - accepted, surplus.tries + 1)
         if surplus.failures <= 0 { surplus = (0, 0) }
-        streak =
-            failed > 0 ? (0, streak.longest) : (streak.now + 1, max(streak.longest, streak.now + 1))
+        streak.now = failed > 0 ? 0 : streak.now + 1
+        streak.longest = max(streak.longest, streak.now)
     }
 
     private static func seconds(from start: Instant, to end: Instant) -> Double {

@@ -22,6 +22,8 @@ package struct DialDispatcher {
         /// An index into the dispatcher's carriers.
         package let carrier: Int
         package let pending: PendingDial
+        /// No carrier is left after this one, but time is.
+        fileprivate let mayRetry: Bool
     }
 
     package enum Outcome: Hashable, Sendable {
@@ -54,6 +56,8 @@ package struct DialDispatcher {
         let route: [Int]
         /// Another leader had claimed it, so it takes none of this node's connections.
         var isInherited = false
+        /// The routes have changed while it was claimed.
+        var hasOldRoute = false
         /// Submitted and not used.
         var claims: [RequestID] = []
         var result: DialCommand.Action?
@@ -175,7 +179,9 @@ package struct DialDispatcher {
             if own.result != nil,
                 dial.dial.claim == nil || own.result?.claim != dial.dial.claim?.request
             {
-                own.result = nil
+                (own.result, own.nextCommandAt) = (nil, now.advanced(by: dial.retryDelay(at: time)))
+                if own.hasOldRoute { needsRouting = true }
+                continue
             }
             let mayLead = replica.isCurrentLeader && mayClaim
             let action =
@@ -203,9 +209,12 @@ package struct DialDispatcher {
     /// Routes the dials again that still wait for a claim.
     private mutating func forgetRoutes(in machine: borrowing StateMachine) {
         (backlog, needsRouting) = (nil, false)
-        for (key, own) in progress
-        where own.claims.isEmpty && machine.pendingDial(of: key.attempt)?.dial.claim == nil {
-            progress[key] = nil
+        for (key, own) in progress {
+            if own.claims.isEmpty, machine.pendingDial(of: key.attempt)?.dial.claim == nil {
+                progress[key] = nil
+            } else {
+                progress[key]?.hasOldRoute = true
+            }
         }
     }
 
@@ -288,7 +297,8 @@ package struct DialDispatcher {
         paces[carrier].sent(at: now)
         own.claims = []
         lastID += 1
-        let order = Order(id: lastID, carrier: carrier, pending: pending)
+        let mayRetry = own.route.count == 1 && pending.hasTimeToRetry(at: time)
+        let order = Order(id: lastID, carrier: carrier, pending: pending, mayRetry: mayRetry)
         inFlight[order.id] = (order, own.route)
         return order
     }
@@ -324,17 +334,18 @@ package struct DialDispatcher {
         guard load[carrier] < Self.maxInFlight, !own.route.allSatisfy(deferred.contains) else {
             return nil
         }
-        guard now >= paces[carrier].nextClaimAt else {
-            deadline = min(deadline, paces[carrier].nextClaimAt)
+        let turn = paces[carrier].nextClaimAt(canFailOver: own.route.count > 1)
+        guard now >= turn else {
+            deadline = min(deadline, turn)
             return nil
         }
-        paces[carrier].claimed(at: now)
+        paces[carrier].claimed(canFailOver: own.route.count > 1, at: now)
         return .claim(dial: dial.number, carrier: carriers[carrier].name)
     }
 
-    /// Call it before the `finish` of a request that got 429. Dials that can fail over are not held up.
+    /// Call it before the `finish` of a request that got 429.
     package mutating func slowDown(after id: UInt64, retryAfterSeconds: UInt64, at now: Instant) {
-        guard let (order, route) = inFlight[id], route.count == 1 else { return }
+        guard let (order, _) = inFlight[id] else { return }
         paces[order.carrier].slowDown(retryAfterSeconds: retryAfterSeconds, at: now)
     }
 
@@ -353,7 +364,7 @@ package struct DialDispatcher {
         let result: DialResult =
             switch outcome {
             case .placed(let call): .placed(call: call)
-            case .declined where isTransient && route.count == 1: .notSent
+            case .declined where isTransient && order.mayRetry: .notSent
             case .declined: .refused(triesNext: route.count > 1)
             case .blocked: .refused(triesNext: false)
             case .unknown: .unknown

@@ -1,4 +1,5 @@
 internal import Raft
+internal import Verification
 
 /// When one carrier may get its next claim and its next request: at its configured rate, or slower after 429.
 struct DialPace {
@@ -7,15 +8,23 @@ struct DialPace {
     private let interval: Duration
     /// Between claims while the carrier is full. It settles where 45 % of the requests are refused.
     private var backoff = Duration.zero
-    private(set) var nextClaimAt = Instant(nanoseconds: 0)
+    private var pausedUntil = Instant(nanoseconds: 0)
+    private var nextTurnAt = Instant(nanoseconds: 0)
     /// Commits take varying times, so paced claims alone could bunch.
     private(set) var nextSendAt = Instant(nanoseconds: 0)
 
     init(interval: Duration) { self.interval = interval }
 
-    mutating func claimed(at now: Instant) {
-        if nextClaimAt.advanced(by: .seconds(10)) <= now { backoff = .zero }
-        nextClaimAt = now.advanced(by: max(interval, backoff))
+    /// A dial that can fail over does not wait for a full carrier.
+    func nextClaimAt(canFailOver: Bool) -> Instant {
+        canFailOver ? nextTurnAt : max(nextTurnAt, pausedUntil)
+    }
+
+    mutating func claimed(canFailOver: Bool, at now: Instant) {
+        nextTurnAt = now.advanced(by: interval)
+        guard !canFailOver else { return }
+        if pausedUntil.advanced(by: .seconds(10)) <= now { backoff = .zero }
+        pausedUntil = now.advanced(by: backoff)
     }
 
     mutating func sent(at now: Instant) { nextSendAt = now.advanced(by: interval) }
@@ -25,6 +34,22 @@ struct DialPace {
     mutating func slowDown(retryAfterSeconds: UInt64, at now: Instant) {
         backoff = min(max(interval, backoff) * 3 / 2, .seconds(1))
         let pause = Duration.seconds(min(retryAfterSeconds, Self.maxRetryAfterSeconds))
-        nextClaimAt = max(nextClaimAt, now.advanced(by: max(backoff, pause)))
+        pausedUntil = max(pausedUntil, now.advanced(by: max(backoff, pause)))
+    }
+}
+
+extension PendingDial {
+    /// A further wait after a refusal, so that a dial which keeps failing leaves turns to newer ones.
+    func retryDelay(at time: LogTime) -> Duration {
+        .milliseconds(time.milliseconds(since: askedTime) / 4)
+    }
+
+    /// Otherwise a refusal is final, so that the attempt names the carrier and its reason.
+    ///
+    /// A dial may wait 120 s, and its next try may be 30 s away.
+    func hasTimeToRetry(at time: LogTime) -> Bool {
+        time < askedTime.advanced(bySeconds: 85)
+            && retryDelay(at: time) + .seconds(10)
+                < .milliseconds(expiresAt.milliseconds(since: time))
     }
 }

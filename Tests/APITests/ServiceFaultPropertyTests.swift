@@ -120,7 +120,7 @@ struct ServiceFaultPropertyTests {
         #expect(late <= allowed, "only the failed requests suffer")
     }
 
-    /// The bounds are those of docs/explain/performance.md, in whole seconds.
+    /// The bounds are in seconds; a request that hangs after it has connected must time out first.
     private func loseEgress(_ traffic: VirtualTraffic, _ draw: Draw) throws {
         let leader = try traffic.cluster.leader()
         traffic.nodes = [leader]
@@ -129,7 +129,9 @@ struct ServiceFaultPropertyTests {
         }
         let hanging = [VirtualTraffic.Kind.carrier: 19, .receiver: 24, .checker: 5][draw.kind] ?? 0
         let (quick, dropped) = draw.kind == .checker ? (2, 4) : (7, 12)
-        let bound = draw.failure == .hanging ? hanging : draw.hangs ? dropped : quick
+        // A 503 may be a rate limit, so its probes are slower.
+        let slower = draw.failure == .status(503) && draw.kind != .carrier ? 3 : 0
+        let bound = draw.failure == .hanging ? hanging : draw.hangs ? dropped : quick + slower
         let first = try traffic.play(perSecond: draw.perSecond, seconds: bound)
         #expect(
             draw.kind == .checker || traffic.cluster.replicas.leader != leader - 1,

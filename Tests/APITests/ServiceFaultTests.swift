@@ -141,7 +141,71 @@ struct ServiceFaultTests {
             cluster.replicas.run(for: .seconds(121))
             #expect(try cluster.awaitDials(["refused"], []).outcome?.reason == "not_placed")
             #expect(carrier.exchanges.count == requests)
+            #expect(try cluster.get("/v1/attempts/va_1", at: 1).text.contains("status \(status)"))
         }
+    }
+
+    @Test("a full carrier's pause holds up no dial that has a spare")
+    func pauseBesideSpare() throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            let (main, spare) = (cluster.carrier(nil), cluster.carrier(201))
+            main.handle = { $0.answer(429, headers: [("Retry-After", "30")]) }
+            try cluster.configure([main, spare])
+            try cluster.edit(cluster.configuration(of: 1)) {
+                $0.replacing("'c1',", with: "'c1', prefixes: ['+1500'],")
+            }
+            try cluster.startAll()
+            for number in ["+12025550101", "+15005550006"] {
+                _ = try cluster.dial("va_\(number.dropFirst())", number)
+                cluster.replicas.run(for: .seconds(1))
+            }
+            #expect(spare.requests.map { $0["To"] } == ["+15005550006"])
+        }
+    }
+
+    @Test("a retry does not return to a carrier that was replaced during the request")
+    func replacedCarrier() throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            let (old, new) = (cluster.carrier(nil), cluster.carrier(201))
+            try cluster.configure([old])
+            try cluster.startAll()
+            _ = try cluster.dial("va_1")
+            try old.awaitRequests(1, on: cluster.clock)
+            try cluster.edit(cluster.configuration(of: 1)) { $0.replacing(old.api, with: new.api) }
+            try cluster.reload(1)
+            cluster.replicas.run(for: .seconds(1))
+            old.exchanges[0].answer(429)
+            try cluster.awaitDials(["placed"], [])
+            #expect(old.exchanges.count == 1 && new.exchanges.count == 1)
+        }
+    }
+
+    @Test("a carrier that fails its rare dials is still reported")
+    func rareDials() throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            try cluster.configure([cluster.carrier(401)])
+            try cluster.startAll()
+            for place in 1...3 {
+                _ = try cluster.dial("va_\(place)", "+1202555010\(place)")
+                cluster.replicas.run(for: .seconds(place < 3 ? 400 : 1))
+            }
+            #expect(cluster.nodes[1]?.dialer.failingCarriers == ["c0"])
+        }
+    }
+
+    @Test("a follower that lacks a working carrier does not take the lead when another one fails")
+    func missedAddition() throws {
+        let traffic = try VirtualTraffic([.carrier], carriers: 3)
+        let (cluster, term, follower) = (
+            traffic.cluster, traffic.term, try traffic.cluster.leader() % 3 + 1
+        )
+        try cluster.edit(cluster.configuration(of: follower)) {
+            $0.replacing(/\{ name: 'c[01]'.*?\},/, with: "")
+        }
+        try cluster.reload(follower)
+        traffic[.carrier].faults = [.init(failure: .refused)]
+        try traffic.play(perSecond: 1, seconds: 10)
+        #expect(traffic.term == term)
     }
 
     @Test("a carrier that drops a tenth of its connections builds no queue, and loses no call")

@@ -95,6 +95,8 @@ package final class Dialer {
         limits.timeAfterStatus = .seconds(2)
         // A reset on a reused connection would leave it unknown whether there is a call.
         limits.reusesConnections = false
+        // Each dial that gets a 503 is lost, so the probes must not wait.
+        limits.mayLimitWith503 = false
         return host.connect(
             Service(origin: origin, trust: .authority(carrier.authority), limits: limits)
         )
@@ -177,7 +179,9 @@ package final class Dialer {
         let failures = Egress.carriers.failures(knownTo: replica)
         for slot in current.map({ slots[$0] }) {
             slot.client.watch(failures: failures, log: host.log, at: now)
-            slot.neededTokens?.client.watch(failures: failures, log: host.log, at: now)
+            if let tokens = slot.neededTokens {
+                tokens.client.watch(tokens.target, failures: failures, log: host.log, at: now)
+            }
         }
         reportEgress(to: &replica, at: now)
     }

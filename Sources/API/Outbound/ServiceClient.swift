@@ -20,6 +20,8 @@ package struct Service {
         /// A longer response body is cut off.
         package var bodyBytes = 64 * 1024
         package var reusesConnections = true
+        /// Whether a 503 may mean a rate limit, as in nginx.
+        package var mayLimitWith503 = true
         /// Nanoseconds of a loop iteration for its socket events.
         package var budget = UInt64.max
 

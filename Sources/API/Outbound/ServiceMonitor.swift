@@ -7,11 +7,12 @@ import Requests
 package final class ServiceMonitor {
     fileprivate var reachability = Reachability()
     private let origin: WebOrigin
+    private let mayLimitWith503: Bool
     private var lastError: String?
     private var wasLoggedUnreachable = false
 
     package init(_ origin: WebOrigin, limits: Service.Limits) {
-        self.origin = origin
+        (self.origin, mayLimitWith503) = (origin, limits.mayLimitWith503)
         // A caller waits for a checker, whose time limit is short.
         reachability.maxWait = min(reachability.maxWait, max(limits.time / 2, .seconds(1)))
     }
@@ -26,9 +27,16 @@ package final class ServiceMonitor {
                 return reachability.record(.answered, at: now)
             }
             lastError = "status \(response.status)"
+            if response.status == 503, mayLimitWith503, !isProbe {
+                return reachability.record(.maybeLimited, at: now)
+            }
         case .failed(let failure):
             // A probe times out long after its round was judged.
             if failure.isStaleConnection || isProbe && failure.isTimeout { return }
+            // Some firewalls close the connection for any method but POST; the handshake has proved the route.
+            if isProbe, failure.mayHaveBeenSent, origin.isSecure {
+                return reachability.record(.answered, at: now)
+            }
             lastError = failure.reason
         }
         reachability.record(isProbe ? .probeFailed : .requestFailed, at: now)

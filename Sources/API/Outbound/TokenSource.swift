@@ -10,7 +10,7 @@ final class TokenSource {
     static let timeout = Duration.seconds(4)
 
     let client: any ServiceClient
-    private let target: String
+    let target: String
     /// Whose token is cached or requested.
     private var owner: OAuthClient?
     private var cached: (grant: OAuthClient.Grant, renewAt: Instant, usableUntil: Instant)?

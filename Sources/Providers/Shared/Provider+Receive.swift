@@ -161,7 +161,8 @@ private struct CallbackReader {
 
     private func progress(_ reported: CallStatus) -> NormalizedCallback {
         let isDeclined = report.isDeclined && reported.end != nil && context.rules.mergesCallReports
-        let needsRing = context.rules.declinesNeedRing && traits.reportsRinging
+        let needsRing =
+            context.rules.declinesNeedRing && traits.reportsRinging && reported.end != .busy
         let status = isDeclined ? .ended(needsRing ? .declined : .busy) : reported
         var callback = NormalizedCallback(
             call: report.call,

@@ -35,10 +35,8 @@ package struct LeaderPreference: Hashable, Sendable {
     package init() {}
 
     /// The lesser leads better.
-    var rank: Int {
-        (isStopping ? 1 << 24 : 0) | carriers.rank << 16 | receivers.rank << 8
-            | (isOptedOut ? 1 : 0)
-    }
+    var rank: Int { (isStopping ? 1 << 24 : 0) | servicesRank | (isOptedOut ? 1 : 0) }
+    private var servicesRank: Int { carriers.rank << 16 | receivers.rank << 8 }
 
     /// What this node assumes of a peer whose release reports none: it is worth a try only if no phone rings here.
     var assumedOfOlderPeer: LeaderPreference {

@@ -51,7 +51,14 @@ package struct LeaderRanking: Sendable {
 
         /// Whether a leader should give way to this voter, whatever the latency.
         func isPreferred(to leader: Voter) -> Bool {
-            health.isWell && health <= leader.health && preference.rank < leader.preference.rank
+            let (own, other) = (preference, leader.preference)
+            // A voter may have fewer unreachable services only because it lacks some that work.
+            let servesAsMany =
+                (own.carriers.reached, own.receivers.reached) >= (
+                    other.carriers.reached, other.receivers.reached
+                )
+            return health.isWell && health <= leader.health && own.rank < other.rank
+                && (servesAsMany || other.isStopping || other.isOptedOut)
         }
     }
 

@@ -103,9 +103,6 @@ package final class OutboundClient: ServiceClient {
         at now: Instant,
         until end: Instant? = nil
     ) {
-        guard request.isWellFormed else {
-            return results.append((id, .failed(.init(reason: "the request has an invalid head"))))
-        }
         start(
             Job(
                 id: id,
@@ -123,6 +120,7 @@ package final class OutboundClient: ServiceClient {
 
     private func start(_ job: Job, at now: Instant) {
         func refuse(_ reason: String) { end(job, .failed(.init(reason: reason)), at: now) }
+        guard job.request.isWellFormed else { return refuse("the request has an invalid head") }
         if case .invalid(let variable) = route {
             return refuse("the proxy in \(variable) must be http://[USER:PASSWORD@]HOST:PORT")
         }
@@ -144,7 +142,9 @@ package final class OutboundClient: ServiceClient {
         let connection = Connection(job, tls: tls)
         connections.append(connection)
         guard let known else { return }
-        connection.addresses = known[...]
+        // Probes start at different addresses, so that a dead one does not fail them all.
+        let first = job.id == nil ? Int(generation) % max(1, known.count) : 0
+        connection.addresses = known[first...] + known[..<first]
         connect(connection, at: now)
     }
 
