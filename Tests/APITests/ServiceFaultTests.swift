@@ -208,6 +208,34 @@ struct ServiceFaultTests {
         #expect(traffic.term == term)
     }
 
+    @Test("a 429 that arrives after a cancel is recorded as a refusal")
+    func cancelledMeanwhile() throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            let carrier = cluster.carrier(nil)
+            try cluster.configure([carrier])
+            try cluster.startAll()
+            _ = try cluster.dial("va_1")
+            try carrier.awaitRequests(1, on: cluster.clock)
+            try cluster.cancel("va_1")
+            carrier.exchanges[0].answer(429)
+            #expect(try cluster.awaitDials(["refused"], []).dials[0].carrier == "c0")
+        }
+    }
+
+    @Test("numbers that always get 429 leave the carrier's turns to the others")
+    func limitedNumbers() throws {
+        let traffic = try VirtualTraffic([.carrier], callsPerSecond: 6)
+        let ring = traffic[.carrier].handle
+        traffic[.carrier].handle = { [unowned traffic] in
+            if traffic.call(of: $0).number < 3 { $0.answer(429) } else { ring($0) }
+        }
+        try traffic.play(perSecond: 3, seconds: 1)
+        try traffic.wait(seconds: 10)
+        let others = try traffic.play(perSecond: 2, seconds: 20)
+        try traffic.wait(seconds: 2)
+        #expect(others.map { $0.wait[.carrier] ?? .seconds(60) }.max() ?? .zero < .seconds(5))
+    }
+
     @Test("a carrier that drops a tenth of its connections builds no queue, and loses no call")
     func droppedConnections() throws {
         let traffic = try VirtualTraffic([.carrier], callsPerSecond: 6)

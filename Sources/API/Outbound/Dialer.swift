@@ -143,7 +143,8 @@ package final class Dialer {
                 finish(
                     id,
                     Self.read(result, from: carrier),
-                    isTransient: isTransient,
+                    // A decided attempt needs no retry, but the true result.
+                    isTransient: isTransient && replica.machine.pendingDial(of: attempt) != nil,
                     of: attempt,
                     slot: slot,
                     at: now
