@@ -41,9 +41,8 @@ struct DeliveryPace {
     /// How many requests may start now.
     func allowance(inFlight: Int, at now: Instant) -> Int {
         guard nextSendAt <= now, inFlight < window else { return 0 }
-        guard rate.isFinite else { return window - inFlight }
         let late = min(Self.seconds(from: nextSendAt, to: now), Self.slack)
-        return min(window - inFlight, 1 + Int(late * rate))
+        return min(window - inFlight, rate.isFinite ? 1 + Int(late * rate) : window)
     }
 
     mutating func sent(at now: Instant) {

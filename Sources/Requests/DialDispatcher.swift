@@ -233,7 +233,11 @@ package struct DialDispatcher {
         for key in progress.keys {
             if let dial = machine.pendingDial(of: key.attempt) { pending.append(dial) }
         }
-        return pending.sorted { $0.askedAt < $1.askedAt }
+        // Retries go last, so that numbers which the carrier keeps refusing hold up no others.
+        func order(_ one: PendingDial) -> (Int, EntryIndex) {
+            (one.dial.claim == nil && !one.dial.detail.isEmpty ? 1 : 0, one.askedAt)
+        }
+        return pending.sorted { order($0) < order($1) }
     }
 
     /// Queues new dials, and takes as many from each carrier's queue as it may have open.

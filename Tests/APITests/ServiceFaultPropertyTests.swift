@@ -148,7 +148,9 @@ struct ServiceFaultPropertyTests {
 
     private func exceedLimit(_ traffic: VirtualTraffic, _ draw: Draw) throws {
         guard case .status(let status) = draw.failure else { return }
-        let (service, limit, seconds) = (traffic[draw.kind], max(2, draw.perSecond / 2), 30)
+        let (service, limit) = (traffic[draw.kind], max(2, draw.perSecond / 2))
+        // It takes about 100 tries to tell a receiver's bare 503 from a bad instance.
+        let seconds = draw.kind == .receiver && status == 503 ? max(30, 200 / limit) : 30
         let before = service.exchanges.count
         service.capacity = (limit, status)
         // A check cannot wait, so a checker gets every entry.
