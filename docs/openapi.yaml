@@ -1966,7 +1966,7 @@ components:
     MaskedNumber: { type: string, description: Only the last four digits are shown., examples: ["+*******0006"] }
     Dial:
       type: object
-      description: One request to a carrier.
+      description: An order to one carrier for one call.
       required: [dial, status]
       properties:
         dial: { type: integer, minimum: 1 }
