@@ -18,7 +18,7 @@ func withCluster(
     let cluster = try LocalCluster(nodes: nodes, timers: timers, starts: starts, https: https)
     do {
         try scenario(cluster)
-    } catch {
+    } catch let error where !(error is NotHere) {
         for node in cluster.numbers {
             let lines = (try? cluster.log(node))?.split(separator: "\n") ?? []
             // Of a node that has trapped, the end is only the bottom of its stack.
