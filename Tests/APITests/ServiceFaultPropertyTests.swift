@@ -159,6 +159,8 @@ struct ServiceFaultPropertyTests {
             seconds: seconds
         )
         let requests = service.exchanges.count - before + service.probes.count
-        #expect(requests < 2 * limit * seconds, "no storm")
+        // The pace needs three failures in a second, which such a receiver gives at five requests.
+        let allowed = draw.kind == .receiver && status == 503 ? max(5, 2 * limit) : 2 * limit
+        #expect(requests < allowed * seconds, "no storm")
     }
 }
