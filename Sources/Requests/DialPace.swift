@@ -6,7 +6,7 @@ struct DialPace {
     private static let maxRetryAfterSeconds: UInt64 = 30
 
     private let interval: Duration
-    /// Between claims while the carrier is full. It settles where 45 % of the requests are refused.
+    /// Between claims while the carrier is full; it settles where 45 % of the requests are refused.
     private var backoff = Duration.zero
     private var pausedUntil = Instant(nanoseconds: 0)
     private var nextTurnAt = Instant(nanoseconds: 0)

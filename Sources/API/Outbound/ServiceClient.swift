@@ -33,7 +33,9 @@ package struct Service {
     package let limits: Limits
 }
 
-/// Carries requests to one service. It never repeats a request, and follows no redirect.
+/// Carries requests to one service.
+///
+/// It never repeats a request, and follows no redirect.
 package protocol ServiceClient: AnyObject {
     /// The client tells it how each request and probe goes.
     var monitor: ServiceMonitor { get }
