@@ -22,7 +22,8 @@ http {
   client_body_temp_path DIR/t1; proxy_temp_path DIR/t2; fastcgi_temp_path DIR/t3;
   uwsgi_temp_path DIR/t4; scgi_temp_path DIR/t5;
   log_format hook '$request_uri $status $http_webhook_id $http_webhook_timestamp $msec $ssl_client_s_dn';
-  access_log DIR/gateway.log hook;
+  map $request_method $is_delivery { HEAD 0; default 1; }
+  access_log DIR/gateway.log hook if=$is_delivery;
   limit_req_zone $server_port zone=hooks:1m rate=100r/s;
   limit_req_status 429;
   server {
