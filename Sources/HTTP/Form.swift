@@ -42,9 +42,16 @@ package enum PercentEncoding {
     /// Escapes all but RFC 3986's unreserved characters.
     package static func encode(_ text: some Sequence<UInt8>) -> String {
         let hex = Array("0123456789ABCDEF".utf8)
-        let bytes = text.flatMap { byte in
-            byte.isDigit || byte.isLetter || "-._~".utf8.contains(byte)
-                ? [byte] : [UInt8(ascii: "%"), hex[Int(byte >> 4)], hex[Int(byte & 15)]]
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(2 * text.underestimatedCount)
+        for byte in text {
+            if byte.isDigit || byte.isLetter || "-._~".utf8.contains(byte) {
+                bytes.append(byte)
+            } else {
+                bytes.append(UInt8(ascii: "%"))
+                bytes.append(hex[Int(byte >> 4)])
+                bytes.append(hex[Int(byte & 15)])
+            }
         }
         return String(decoding: bytes, as: UTF8.self)
     }
