@@ -1994,6 +1994,14 @@ components:
               provider: { type: string }
               calls_per_second: { type: integer }
               failing: { type: boolean, description: Its circuit breaker is open; present only at the leader. }
+              waiting_dials:
+                type: integer
+                description: Dials that wait for their turn, and have this carrier as their first; absent if none.
+              wait_seconds:
+                type: integer
+                description: >-
+                  Their longest wait: the oldest dial's so far, or the time that all need at calls_per_second. Present
+                  only with waiting_dials.
               unreported_calls:
                 type: integer
                 description: Placed calls in results that ended as no_callback in the last hour; absent if none.

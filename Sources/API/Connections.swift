@@ -5,6 +5,8 @@ package import HTTP
 /// A connection has one request in flight at a time.
 package protocol Connections: AnyObject {
     var maxConnections: Int { get }
+    /// Whether new connections have had to wait for a while.
+    var isOverloaded: Bool { get }
 
     func respond(to context: UInt64, _ response: Response, isCacheable: Bool)
     func remoteAddress(of context: UInt64) -> String?

@@ -173,6 +173,12 @@ package final class FrontEnd {
         }
         if let operation = try reader.read(request, about: attempt, exchange, &replica, at: clocks)
         {
+            // Each new attempt brings several more requests, which would displace those of begun calls.
+            if case .open = operation, host.connections.isOverloaded,
+                replica.machine.state(of: attempt) == nil
+            {
+                throw .overloaded(retryAfter: 1)
+            }
             submit(operation, exchange, &replica)
         } else if let acknowledgement = exchange.platform?.acknowledgement {
             respond(exchange, acknowledgement)

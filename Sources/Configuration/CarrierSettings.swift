@@ -24,6 +24,8 @@ package struct CarrierSettings: Hashable, Sendable {
 
     package var usesTLS: Bool { origin.isSecure || tokenURL?.origin.isSecure == true }
     package var from: String { options.from }
+    /// Enough for its whole rate while a claim and a response take 2 s together.
+    package var maxInFlight: Int { max(64, 2 * callsPerSecond) }
 
     package func serves(_ number: String) -> Bool {
         prefixes.isEmpty || prefixes.cover(number)

@@ -11,6 +11,8 @@ package struct CheckerSettings: Equatable, Sendable {
     /// The PEM file of the authorities to trust; nil for the system's.
     package let authority: String?
     package let timeout: Duration
+    /// At each node.
+    package let maxInFlight: Int
 
     /// Sorted by name.
     static func read(_ section: FieldReader) -> [CheckerSettings] {
@@ -25,6 +27,7 @@ package struct CheckerSettings: Equatable, Sendable {
         let url = WebhookSettings.url(in: fields)
         let authority = fields.string("ca", default: "", problem: pathProblem)
         timeout = .milliseconds(fields.integer("timeout_ms", 1...10_000, default: 2000))
+        maxInFlight = fields.integer("max_in_flight", 1...1024, default: 128)
         guard let url else { return nil }
         if fields.has("ca"), !url.origin.isSecure { fields.report("ca", "needs an https URL") }
         (self.name, origin, target) = (name, url.origin, url.target)

@@ -18,6 +18,8 @@ extension DialSettings {
             fields.integer("max_calls_per_hour", 1...10_000_000, default: Int(maxCallsPerHour))
         )
         ringSeconds = UInt8(fields.integer("ring_seconds", 5...120, default: Int(ringSeconds)))
+        let longest = Int(DialQueue.maxWaitSeconds)
+        maxWaitSeconds = UInt8(fields.integer("max_wait_seconds", 5...longest, default: longest))
         var names: Set<String> = []
         carriers = fields.list("carriers", isRequired: true).compactMap { item in
             let entry = FieldReader(fields.document, item.node, at: item.path)
@@ -35,11 +37,14 @@ extension DialSettings {
 
     /// For the fingerprint; `api` and `ca` are left out, since each node may use a vendor's nearest site.
     var canonical: [String] {
-        [
+        let waitLimit =
+            maxWaitSeconds == DialQueue.maxWaitSeconds ? [] : ["max_wait \(maxWaitSeconds)"]
+        return [
             "\(Set(allowedPrefixes).sorted())", "\(Set(blockedPrefixes).sorted())",
             "\(maxCalls.count) \(maxCalls.seconds) \(maxCallsPerHour) \(ringSeconds)",
         ]
             + (extensionPrefixes.isEmpty ? [] : ["extensions \(Set(extensionPrefixes).sorted())"])
+            + waitLimit
             + carriers.flatMap { carrier -> [String] in
                 let (options, speech) = (carrier.options, carrier.options.speech)
                 return [

@@ -10,6 +10,7 @@ package struct DialSettings: Hashable, Sendable {
     package var maxCalls = FlowLimits.Window(count: 5, seconds: 600)
     package var maxCallsPerHour: UInt32 = 1000
     package var ringSeconds: UInt8 = 30
+    package var maxWaitSeconds = DialQueue.maxWaitSeconds
     /// In order of preference.
     package var carriers: [CarrierSettings] = []
 
@@ -21,12 +22,21 @@ package struct DialSettings: Hashable, Sendable {
 
     package func allowsExtension(at number: String) -> Bool { extensionPrefixes.cover(number) }
 
-    package func terms(feedOrigin: UInt64) -> DialTerms {
-        DialTerms(
+    /// `carrier` is the first one that serves the number.
+    package func terms(feedOrigin: UInt64, carrier: CarrierSettings? = nil) -> DialTerms {
+        var terms = DialTerms(
             ringSeconds: ringSeconds,
             callsPerNumber: maxCalls,
             callsPerHour: maxCallsPerHour,
             feedOrigin: feedOrigin
         )
+        terms.queue = carrier.map {
+            .init(
+                carrier: $0.name,
+                callsPerSecond: UInt16($0.callsPerSecond),
+                maxWaitSeconds: maxWaitSeconds
+            )
+        }
+        return terms
     }
 }

@@ -94,8 +94,11 @@ package struct WebhookSettings: Sendable {
         where fields.has(given) && !fields.has(needed) {
             fields.report(needed, "is missing, but \(given) is set")
         }
-        let most = WebhookDefaults.maxInFlight
-        maxInFlight = fields.integer("max_in_flight", 1...most, default: most)
+        maxInFlight = fields.integer(
+            "max_in_flight",
+            1...1024,
+            default: WebhookDefaults.maxInFlight
+        )
         guard let url else { return nil }
         for setting in ["ca", "certificate"] where fields.has(setting) && !url.origin.isSecure {
             fields.report(setting, "needs an https URL")

@@ -1,8 +1,9 @@
+import Raft
 import Verification
 
-/// The leader's pending dials that wait for a carrier, in one queue per carrier.
+/// The leader's dials that wait for a claim. At each carrier, flows take turns, and each flow's oldest dial goes first.
 ///
-/// A turn of the dispatcher looks only at what has changed, so its cost does not grow with a hanging carrier's queue.
+/// No operation's cost grows with the number of dials.
 struct DialBacklog {
     struct Key: Hashable {
         let attempt: AttemptID
@@ -11,32 +12,71 @@ struct DialBacklog {
         init(_ pending: PendingDial) { (attempt, dial) = (pending.attempt, pending.dial.number) }
     }
 
-    private var queues: [ArraySlice<Key>]
-    private var routes: [Key: [Int]] = [:]
-    private var seenChanges: UInt64?
+    struct Entry {
+        let key: Key
+        /// The carriers that may take it; it waits for the first.
+        let route: [Int]
+        let queuedAt: Instant
+        fileprivate let startBy: LogTime
+    }
+
+    private struct Queue {
+        let flow: String
+        let route: [Int]
+        /// Retries go last, so that numbers which the carrier keeps refusing hold up no others.
+        let isRetry: Bool
+        var entries: ArraySlice<Entry>
+    }
+
+    /// By carrier, in the order of their next turns; none is empty.
+    private var queues: [[Queue]]
+    private var keys: Set<Key> = []
 
     init(carriers: Int) { queues = Array(repeating: [], count: carriers) }
 
-    /// Returns the pending dials that may have changed since the last call, and are in no queue.
-    mutating func changes(in machine: borrowing StateMachine) -> [PendingDial] {
-        let changed = seenChanges.flatMap(machine.dialChanges.attempts)
-        seenChanges = machine.dialChanges.count
-        guard let changed else { return machine.pendingDials.filter { routes[Key($0)] == nil } }
-        return changed.compactMap { machine.pendingDial(of: $0) }.filter { routes[Key($0)] == nil }
+    func contains(_ key: Key) -> Bool { keys.contains(key) }
+    func isEmpty(at carrier: Int) -> Bool { queues[carrier].isEmpty }
+
+    mutating func append(_ dial: PendingDial, route: [Int], at now: Instant) {
+        let entry = Entry(key: Key(dial), route: route, queuedAt: now, startBy: dial.startBy)
+        let (carrier, isRetry) = (route[0], !dial.dial.detail.isEmpty)
+        keys.insert(entry.key)
+        let place = queues[carrier].firstIndex {
+            $0.flow == dial.flow && $0.route == route && $0.isRetry == isRetry
+        }
+        guard let place else {
+            return queues[carrier].append(
+                Queue(flow: dial.flow, route: route, isRetry: isRetry, entries: [entry])
+            )
+        }
+        queues[carrier][place].entries.append(entry)
     }
 
-    /// `route` lists the carriers that may take the dial; it waits for the first.
-    ///
-    /// - Returns: false if it is waiting already.
-    mutating func append(_ key: Key, route: [Int]) -> Bool {
-        guard routes[key] == nil else { return false }
-        routes[key] = route
-        queues[route[0]].append(key)
-        return true
+    /// Removes the dial whose turn it is, among those whose route `isOpen`.
+    mutating func popNext(at carrier: Int, isOpen: ([Int]) -> Bool) -> Entry? {
+        let place =
+            queues[carrier].firstIndex { !$0.isRetry && isOpen($0.route) }
+            ?? queues[carrier].firstIndex { isOpen($0.route) }
+        guard let place else { return nil }
+        var queue = queues[carrier].remove(at: place)
+        let entry = queue.entries.removeFirst()
+        keys.remove(entry.key)
+        if !queue.entries.isEmpty { queues[carrier].append(queue) }
+        return entry
     }
 
-    mutating func popFirst(of carrier: Int) -> (key: Key, route: [Int])? {
-        guard let key = queues[carrier].popFirst() else { return nil }
-        return (key, routes.removeValue(forKey: key) ?? [])
+    /// Removes the dials at the front of each queue that have waited too long.
+    mutating func popOverdue(at time: LogTime) -> [Key] {
+        var overdue: [Key] = []
+        for carrier in queues.indices {
+            for place in queues[carrier].indices {
+                while let first = queues[carrier][place].entries.first, first.startBy <= time {
+                    overdue.append(queues[carrier][place].entries.removeFirst().key)
+                }
+            }
+            queues[carrier].removeAll { $0.entries.isEmpty }
+        }
+        keys.subtract(overdue)
+        return overdue
     }
 }

@@ -10,9 +10,12 @@ package struct DialDispatcher {
     package struct Carrier: Sendable {
         package let name: String
         fileprivate let interval: Duration
+        fileprivate let maxInFlight: Int
 
-        package init(name: String, callsPerSecond: Int) {
+        /// `maxInFlight` bounds the open requests, together with the claims for them.
+        package init(name: String, callsPerSecond: Int, maxInFlight: Int = 64) {
             (self.name, interval) = (name, .seconds(1) / callsPerSecond)
+            self.maxInFlight = maxInFlight
         }
     }
 
@@ -22,8 +25,9 @@ package struct DialDispatcher {
         /// An index into the dispatcher's carriers.
         package let carrier: Int
         package let pending: PendingDial
-        /// No carrier is left after this one, but time is.
-        fileprivate let mayRetry: Bool
+        fileprivate let route: [Int]
+        /// When it could be tried again, and when it would be too late for that.
+        fileprivate let retry: (at: Instant, by: Instant)
     }
 
     package enum Outcome: Hashable, Sendable {
@@ -35,8 +39,6 @@ package struct DialDispatcher {
         case unknown
     }
 
-    /// Requests that one carrier may have open, with the claims for them.
-    package static let maxInFlight = 64
     package static let requestTimeout = Duration.seconds(10)
     /// A claim older than this is not used, so that its request ends before the dial is taken for unknown.
     private static let claimSeconds: UInt32 = 5
@@ -52,34 +54,43 @@ package struct DialDispatcher {
 
     /// What this node has done about one pending dial.
     private struct Progress {
-        /// The carriers that may take it, in order of preference.
-        let route: [Int]
-        /// Another leader had claimed it, so it takes none of this node's connections.
-        var isInherited = false
-        /// The routes have changed while it was claimed.
-        var hasOldRoute = false
-        /// Submitted and not used.
-        var claims: [RequestID] = []
+        /// Submitted and not used; each is for the first carrier of its route.
+        var claims: [(request: RequestID, route: [Int])] = []
+        /// Since when its applied claim has waited for the carrier's pace.
+        var readySince: Instant?
         var result: DialCommand.Action?
         var nextCommandAt = Instant(nanoseconds: 0)
+    }
+
+    private struct Turn {
+        let origin: Origin
+        let now: Instant
+        let time: LogTime
+        /// `nil` unless this node may claim dials and end them.
+        let feedOrigin: UInt64?
     }
 
     private var carriers: [Carrier]
     private let context: UInt64
     private var paces: [DialPace]
+    /// By carrier: the requests in flight and the unused claims. Lost claims count until the next scan.
+    private var load: [Int]
     /// By name, so that it outlasts a change of the carrier's settings.
     private var health: [String: CarrierHealth] = [:]
-    /// Only the leader has one.
+    /// Only the leader has one; without it, the next turn routes all waiting dials again.
     private var backlog: DialBacklog?
-    /// The dials that have left the backlog.
+    /// The dials that wait for something other than their turn.
     private var progress: [Key: Progress] = [:]
-    private var inFlight: [UInt64: (order: Order, route: [Int])] = [:]
+    /// Those of them that wait only to be sent.
+    private var ready: [AttemptID] = []
+    private var inFlight: [UInt64: Order] = [:]
     /// The carriers that this node leaves to the next leader.
     private var deferred: [Int] = []
     private var results: [(Key, DialCommand.Action)] = []
-    private var needsRouting = false
     private var lastID: UInt64 = 0
     private var seenChanges: UInt64?
+    /// Between scans, a turn looks only at what has changed.
+    private var nextScanAt = Instant(nanoseconds: 0)
     /// A turn is due then.
     package private(set) var deadline = Instant.distantFuture
 
@@ -87,13 +98,15 @@ package struct DialDispatcher {
     package init(carriers: [Carrier], context: UInt64) {
         (self.carriers, self.context) = (carriers, context)
         paces = carriers.map { DialPace(interval: $0.interval) }
+        load = carriers.map { _ in 0 }
     }
 
     /// Call it when `route` has changed; earlier carriers keep their indexes, and finish the dials that they have.
     package mutating func reconfigure(adding more: [Carrier]) {
         carriers += more
         paces += more.map { DialPace(interval: $0.interval) }
-        (needsRouting, seenChanges) = (true, nil)
+        load += more.map { _ in 0 }
+        (backlog, seenChanges) = (nil, nil)
     }
 
     /// Whether the carrier's circuit breaker is open.
@@ -110,10 +123,9 @@ package struct DialDispatcher {
     ///
     /// - Returns: false if the request still needs its `finish`.
     package mutating func release(_ id: UInt64) -> Bool {
-        guard let (order, route) = inFlight[id], route.allSatisfy(deferred.contains) else {
+        guard let order = inFlight[id], order.route.allSatisfy(deferred.contains) else {
             return false
         }
-        inFlight[id] = nil
         record(.notSent, of: order, detail: "")
         return true
     }
@@ -125,7 +137,7 @@ package struct DialDispatcher {
     }
 
     package func isDue(_ replica: borrowing ReplicaNode, at now: Instant) -> Bool {
-        now >= deadline || seenChanges != replica.machine.dialChanges.count
+        now >= deadline || !results.isEmpty || seenChanges != replica.machine.dialChanges.count
     }
 
     /// Call it before each turn of the replica, if it `isDue`.
@@ -144,212 +156,232 @@ package struct DialDispatcher {
             (seenChanges, backlog) = (nil, nil)
             return []
         }
-        seenChanges = replica.machine.dialChanges.count
         for (key, result) in results where !replica.isErased(key.attempt) {
             submit(result, for: key, origin, &replica, now)
             progress[key]?.result = result
             progress[key]?.nextCommandAt = now.advanced(by: Self.retryInterval)
         }
         results = []
-        deadline =
-            replica.machine.hasPendingDials ? now.advanced(by: Self.scanInterval) : .distantFuture
-        updateHealth(in: replica.machine, at: now)
-        if health.values.contains(where: \.isWatching) {
-            deadline = now.advanced(by: Self.scanInterval)
-        }
-        if needsRouting { forgetRoutes(in: replica.machine) }
-        let pending = current(
+        let time = replica.logTime(at: now, wall: origin.receivedAt)
+        if !replica.isCurrentLeader || time == nil { backlog = nil }
+        let due = dueDials(
             in: replica.machine,
-            isLeader: replica.isCurrentLeader,
-            at: now,
-            route
+            isLeader: replica.isCurrentLeader && time != nil,
+            at: now
         )
-        var load = [Int](repeating: 0, count: carriers.count)
-        for (order, _) in inFlight.values { load[order.carrier] += 1 }
-        var orders: [Order] = []
-        for dial in pending {
-            let key = Key(dial)
-            guard var own = progress[key] else { continue }
-            defer { progress[key] = own }
-            let time = replica.logTime(at: now, wall: origin.receivedAt)
-            guard let time = time.map({ max($0, replica.machine.time) }) else { continue }
-            if let carrier = own.route.first, !own.claims.isEmpty { load[carrier] += 1 }
-            if let order = send(dial, &own, at: time, now) { orders.append(order) }
-            guard now >= own.nextCommandAt else { continue }
-            if own.result != nil,
-                dial.dial.claim == nil || own.result?.claim != dial.dial.claim?.request
-            {
-                (own.result, own.nextCommandAt) = (nil, now.advanced(by: dial.retryDelay(at: time)))
-                if own.hasOldRoute { needsRouting = true }
-                continue
-            }
-            let mayLead = replica.isCurrentLeader && mayClaim
-            let action =
-                own.result
-                ?? (mayLead
-                    ? nextStep(dial, own, load, replica.machine.feed.origin, at: time, now) : nil)
-            guard let action else { continue }
-            let request = submit(action, for: key, origin, &replica, now)
-            own.nextCommandAt = now.advanced(by: Self.retryInterval)
-            if case .claim = action, let request, let carrier = own.route.first {
-                own.claims.append(request)
-                load[carrier] += 1
-            }
+        let isIdle =
+            !replica.machine.hasPendingDials && !health.values.contains(where: \.isWatching)
+        deadline = isIdle ? .distantFuture : nextScanAt
+        guard let time else { return [] }
+        let turn = Turn(
+            origin: origin,
+            now: now,
+            time: max(time, replica.machine.time),
+            feedOrigin: replica.isCurrentLeader && mayClaim ? replica.machine.feed.origin : nil
+        )
+        let overdue = (backlog?.popOverdue(at: turn.time) ?? []).compactMap {
+            replica.machine.pendingDial(of: $0.attempt)
+        }
+        let orders = (due + overdue).compactMap { advance($0, turn, &replica, route) }
+        for carrier in carriers.indices where turn.feedOrigin != nil {
+            claim(for: carrier, turn, &replica)
         }
         return orders
     }
 
-    private mutating func updateHealth(in machine: borrowing StateMachine, at now: Instant) {
-        for (name, before) in health {
-            health[name]?.update(at: now) { machine.result(ofDial: $0.dial, of: $0.attempt) }
-            if health[name]?.status != before.status { needsRouting = true }
-        }
-    }
-
-    /// Routes the dials again that still wait for a claim.
-    private mutating func forgetRoutes(in machine: borrowing StateMachine) {
-        (backlog, needsRouting) = (nil, false)
-        for (key, own) in progress {
-            if own.claims.isEmpty, machine.pendingDial(of: key.attempt)?.dial.claim == nil {
-                progress[key] = nil
-            } else {
-                progress[key]?.hasOldRoute = true
-            }
-        }
-    }
-
-    /// Returns the dials that need attention, oldest first.
-    private mutating func current(
+    /// Returns the pending dials that need attention, oldest first.
+    private mutating func dueDials(
         in machine: borrowing StateMachine,
         isLeader: Bool,
-        at now: Instant,
-        _ route: (PendingDial) -> [Int]
-    ) -> [PendingDial] {
-        for key in progress.keys where machine.pendingDial(of: key.attempt).map(Key.init) != key {
-            progress[key] = nil
+        at now: Instant
+    )
+        -> [PendingDial]
+    {
+        let changed = seenChanges.flatMap(machine.dialChanges.attempts)
+        seenChanges = machine.dialChanges.count
+        var attempts = Set(exchange(&ready, with: []) + (changed ?? []))
+        if now >= nextScanAt || changed == nil || !machine.hasPendingDials {
+            scan(machine, at: now)
+            attempts.formUnion(progress.keys.map(\.attempt))
         }
-        if isLeader { admit(from: machine, at: now, route) } else { backlog = nil }
-        var pending: [PendingDial] = []
-        for key in progress.keys {
-            if let dial = machine.pendingDial(of: key.attempt) { pending.append(dial) }
+        if isLeader, backlog == nil || changed == nil {
+            backlog = DialBacklog(carriers: carriers.count)
+            return machine.pendingDials
         }
-        // Retries go last, so that numbers which the carrier keeps refusing hold up no others.
-        func order(_ one: PendingDial) -> (Int, EntryIndex) {
-            (one.dial.claim == nil && !one.dial.detail.isEmpty ? 1 : 0, one.askedAt)
-        }
-        return pending.sorted { order($0) < order($1) }
+        return attempts.compactMap { machine.pendingDial(of: $0) }
+            .filter { isLeader || progress[Key($0)] != nil }
+            .sorted { $0.askedAt < $1.askedAt }
     }
 
-    /// Queues new dials, and takes as many from each carrier's queue as it may have open.
-    private mutating func admit(
-        from machine: borrowing StateMachine,
-        at now: Instant,
-        _ route: (PendingDial) -> [Int]
-    ) {
-        var backlog = self.backlog.take() ?? DialBacklog(carriers: carriers.count)
-        for dial in backlog.changes(in: machine) where progress[Key(dial)] == nil {
-            let ranks = carriers.map { health[$0.name]?.rank(at: now) ?? .working }
-            let ranked = route(dial).sorted { ranks[$0] < ranks[$1] }
-            let route = dial.route(among: ranked) { carriers[$0].name }
-            if route.isEmpty || dial.dial.claim != nil {
-                progress[Key(dial)] = Progress(route: route, isInherited: true)
-            } else {
-                if backlog.append(Key(dial), route: route) {
-                    health[carriers[route[0]].name]?.noteChosen(at: now)
-                }
-            }
+    /// Forgets the dials that are no longer pending, and updates each carrier's load and health.
+    private mutating func scan(_ machine: borrowing StateMachine, at now: Instant) {
+        nextScanAt = now.advanced(by: Self.scanInterval)
+        progress = progress.filter {
+            machine.pendingDial(of: $0.key.attempt).map(Key.init) == $0.key
         }
-        for carrier in carriers.indices {
-            var room =
-                Self.maxInFlight
-                - progress.values.count { $0.route.first == carrier && !$0.isInherited }
-            while room > 0, let (key, route) = backlog.popFirst(of: carrier) {
-                guard machine.pendingDial(of: key.attempt).map(Key.init) == key else { continue }
-                progress[key] = Progress(route: route)
-                room -= 1
-            }
+        load = carriers.map { _ in 0 }
+        for order in inFlight.values { load[order.carrier] += 1 }
+        for claim in progress.values.flatMap(\.claims) { load[claim.route[0]] += 1 }
+        for (name, before) in health {
+            health[name]?.update(at: now) { machine.result(ofDial: $0.dial, of: $0.attempt) }
+            if health[name]?.status != before.status { backlog = nil }
         }
-        self.backlog = backlog
     }
 
-    /// Uses this node's claim, if the log has it.
-    private mutating func send(
+    /// Takes a dial's next step: it is sent, its result is committed, or it joins the backlog.
+    private mutating func advance(
         _ pending: PendingDial,
-        _ own: inout Progress,
-        at time: LogTime,
-        _ now: Instant
+        _ turn: Turn,
+        _ replica: inout ReplicaNode,
+        _ route: (PendingDial) -> [Int]
     ) -> Order? {
-        guard let claim = pending.dial.claim else { return nil }
-        guard own.claims.contains(claim.request), let carrier = own.route.first else {
-            own.claims = []
-            return nil
+        let (key, claim) = (Key(pending), pending.dial.claim)
+        var own = progress[key] ?? Progress()
+        var isQueued = false
+        defer { progress[key] = isQueued && own.claims.isEmpty ? nil : own }
+        let order = send(pending, &own, turn)
+        guard turn.now >= own.nextCommandAt else { return order }
+        if own.result != nil, claim == nil || own.result?.claim != claim?.request {
+            own.result = nil
+            own.nextCommandAt = turn.now.advanced(by: pending.retryDelay(at: turn.time))
+            return order
         }
-        guard time < claim.time.advanced(bySeconds: Self.claimSeconds) else {
-            own.result = .finish(
-                dial: pending.dial.number,
-                claim: claim.request,
-                .notSent,
-                detail: ""
-            )
-            (own.claims, own.nextCommandAt) = ([], now)
-            return nil
+        var action = own.result ?? ending(of: pending, turn)
+        if action == nil, claim == nil, turn.feedOrigin != nil {
+            isQueued = enqueue(pending, route, at: turn.now)
+            // While `dialing` is rolled out, the dial waits for a leader that has it.
+            if !isQueued, !carriers.isEmpty,
+                turn.time >= pending.askedTime.advanced(bySeconds: Self.rolloutSeconds)
+            {
+                action = pending.finish(
+                    .refused(triesNext: false),
+                    "the number is blocked, or has no carrier"
+                )
+            }
         }
-        guard now >= paces[carrier].nextSendAt else {
-            deadline = min(deadline, paces[carrier].nextSendAt)
-            return nil
+        if let action {
+            submit(action, for: key, turn.origin, &replica, turn.now)
+            own.nextCommandAt = turn.now.advanced(by: Self.retryInterval)
         }
-        paces[carrier].sent(at: now)
-        own.claims = []
-        lastID += 1
-        let mayRetry = own.route.count == 1 && pending.hasTimeToRetry(at: time)
-        let order = Order(id: lastID, carrier: carrier, pending: pending, mayRetry: mayRetry)
-        inFlight[order.id] = (order, own.route)
         return order
     }
 
-    /// What the leader commits next about a dial, if anything.
-    private mutating func nextStep(
+    /// - Returns: false if no carrier may take the dial.
+    private mutating func enqueue(
         _ pending: PendingDial,
-        _ own: Progress,
-        _ load: [Int],
-        _ feedOrigin: UInt64?,
-        at time: LogTime,
-        _ now: Instant
-    ) -> DialCommand.Action? {
-        let dial = pending.dial
-        func finish(_ result: DialResult, _ detail: String) -> DialCommand.Action {
-            .finish(dial: dial.number, claim: dial.claim?.request, result, detail: detail)
+        _ route: (PendingDial) -> [Int],
+        at now: Instant
+    ) -> Bool {
+        if backlog?.contains(Key(pending)) == true { return true }
+        let ranks = carriers.map { health[$0.name]?.rank(at: now) ?? .working }
+        let ranked = route(pending).sorted { ranks[$0] < ranks[$1] }
+        let route = pending.route(among: ranked) { carriers[$0].name }
+        guard let first = route.first else { return false }
+        health[carriers[first].name]?.noteChosen(at: now)
+        backlog?.append(pending, route: route, at: now)
+        return true
+    }
+
+    /// The result that the leader gives a dial which nobody will send or report.
+    private func ending(of pending: PendingDial, _ turn: Turn) -> DialCommand.Action? {
+        guard let feedOrigin = turn.feedOrigin else { return nil }
+        guard pending.dial.terms.feedOrigin == feedOrigin else {
+            return pending.finish(.unknown, "asked for before a restore")
         }
-        guard let feedOrigin else { return nil }
-        guard dial.terms.feedOrigin == feedOrigin else {
-            return finish(.unknown, "asked for before a restore")
+        if let claim = pending.dial.claim {
+            return turn.time >= claim.time.advanced(bySeconds: Self.abandonSeconds)
+                ? pending.finish(.unknown, "its sender has not reported") : nil
         }
-        if let claim = dial.claim {
-            return time >= claim.time.advanced(bySeconds: Self.abandonSeconds)
-                ? finish(.unknown, "its sender has not reported") : nil
+        guard turn.time >= pending.startBy else { return nil }
+        let detail = pending.dial.detail
+        return pending.finish(
+            .refused(triesNext: false),
+            detail.isEmpty ? Dial.unsentDetail : detail
+        )
+    }
+
+    /// Claims as many of a carrier's waiting dials as its pace and its load allow.
+    private mutating func claim(for carrier: Int, _ turn: Turn, _ replica: inout ReplicaNode) {
+        while load[carrier] < carriers[carrier].maxInFlight, backlog?.isEmpty(at: carrier) == false
+        {
+            let (pace, deferred) = (paces[carrier], deferred)
+            let next = backlog?.popNext(at: carrier) {
+                turn.now >= pace.nextClaimAt(canFailOver: $0.count > 1)
+                    && !$0.allSatisfy(deferred.contains)
+            }
+            guard let next else {
+                let turns = [true, false].map { pace.nextClaimAt(canFailOver: $0) }
+                return deadline = min(deadline, turns.first { $0 > turn.now } ?? deadline)
+            }
+            guard let pending = replica.machine.pendingDial(of: next.key.attempt),
+                Key(pending) == next.key
+            else { continue }
+            // The next scan takes care of a dial that has changed or become overdue in the backlog.
+            var own = progress[next.key] ?? Progress()
+            defer { progress[next.key] = own }
+            guard pending.dial.claim == nil, own.result == nil, turn.now >= own.nextCommandAt,
+                turn.time < pending.startBy
+            else { continue }
+            paces[carrier].claimed(
+                canFailOver: next.route.count > 1,
+                readySince: next.queuedAt,
+                at: turn.now
+            )
+            own.nextCommandAt = turn.now.advanced(by: Self.retryInterval)
+            let action = DialCommand.Action.claim(
+                dial: next.key.dial,
+                carrier: carriers[carrier].name
+            )
+            guard let request = submit(action, for: next.key, turn.origin, &replica, turn.now)
+            else {
+                return
+            }
+            own.claims.append((request, next.route))
+            load[carrier] += 1
         }
-        guard let carrier = own.route.first else {
-            // While `dialing` is rolled out, the dial waits for a leader that has it.
-            return carriers.isEmpty
-                || time < pending.askedTime.advanced(bySeconds: Self.rolloutSeconds)
-                ? nil
-                : finish(.refused(triesNext: false), "the number is blocked, or has no carrier")
-        }
-        guard load[carrier] < Self.maxInFlight, !own.route.allSatisfy(deferred.contains) else {
+    }
+
+    /// Uses this node's claim, if the log has it.
+    private mutating func send(_ pending: PendingDial, _ own: inout Progress, _ turn: Turn)
+        -> Order?
+    {
+        guard let claim = pending.dial.claim else { return nil }
+        guard let route = own.claims.first(where: { $0.request == claim.request })?.route else {
+            own.claims = []
             return nil
         }
-        let turn = paces[carrier].nextClaimAt(canFailOver: own.route.count > 1)
-        guard now >= turn else {
-            deadline = min(deadline, turn)
+        let (carrier, now) = (route[0], turn.now)
+        let readySince = own.readySince.take() ?? now
+        guard turn.time < claim.time.advanced(bySeconds: Self.claimSeconds) else {
+            (own.result, own.claims, own.nextCommandAt) = (pending.finish(.notSent, ""), [], now)
             return nil
         }
-        paces[carrier].claimed(canFailOver: own.route.count > 1, at: now)
-        return .claim(dial: dial.number, carrier: carriers[carrier].name)
+        guard now >= paces[carrier].nextSendAt else {
+            (deadline, own.readySince) = (min(deadline, paces[carrier].nextSendAt), readySince)
+            ready.append(pending.attempt)
+            return nil
+        }
+        paces[carrier].sent(readySince: readySince, at: now)
+        own.claims = []
+        lastID += 1
+        let retry = (
+            at: now.advanced(by: Self.retryInterval + pending.retryDelay(at: turn.time)),
+            by: now.advanced(by: .milliseconds(pending.startBy.milliseconds(since: turn.time)))
+        )
+        let order = Order(
+            id: lastID,
+            carrier: carrier,
+            pending: pending,
+            route: route,
+            retry: retry
+        )
+        inFlight[order.id] = order
+        return order
     }
 
     /// Call it before the `finish` of a request that got 429.
     package mutating func slowDown(after id: UInt64, retryAfterSeconds: UInt64, at now: Instant) {
-        guard let (order, _) = inFlight[id] else { return }
+        guard let order = inFlight[id] else { return }
         paces[order.carrier].slowDown(retryAfterSeconds: retryAfterSeconds, at: now)
     }
 
@@ -363,12 +395,22 @@ package struct DialDispatcher {
         detail: String,
         isTransient: Bool = false
     ) -> DialResult? {
-        guard let (order, route) = inFlight.removeValue(forKey: id) else { return nil }
-        if case .placed = outcome { paces[order.carrier].placed() }
+        guard let order = inFlight[id] else { return nil }
+        let route = order.route
+        // A failure may open the circuit breaker.
+        if case .placed = outcome {
+            paces[order.carrier].placed()
+        } else {
+            nextScanAt = Instant(nanoseconds: 0)
+        }
+        // Without time for another try the refusal is final, so that the attempt names the carrier.
+        let mayRetry =
+            route.count == 1
+            && max(order.retry.at, paces[order.carrier].pausedUntil) < order.retry.by
         let result: DialResult =
             switch outcome {
             case .placed(let call): .placed(call: call)
-            case .declined where isTransient && order.mayRetry: .notSent
+            case .declined where isTransient && mayRetry: .notSent
             case .declined: .refused(triesNext: route.count > 1)
             case .blocked: .refused(triesNext: false)
             case .unknown: .unknown
@@ -387,15 +429,9 @@ package struct DialDispatcher {
     }
 
     private mutating func record(_ result: DialResult, of order: Order, detail: String) {
-        let dial = order.pending.dial
-        let action = DialCommand.Action.finish(
-            dial: dial.number,
-            claim: dial.claim?.request,
-            result,
-            detail: detail
-        )
-        results.append((Key(order.pending), action))
-        seenChanges = nil
+        inFlight[order.id] = nil
+        load[order.carrier] -= 1
+        results.append((Key(order.pending), order.pending.finish(result, detail)))
     }
 
     @discardableResult
@@ -417,5 +453,11 @@ package struct DialDispatcher {
 extension DialCommand.Action {
     fileprivate var claim: RequestID? {
         if case .finish(_, let claim, _, _) = self { claim } else { nil }
+    }
+}
+
+extension PendingDial {
+    fileprivate func finish(_ result: DialResult, _ detail: String) -> DialCommand.Action {
+        .finish(dial: dial.number, claim: dial.claim?.request, result, detail: detail)
     }
 }

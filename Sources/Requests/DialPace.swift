@@ -4,11 +4,13 @@ internal import Verification
 /// When one carrier may get its next claim and its next request: at its configured rate, or slower after 429.
 struct DialPace {
     private static let maxRetryAfterSeconds: UInt64 = 30
+    /// A busy leader makes up for the turns that it has missed in this many nanoseconds.
+    private static let maxCatchUp: UInt64 = 200_000_000
 
     private let interval: Duration
     /// Between claims while the carrier is full; it settles where 45 % of the requests are refused.
     private var backoff = Duration.zero
-    private var pausedUntil = Instant(nanoseconds: 0)
+    private(set) var pausedUntil = Instant(nanoseconds: 0)
     private var nextTurnAt = Instant(nanoseconds: 0)
     /// Commits take varying times, so paced claims alone could bunch.
     private(set) var nextSendAt = Instant(nanoseconds: 0)
@@ -20,14 +22,22 @@ struct DialPace {
         canFailOver ? nextTurnAt : max(nextTurnAt, pausedUntil)
     }
 
-    mutating func claimed(canFailOver: Bool, at now: Instant) {
-        nextTurnAt = now.advanced(by: interval)
+    mutating func claimed(canFailOver: Bool, readySince: Instant, at now: Instant) {
+        nextTurnAt = turn(after: max(nextClaimAt(canFailOver: canFailOver), readySince), at: now)
         guard !canFailOver else { return }
         if pausedUntil.advanced(by: .seconds(10)) <= now { backoff = .zero }
-        pausedUntil = now.advanced(by: backoff)
+        if backoff > interval { pausedUntil = now.advanced(by: backoff) }
     }
 
-    mutating func sent(at now: Instant) { nextSendAt = now.advanced(by: interval) }
+    mutating func sent(readySince: Instant, at now: Instant) {
+        nextSendAt = turn(after: max(nextSendAt, readySince), at: now)
+    }
+
+    /// Counts from the time at which a dial was due, so that turns in which nothing waited are not made up for.
+    private func turn(after due: Instant, at now: Instant) -> Instant {
+        let earliest = Instant(nanoseconds: now.nanoseconds - min(now.nanoseconds, Self.maxCatchUp))
+        return max(due, earliest).advanced(by: interval)
+    }
 
     mutating func placed() { backoff = backoff * 18 / 25 }
 
@@ -42,14 +52,5 @@ extension PendingDial {
     /// A further wait after a refusal, so that a dial which keeps failing leaves turns to newer ones.
     func retryDelay(at time: LogTime) -> Duration {
         .milliseconds(time.milliseconds(since: askedTime) / 4)
-    }
-
-    /// Otherwise a refusal is final, so that the attempt names the carrier and its reason.
-    ///
-    /// A dial may wait 120 s, and its next try may be 30 s away.
-    func hasTimeToRetry(at time: LogTime) -> Bool {
-        time < askedTime.advanced(bySeconds: 85)
-            && retryDelay(at: time) + .seconds(10)
-                < .milliseconds(expiresAt.milliseconds(since: time))
     }
 }

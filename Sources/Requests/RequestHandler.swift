@@ -161,7 +161,7 @@ package struct RequestHandler {
                 return finish(.poll, &replica, now)
             }
             return shouldMove ? .reply(.unavailable(.undecided)) : read(.poll, &replica, now)
-        case .dial(let key, let terms, let origin):
+        case .dial(let key, var terms, let origin):
             if let known = replica.machine.dial(of: attempt, key: key) {
                 return .reply(.dialled(attempt, known, isNew: false))
             }
@@ -176,6 +176,7 @@ package struct RequestHandler {
             guard replica.clusterRoom(at: now) == .enough else {
                 return .reply(.unavailable(.diskFull))
             }
+            if !flow.rules.limitsDialQueue { terms.queue = nil }
             return submit(
                 .dial(
                     DialCommand(

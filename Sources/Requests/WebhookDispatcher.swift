@@ -39,8 +39,8 @@ package struct WebhookDispatcher {
     private static let probeInterval = Duration.seconds(60)
     /// Tries of one item that are not counted, because the search for the receiver's rate made them fail.
     private static let maxFreeTries = 3
-    /// Items that may be sent beyond the committed cursor.
-    private static let window: UInt64 = 4096
+    /// Progress is committed every second, and after so many items.
+    private static let commitItems: UInt64 = 1024
     private static let maxRetryAfterSeconds: UInt64 = 86_400
 
     /// That of its state, which says what stream it sends.
@@ -50,6 +50,8 @@ package struct WebhookDispatcher {
     private let schedule: [UInt32]
     private let context: UInt64
     private let initialPace: DeliveryPace
+    /// Items that may be sent beyond the committed cursor, which one hanging request holds up until its timeout.
+    private let window: UInt64
     private var lastID: UInt64 = 0
     /// Nil unless this node leads.
     private var session: Session?
@@ -94,6 +96,7 @@ package struct WebhookDispatcher {
     ) {
         (self.name, self.states, self.schedule, self.context) = (name, states, schedule, context)
         stream = FeedStream(ofWebhookState: name)
+        window = UInt64(max(4096, 64 * maxInFlight))
         initialPace = DeliveryPace(maxInFlight: maxInFlight, timeoutSeconds: timeoutSeconds)
     }
 
@@ -126,7 +129,7 @@ package struct WebhookDispatcher {
         current.clock = (now, time.milliseconds)
         var deliveries: [Delivery] = []
         if !committed.isPaused, !current.isGone, !(isUnreachable && replica.isOutranked) {
-            let end = min(committed.cursor + Self.window, replica.machine.feed(stream).count)
+            let end = min(committed.cursor + window, replica.machine.feed(stream).count)
             if current.lastWasRetry {
                 sendNew(&current, &replica, now, upTo: end, into: &deliveries)
             }
@@ -335,7 +338,7 @@ package struct WebhookDispatcher {
         }
         guard
             session.proposed.at.advanced(by: .seconds(1)) <= now
-                || cursor >= session.proposed.cursor + Self.window / 4
+                || cursor >= session.proposed.cursor + Self.commitItems
         else { return }
         session.proposed = (now, cursor)
         var progress = WebhookState.Progress(from: session.state)

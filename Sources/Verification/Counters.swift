@@ -17,6 +17,7 @@ package enum RefusalKind: Int, Hashable, Sendable, CaseIterable {
     case hourlyDialLimit
     case dialConflict
     case attemptOpen
+    case dialQueueLimit
 
     /// The name used in metrics.
     package var name: String {
@@ -36,6 +37,7 @@ package enum RefusalKind: Int, Hashable, Sendable, CaseIterable {
         case .callInUse: "call_in_use"
         case .numberLimit: "dial_limit_number"
         case .hourlyDialLimit: "dial_limit_hour"
+        case .dialQueueLimit: "dial_limit_queue"
         case .dialConflict: "dial_conflict"
         case .attemptOpen: "attempt_open"
         }
@@ -60,6 +62,7 @@ extension Refusal {
         case .callInUse: .callInUse
         case .dialLimit(.perNumber, _): .numberLimit
         case .dialLimit(.perHour, _): .hourlyDialLimit
+        case .dialLimit(.queue, _): .dialQueueLimit
         case .dialConflict: .dialConflict
         case .attemptOpen: .attemptOpen
         }
@@ -87,7 +90,9 @@ package struct Counters: Hashable, Sendable {
     /// The counts as one row, the newest kinds last in each part.
     func rows(at level: FeatureLevel) -> [[UInt64]] {
         let firstNewer: RefusalKind? =
-            level == .one ? .subjectLocked : level == .two ? .attemptLimit : nil
+            level == .one
+            ? .subjectLocked
+            : level == .two ? .attemptLimit : level < .seven ? .dialQueueLimit : nil
         return [
             attempts, dispositions, Array(refusals.prefix(firstNewer?.rawValue ?? refusals.count)),
             [undecodable, loggedPolls, ignoredRepeats, checkedDigests, uncheckedDigests],

@@ -19,7 +19,7 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     package static let five = FeatureLevel(5)
     /// Release 0.6: a wrong clock does no lasting harm.
     package static let six = FeatureLevel(6)
-    /// Release 0.7: only a phone that rang can decline.
+    /// Release 0.7: harm stays in proportion to its cause.
     package static let seven = FeatureLevel(7)
     package static let newest = seven
 

@@ -65,7 +65,7 @@ struct DialTests {
     func backlog() throws {
         try withCluster(nodes: 1, starts: false) { cluster in
             let (slow, other) = (cluster.carrier(nil), cluster.carrier(201, #"{"sid":"CA1"}"#))
-            try cluster.configure([slow, other], rate: 1000)
+            try cluster.configure([slow, other], rate: 30)
             try cluster.edit(cluster.configuration(of: 1)) {
                 $0.replacing("name: 'c0',", with: "name: 'c0', prefixes: ['+1900'],").replacing(
                     "name: 'c1',",

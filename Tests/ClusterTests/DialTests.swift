@@ -25,6 +25,29 @@ extension ClusterTests {
             }
         }
 
+        @Test("status and the metrics name a long wait and its carrier, at any node")
+        func waitingDials() throws {
+            try withCluster(starts: false) { cluster in
+                let carrier = try FakeCarrier(201)
+                try cluster.configure([carrier], rate: 1)
+                try cluster.startAll()
+                for place in 100..<200 { _ = try cluster.dial("va_\(place)", "+12025550\(place)") }
+                let status = try cluster.command("status", "--cluster", cluster.clusterFile)
+                #expect(status.status == 0)
+                #expect(
+                    status.output.contains(/carrier c0: \d\d dials wait for up to \d\d s/),
+                    "\(status.output)"
+                )
+                for node in cluster.numbers {
+                    #expect(
+                        try cluster.get("/v1/carriers", at: node).text.contains("waiting_dials")
+                    )
+                    let wait = /verdict_dial_wait_seconds\{carrier="c0"\} \d\d/
+                    #expect(try cluster.get("/metrics", at: node).text.contains(wait))
+                }
+            }
+        }
+
         @Test(
             "accepted calls that fail count against their carrier, and busy or unanswered ones do not"
         )

@@ -11,6 +11,7 @@ extension ClusterTests {
             let cluster = try LocalCluster(nodes: 1, starts: false)
             try cluster.start(1, descriptors: 64)
             try cluster.awaitReady()
+            #expect(try cluster.log(1).contains("the file descriptor limit is too low"))
             let writer = try Connection(port: cluster.httpPort(1))
             try writer.send(Wire.request("GET", "/livez", token: nil))
             #expect(try writer.receive().response?.status == 200)

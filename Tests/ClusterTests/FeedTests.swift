@@ -187,7 +187,7 @@ extension ClusterTests {
                 try cluster.edit(cluster.configuration(of: 1)) {
                     $0.replacingFirst("waiting_requests: 3", with: "")
                 }
-                try cluster.start(1, descriptors: 648)
+                try cluster.start(1, descriptors: 784)
                 try cluster.awaitReady()
                 #expect(try cluster.gauge("verdict_waiting_requests_limit", at: 1) == 100)
             }

@@ -42,6 +42,7 @@ struct ConfigurationCheckerTests {
         arguments: [
             ("url: 'http://pins.example/'", "kind: 'code'", "url: must use https"),
             ("url: 'https://a.example', timeout_ms: 0", "kind: 'code'", "timeout_ms"),
+            ("url: 'https://a.example', max_in_flight: 1025", "kind: 'code'", "max_in_flight"),
             (
                 "url: 'https://a.example'", "kind: 'speak', checker: 'bank'",
                 "needs a flow of kind code"

@@ -90,7 +90,8 @@ struct ConfigurationDialingTests {
             ("allowed_prefixes: ['+']", "allowed_prefixes[0]"),
             ("allowed_prefixes: ['49']", "allowed_prefixes[0]"),
             ("*blocked_prefixes: ['+0']", "blocked_prefixes[0]"),
-            ("*ring_seconds: 4", "ring_seconds"),
+            ("*ring_seconds: 4", "ring_seconds"), ("*max_wait_seconds: 4", "max_wait_seconds"),
+            ("*max_wait_seconds: 121", "max_wait_seconds"),
             ("*ring_seconds: 121", "ring_seconds"), ("*max_calls: {count: 1}", "max_calls.seconds"),
             ("*max_calls_per_hour: 0", "max_calls_per_hour"), ("*ring: 5", "ring"),
         ]

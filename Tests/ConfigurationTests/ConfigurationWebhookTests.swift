@@ -71,7 +71,8 @@ struct ConfigurationWebhookTests {
             ("retry_schedule: [1, -1]", "retry_schedule[1]"),
             ("retry_schedule: [1e30]", "retry_schedule[0]"), ("ca: 'ca.pem'", "ca"),
             ("timeout_seconds: 0", "timeout_seconds"), ("secret: 1", "secret"),
-            ("max_in_flight: 0", "max_in_flight"), ("key: 'c.key'", "certificate"),
+            ("max_in_flight: 0", "max_in_flight"), ("max_in_flight: 1025", "max_in_flight"),
+            ("key: 'c.key'", "certificate"),
             ("certificate: 'c.pem', key: 'c.key'", "certificate"),
         ]
     )

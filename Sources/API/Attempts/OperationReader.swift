@@ -248,7 +248,10 @@ struct OperationReader {
             )
         }
         if let problem = callee.flatMap(settings.problem) { throw problem }
-        if let origin = replica.machine.feed.origin { return settings.terms(feedOrigin: origin) }
+        if let origin = replica.machine.feed.origin {
+            let carrier = settings.carriers.first { callee.map($0.serves) == true }
+            return settings.terms(feedOrigin: origin, carrier: carrier)
+        }
         if mustCatchUp(.noFeedOrigin, exchange, replica, clocks) { return nil }
         throw replica.machine.clusterRules.placesCalls
             ? Problem(.undecided, replica) : .upgradeNotFinished(.three, field: nil)

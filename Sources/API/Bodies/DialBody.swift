@@ -59,12 +59,13 @@ package enum DialBody {
     package static func carriers(
         _ carriers: [CarrierSettings],
         failing: Set<String>?,
-        _ ledger: DialLedger,
-        _ calendar: ClusterCalendar,
+        _ machine: borrowing StateMachine,
         at time: WallTime,
+        logTime: LogTime,
         more: (inout JSONText) -> Void
     ) -> [UInt8] {
-        object { json in
+        let (ledger, calendar, queue) = (machine.dialLedger, machine.calendar, machine.dialQueue)
+        return object { json in
             json.key("carriers")
             json.beginArray()
             for carrier in carriers {
@@ -73,6 +74,11 @@ package enum DialBody {
                 json.member("provider", carrier.provider)
                 json.member("calls_per_second", carrier.callsPerSecond)
                 if let failing { json.member("failing", failing.contains(carrier.name)) }
+                let backlog = queue.backlog(of: carrier.name, at: logTime)
+                if backlog.dials > 0 {
+                    json.member("waiting_dials", backlog.dials)
+                    json.member("wait_seconds", backlog.seconds)
+                }
                 let unreported = ledger.results.count {
                     $0.carrier == carrier.name && $0.detail == DialLedger.noCallback
                         && RefusedCallbacks.isRecent(
@@ -83,6 +89,7 @@ package enum DialBody {
                 if unreported > 0 { json.member("unreported_calls", unreported) }
                 let recent = ledger.results.filter {
                     $0.carrier == carrier.name && $0.detail != DialLedger.noCallback
+                        && $0.detail != Dial.unsentDetail
                         && RefusedCallbacks.isRecent(
                             $0.time.back(byMilliseconds: calendar.lead).milliseconds,
                             at: time
@@ -129,6 +136,12 @@ extension Callee {
     }
 }
 
+extension CarrierSettings {
+    func serves(_ callee: Callee) -> Bool {
+        serves(callee.number) && callee.carrier ?? name == name
+    }
+}
+
 extension DialSettings {
     /// Why this node refuses to call somebody, if it does.
     package func problem(with callee: Callee) -> Problem? {
@@ -144,12 +157,7 @@ extension DialSettings {
                 "the number is not under dialing.extension_prefixes"
             )
         }
-        guard
-            callee.carrier == nil
-                || carriers.contains(where: {
-                    $0.name == callee.carrier && $0.serves(callee.number)
-                })
-        else {
+        guard callee.carrier == nil || carriers.contains(where: { $0.serves(callee) }) else {
             return .notConfigured(
                 field: "dial.carrier",
                 "is not the name of an entry in dialing.carriers that serves the number"
@@ -172,14 +180,19 @@ extension Problem {
             case .perNumber(let window):
                 (
                     window.count,
-                    "max_calls allows one number \(window.count) calls in \(window.seconds) seconds"
+                    "dialing.max_calls allows one number \(window.count) calls in \(window.seconds) seconds"
                 )
             case .perHour(let count):
-                (count, "max_calls_per_hour allows the cluster \(count) calls an hour")
+                (count, "dialing.max_calls_per_hour allows the cluster \(count) calls an hour")
+            case .queue(let carrier, let seconds):
+                (
+                    seconds,
+                    "too many dials wait for the carrier \(carrier), so this one would not start within \(seconds) seconds"
+                )
             }
         self.init(
             .dialLimit,
-            "dialing.\(rule); the next one can be placed at \(RFC3339.string(milliseconds: end.milliseconds))"
+            "\(rule); the next one can be placed at \(RFC3339.string(milliseconds: end.milliseconds))"
         )
         (limit, retryAfter) = (Int(count), end.seconds(after: time))
     }

@@ -8,9 +8,6 @@ package import Verification
 
 /// Sends reserved checks to the user's checkers, each with its own connections.
 package final class Checkers {
-    /// Per checker and node; a further check fails at once.
-    package static let maxInFlight = 128
-
     package struct Statistics {
         package var results: [DigitsEntry: UInt64] = [:]
         package var time = Histogram()
@@ -49,19 +46,18 @@ package final class Checkers {
     private var lastID: UInt64 = 0
     private var failureLines = LineLimit(perSecond: 5)
 
-    package init(_ settings: [CheckerSettings], host: Host) {
+    package init(_ settings: [CheckerSettings], _ budget: ConnectionBudget, host: Host) {
         self.host = host
-        use(settings)
+        use(settings, budget)
     }
 
-    package func use(_ newer: [CheckerSettings]) {
+    package func use(_ newer: [CheckerSettings], _ budget: ConnectionBudget) {
         current = newer
         settings += newer.filter { !settings.contains($0) }
         statistics.merge(newer.map { ($0.name, Statistics()) }) { counted, _ in counted }
         var limits = Service.Limits()
-        limits.connections = Self.maxInFlight
         clients += settings.dropFirst(clients.count).map {
-            limits.time = $0.timeout
+            (limits.connections, limits.time) = (budget.share(of: $0.maxInFlight), $0.timeout)
             return host.connect(
                 Service(origin: $0.origin, trust: .authority($0.authority), limits: limits)
             )
@@ -132,7 +128,12 @@ package final class Checkers {
             return finish(check, (.notSent, "no time was left"), now)
         }
         guard client.canSend else {
-            return finish(check, (.notSent, "\(Self.maxInFlight) checks are in flight"), now)
+            let count = statistics[settings[check.slot].name]?.inFlight ?? 0
+            return finish(
+                check,
+                (.notSent, "\(count) checks are in flight; raise max_in_flight"),
+                now
+            )
         }
         lastID += 1
         inFlight[lastID] = check

@@ -50,9 +50,15 @@ package final class Dialer {
     private var failureLines = LineLimit(perSecond: 5)
 
     /// Its commands complete under `context`, and need no handling.
-    package init(_ settings: DialSettings?, _ secrets: Secrets, host: Host, context: UInt64) {
+    package init(
+        _ settings: DialSettings?,
+        _ secrets: Secrets,
+        _ budget: ConnectionBudget,
+        host: Host,
+        context: UInt64
+    ) {
         (self.host, dispatcher) = (host, DialDispatcher(carriers: [], context: context))
-        use(settings, secrets)
+        use(settings, secrets, budget)
     }
 
     package var carriers: [CarrierSettings] { settings.carriers }
@@ -61,17 +67,17 @@ package final class Dialer {
         Set(carriers.map(\.name).filter(dispatcher.isFailing))
     }
 
-    package func use(_ newer: DialSettings?, _ secrets: Secrets) {
+    package func use(_ newer: DialSettings?, _ secrets: Secrets, _ budget: ConnectionBudget) {
         settings = newer ?? DialSettings()
         let added = carriers.filter { carrier in !slots.contains { $0.settings == carrier } }
         for carrier in added {
             let tokens = carrier.tokenURL.map {
-                TokenSource(target: $0.target, client: connect(carrier, at: $0.origin))
+                TokenSource(target: $0.target, client: connect(carrier, at: $0.origin, budget))
             }
             slots.append(
                 Slot(
                     settings: carrier,
-                    client: connect(carrier, at: carrier.origin),
+                    client: connect(carrier, at: carrier.origin, budget),
                     tokens: tokens
                 )
             )
@@ -83,14 +89,24 @@ package final class Dialer {
             }
         }
         dispatcher.reconfigure(
-            adding: added.map { .init(name: $0.name, callsPerSecond: $0.callsPerSecond) }
+            adding: added.map {
+                .init(
+                    name: $0.name,
+                    callsPerSecond: $0.callsPerSecond,
+                    maxInFlight: budget.share(of: $0.maxInFlight)
+                )
+            }
         )
     }
 
-    private func connect(_ carrier: CarrierSettings, at origin: WebOrigin) -> any ServiceClient {
+    private func connect(
+        _ carrier: CarrierSettings,
+        at origin: WebOrigin,
+        _ budget: ConnectionBudget
+    ) -> any ServiceClient {
         var limits = Service.Limits()
         (limits.connections, limits.time) = (
-            DialDispatcher.maxInFlight, DialDispatcher.requestTimeout
+            budget.share(of: carrier.maxInFlight), DialDispatcher.requestTimeout
         )
         limits.timeAfterStatus = .seconds(2)
         // A reset on a reused connection would leave it unknown whether there is a call.
@@ -100,11 +116,6 @@ package final class Dialer {
         return host.connect(
             Service(origin: origin, trust: .authority(carrier.authority), limits: limits)
         )
-    }
-
-    package static func connectionLimit(_ configuration: NodeConfiguration) -> Int {
-        let carriers = configuration.dialing?.carriers ?? []
-        return carriers.count * DialDispatcher.maxInFlight + carriers.count { $0.tokenURL != nil }
     }
 
     package var deadline: Instant { dispatcher.deadline }
@@ -151,10 +162,10 @@ package final class Dialer {
                 )
             }
         }
-        // An attempt may have been decided while its dial waited for a token.
+        // An attempt may have been decided while its dial waited for a token, which is no fault of the carrier.
         for (order, _) in orders
         where replica.machine.pendingDial(of: order.pending.attempt)?.dial != order.pending.dial {
-            dispatcher.finish(order.id, .declined, detail: "not sent")
+            dispatcher.finish(order.id, .blocked, detail: Dial.unsentDetail)
             orders.removeAll { $0.order.id == order.id }
         }
         guard dispatcher.isDue(replica, at: now) else { return }
@@ -165,11 +176,7 @@ package final class Dialer {
             guard let callee = keys.callee(pending.destination, of: pending.attempt, pending.salt),
                 settings.problem(with: callee) == nil
             else { return [] }
-            return current.filter {
-                let carrier = slots[$0].settings
-                return carrier.serves(callee.number)
-                    && callee.carrier ?? carrier.name == carrier.name
-            }
+            return current.filter { slots[$0].settings.serves(callee) }
         }
         orders += new.map { ($0, now) }
         for name in before.symmetricDifference(failingCarriers) { logHealth(of: name) }

@@ -14,27 +14,21 @@ package final class WebhookSender {
     /// The number of items that the dispatchers have seen.
     private var dispatchedCount: UInt64 = 0
 
-    /// The connections that all endpoints together may have, out of a process's `descriptors`.
-    package static func connectionLimit(endpoints: Int, descriptors: Int) -> Int {
-        min(endpoints * WebhookDefaults.maxInFlight, max(endpoints, descriptors / 8))
-    }
-
     /// The endpoints load records under the contexts from `firstContext` on, which need no handling.
     package init(
         _ configuration: NodeConfiguration,
+        _ connections: ConnectionBudget,
         host: Host,
-        descriptors: Int,
         firstContext: UInt64
     ) {
         log = host.log
         let settings = configuration.webhooks
-        let connections = Self.connectionLimit(endpoints: settings.count, descriptors: descriptors)
         endpoints = settings.enumerated().map { slot, endpoint in
             WebhookEndpoint(
                 endpoint,
                 of: configuration,
                 context: firstContext + UInt64(slot),
-                maxInFlight: min(endpoint.maxInFlight, connections / settings.count),
+                maxInFlight: connections.share(of: endpoint.maxInFlight),
                 budget: WebhookSender.budget / UInt64(settings.count),
                 host: host
             )

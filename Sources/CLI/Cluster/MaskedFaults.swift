@@ -1,5 +1,6 @@
 import Client
 import Configuration
+import Verification
 
 /// What `verdict status` shows of faults that leave every node reachable and healthy.
 struct MaskedFaults: Encodable, Sendable {
@@ -14,6 +15,8 @@ struct MaskedFaults: Encodable, Sendable {
     private var failing_carriers: [CarrierList.Carrier] = []
     /// Those of them with a closed circuit breaker: many dials are refused, for example as blocked numbers.
     private var refusing_carriers: [CarrierList.Carrier] = []
+    /// Their dials wait for more than a few seconds.
+    private var busy_carriers: [CarrierList.Carrier] = []
     private var failing_webhooks: [Webhook] = []
     private var paused_webhooks: [String] = []
 
@@ -45,6 +48,9 @@ struct MaskedFaults: Encodable, Sendable {
             failing_carriers.append(carrier)
         }
         refusing_carriers = failing_carriers.filter { $0.failing == false }
+        busy_carriers = (carriers?.carriers ?? []).filter {
+            $0.wait_seconds ?? 0 > DialQueue.usualWaitSeconds
+        }
         paused_webhooks = (webhooks?.webhooks ?? []).filter(\.paused).map(\.name)
         failing_webhooks = (webhooks?.webhooks ?? [])
             .map { Webhook(name: $0.name, dead_letters: $0.dead_letter_sequences.count) }
@@ -68,6 +74,12 @@ struct MaskedFaults: Encodable, Sendable {
             ]
             return "carrier \(carrier.name): " + findings.compactMap(\.self).joined(separator: "; ")
         }
+        let queues = busy_carriers.map {
+            """
+            carrier \($0.name): \($0.waiting_dials ?? 0) \($0.waiting_dials == 1 ? "dial waits" : "dials wait") \
+            for up to \($0.wait_seconds ?? 0) s; ask for fewer calls, or raise its calls_per_second if the account allows
+            """
+        }
         let webhooks = failing_webhooks.map {
             """
             webhook \($0.name) has \($0.dead_letters) dead \($0.dead_letters == 1 ? "letter" : "letters"); \
@@ -77,6 +89,8 @@ struct MaskedFaults: Encodable, Sendable {
         let paused = paused_webhooks.map {
             "webhook \($0) is paused and gets nothing; run verdict webhook resume \($0)"
         }
-        return [critical_regions.warnings, links, carriers, webhooks, paused].flatMap(\.self)
+        return [critical_regions.warnings, links, carriers, queues, webhooks, paused].flatMap(
+            \.self
+        )
     }
 }

@@ -10,6 +10,9 @@ package struct CarrierList: Decodable, Sendable {
         /// Both are set while it is failing, or many of its recent dials are refused or unknown.
         package var failed_dials: Int?
         package var recent_dials: Int?
+        /// Both are set while dials wait for their turn.
+        package var waiting_dials: Int?
+        package var wait_seconds: Int?
     }
     package struct RefusedSignatures: Codable, Sendable {
         package var provider: String

@@ -138,6 +138,8 @@
  * @property {boolean} [failing] its circuit breaker is open; only the leader says
  * @property {number} [failed_dials] present while it is failing, or many of `recent_dials` are refused or unknown
  * @property {number} [recent_dials]
+ * @property {number} [waiting_dials] present while dials wait for their turn
+ * @property {number} [wait_seconds] their longest wait
  * @property {{at: string, status: string, detail?: string}[]} results newest first
  */
 

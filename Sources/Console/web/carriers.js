@@ -13,7 +13,7 @@ const tones = { placed: "good", refused: "bad", unknown: "warn" };
  * @param {Carrier} carrier
  * @returns {HTMLElement}
  */
-function card({ name, provider, calls_per_second: pace, results }) {
+function card({ name, provider, calls_per_second: pace, results, waiting_dials: waiting, wait_seconds: wait }) {
   const totals = Object.keys(tones).map((status) => {
     return `${results.filter((result) => result.status === status).length} ${status}`;
   });
@@ -31,6 +31,7 @@ function card({ name, provider, calls_per_second: pace, results }) {
     facts([
       ["Platform", provider],
       ["Pace", `up to ${count(pace, "call")} a second`],
+      ["Waiting", waiting ? `${count(waiting, "dial")}, for up to ${wait} s` : "no dials"],
       ["Recent results", results.length > 0 && totals.join(", ")],
     ]),
     rows.length ? table(["Time", "Result", "Detail"], rows) : empty("No recent dials."),

@@ -269,6 +269,14 @@ export function serviceFindings(carriers, webhooks) {
       command: `verdict carrier test NUMBER --carrier ${carrier.name}`,
     });
   }
+  for (const { name, waiting_dials: waiting = 0, wait_seconds: wait = 0 } of carriers) {
+    if (wait <= 3) continue;
+    found.push({
+      tone: "warn",
+      text: `Carrier ${name}: ${count(waiting, "dial")} waiting for up to ${wait} s.`,
+      remedy: "Ask for fewer calls, or raise its calls_per_second if the account allows.",
+    });
+  }
   for (const webhook of webhooks.filter((each) => each.dead_letters > 0)) {
     found.push({
       tone: "warn",

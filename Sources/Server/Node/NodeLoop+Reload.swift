@@ -92,8 +92,10 @@ extension NodeLoop {
 
     private func use(_ applied: NodeConfiguration, _ fresh: Secrets) {
         (configuration, secrets) = (applied, fresh)
-        dialer.use(applied.dialing, fresh)
-        checkers.use(applied.checkers)
+        let budget = Headroom.connectionBudget(applied, log: log)
+        http.maxConnections = budget.clients
+        dialer.use(applied.dialing, fresh, budget)
+        checkers.use(applied.checkers, budget)
         metrics.outcomes.add(flows: applied.flows.map(\.name))
         log.info("node", "configuration reloaded", ["hash": .count(applied.sharedSettingsHash)])
         frontEnd.reload(configuration, fresh)

@@ -107,13 +107,15 @@ extension NodeLoop {
         return body
     }
 
+    var logTime: LogTime { replica.logTime(at: now, wall: wall) ?? replica.machine.time }
+
     func carriersBody() -> [UInt8] {
         DialBody.carriers(
             dialer.carriers,
             failing: replica.isCurrentLeader ? dialer.failingCarriers : nil,
-            replica.machine.dialLedger,
-            replica.machine.calendar,
-            at: clusterTime
+            replica.machine,
+            at: clusterTime,
+            logTime: logTime
         ) { json in
             json.key("public")
             json.beginArray()

@@ -91,8 +91,10 @@ final class NodeLoop {
         keys = AttemptKeys(secrets.digestKey)
         poller = try Poller()
         let refusal = Problem.overloaded(retryAfter: 1).response
+        let budget = Headroom.connectionBudget(configuration, log: log)
         http = try HTTPServer(
             configuration,
+            maxConnections: budget.clients,
             refusal: refusal,
             tls: tls,
             poller: poller,
@@ -120,14 +122,9 @@ final class NodeLoop {
         )
         // Exchanges have contexts of the kind `http`.
         let context = PollToken.make(.outbound)
-        dialer = Dialer(configuration.dialing, secrets, host: host, context: context)
-        webhooks = WebhookSender(
-            configuration,
-            host: host,
-            descriptors: try DescriptorLimit.raise(),
-            firstContext: context + 1
-        )
-        checkers = Checkers(configuration.checkers, host: host)
+        dialer = Dialer(configuration.dialing, secrets, budget, host: host, context: context)
+        webhooks = WebhookSender(configuration, budget, host: host, firstContext: context + 1)
+        checkers = Checkers(configuration.checkers, budget, host: host)
         try poller.add(self.signals.descriptor, token: PollToken.make(.signals), interest: .read)
         try poller.add(mailbox.event.descriptor, token: PollToken.make(.mailbox), interest: .read)
     }
@@ -158,9 +155,10 @@ final class NodeLoop {
                 if PollToken.kind(event.token) == .http,
                     Clock.monotonic() >= now.nanoseconds + NodeLoop.requestTime
                 {
-                    continue
+                    http.postpone(event)
+                } else {
+                    dispatch(event)
                 }
-                dispatch(event)
             }
             if events.count == Poller.maxEvents { attendToConsensus() }
             turn()

@@ -33,7 +33,7 @@ struct MetricsPage {
         writeIntegrity(node.replica, peers: node.peers)
         writePeers(node.replica)
         writeWebhooks(node.webhooks.endpoints, node.replica, at: node.frontEnd.clocks)
-        writeDials(node.dialer, node.replica)
+        writeDials(node.dialer, node.replica, at: node.logTime)
         writeChecks(node.checkers)
         writeCredentials()
         writeProcess(.measure())
@@ -339,7 +339,11 @@ struct MetricsPage {
         }
     }
 
-    private mutating func writeDials(_ dialer: Dialer, _ replica: borrowing ReplicaNode) {
+    private mutating func writeDials(
+        _ dialer: Dialer,
+        _ replica: borrowing ReplicaNode,
+        at time: LogTime
+    ) {
         text.begin(
             "verdict_dials_total",
             .counter,
@@ -367,6 +371,13 @@ struct MetricsPage {
             "verdict_dials_pending",
             "Dials in the whole cluster that wait for their turn or for a carrier's response.",
             replica.machine.pendingDialCount
+        )
+        let queue = replica.machine.dialQueue
+        text.gauge(
+            "verdict_dial_wait_seconds",
+            "The longest wait of the dials in the carrier's queue; take the maximum over the nodes.",
+            by: "carrier",
+            dialer.carriers.map { ($0.name, queue.backlog(of: $0.name, at: time).seconds) }
         )
     }
 

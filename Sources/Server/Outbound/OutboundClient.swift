@@ -28,8 +28,8 @@ package final class OutboundClient: ServiceClient {
         var phase = Phase.resolving
         /// Nil while idle.
         var job: Job?
-        /// When the phase times out.
-        var deadline: Instant
+        /// When the phase times out; `setDeadline` changes it.
+        var deadline = Instant.distantFuture
         var stream: ByteStream?
         var token: UInt64 = 0
         /// The first is the one in use.
@@ -45,7 +45,6 @@ package final class OutboundClient: ServiceClient {
         init(_ job: Job, tls: TLSContext?) {
             self.job = job
             self.tls = tls
-            deadline = job.deadline
         }
     }
 
@@ -60,8 +59,16 @@ package final class OutboundClient: ServiceClient {
     private let makeToken: (_ generation: UInt64) -> UInt64
     /// The proxy's, if there is one.
     private var addresses: HostAddresses
-    private var connections: [Connection] = []
+    /// By poll token.
+    private var connections: [UInt64: Connection] = [:]
+    /// The most recently used last.
+    private var idle: [Connection] = []
+    /// Without probes.
+    private var requestsInFlight = 0
+    /// No connection times out before this.
+    private var nextDeadline = Instant.distantFuture
     private var generation: UInt64 = 0
+    private var probeCount = 0
     private var results: [(id: UInt64, result: OutboundResult)] = []
     private var buffer = [UInt8](repeating: 0, count: 3 * TLSSession.maxRecordBytes)
 
@@ -84,12 +91,12 @@ package final class OutboundClient: ServiceClient {
         addresses = HostAddresses(HostPort(proxy?.address ?? origin.address), lookUp: lookUp)
     }
 
-    package var canSend: Bool {
-        connections.count { $0.phase != .idle && !$0.isProbe } < limits.connections
-    }
+    package var canSend: Bool { requestsInFlight < limits.connections }
     package var hasResults: Bool { !results.isEmpty }
     package var connectingSince: Instant? {
-        connections.first { $0.phase != .waiting && $0.job?.id != nil }?.job?.startedAt
+        connections.values.compactMap {
+            $0.phase == .waiting || $0.isProbe ? nil : $0.job?.startedAt
+        }.min()
     }
 
     package func takeResults() -> [(id: UInt64, result: OutboundResult)] {
@@ -103,6 +110,7 @@ package final class OutboundClient: ServiceClient {
         at now: Instant,
         until end: Instant? = nil
     ) {
+        requestsInFlight += 1
         start(
             Job(
                 id: id,
@@ -128,33 +136,37 @@ package final class OutboundClient: ServiceClient {
         guard tls != nil || !origin.isSecure else { return refuse("TLS is not set up") }
         let known: [ResolvedAddress]?
         do { known = try addresses.current(at: now) } catch { return refuse("\(error)") }
-        let idle = connections.filter { $0.phase == .idle }
-        let reusable = idle.last {
+        let place = idle.lastIndex {
             limits.reusesConnections && $0.addresses.first == known?.first && $0.tls === tls
                 && now < $0.reusableUntil
         }
-        if let reusable, job.id != nil {
+        if let place, job.id != nil {
+            let reusable = idle.remove(at: place)
             reusable.job = job
             reusable.mayBeStale = true
             return write(on: reusable, at: now)
         }
         if connections.count >= limits.connections, let oldest = idle.first { close(oldest) }
         let connection = Connection(job, tls: tls)
-        connections.append(connection)
+        setDeadline(job.deadline, of: connection)
+        renewToken(of: connection)
         guard let known else { return }
         // Probes start at different addresses, so that a dead one does not fail them all.
-        let first = job.id == nil ? Int(generation) % max(1, known.count) : 0
+        if job.id == nil { probeCount += 1 }
+        let first = job.id == nil ? probeCount % max(1, known.count) : 0
         connection.addresses = known[first...] + known[..<first]
         connect(connection, at: now)
     }
 
     package func cancelAll() {
-        for connection in connections where !connection.isProbe { close(connection) }
-        results = []
+        for connection in connections.values where !connection.isProbe { close(connection) }
+        (results, requestsInFlight) = ([], 0)
     }
 
     package func expire(at now: Instant) {
-        for connection in connections where connection.deadline <= now {
+        guard nextDeadline <= now else { return }
+        defer { nextDeadline = connections.values.reduce(.distantFuture) { min($0, $1.deadline) } }
+        for connection in connections.values where connection.deadline <= now {
             let awaited =
                 switch connection.phase {
                 case .resolving: "DNS"
@@ -169,7 +181,7 @@ package final class OutboundClient: ServiceClient {
 
     package func resolved(_ answer: Addresses, at now: Instant) {
         addresses.resolved(answer, at: now)
-        for connection in connections where connection.phase == .resolving {
+        for connection in connections.values where connection.phase == .resolving {
             do throws(SystemError) {
                 let found = try answer.get()
                 connection.addresses = (try addresses.current(at: now) ?? found)[...]
@@ -181,9 +193,9 @@ package final class OutboundClient: ServiceClient {
     }
 
     package func handle(_ event: Poller.Event, at now: Instant) {
-        guard let connection = connections.first(where: { $0.token == event.token }),
-            let stream = connection.stream
-        else { return }
+        guard let connection = connections[event.token], let stream = connection.stream else {
+            return
+        }
         if connection.phase == .connecting {
             connected(connection, stream, at: now)
         } else if event.isReadable || event.isBroken {
@@ -197,7 +209,19 @@ package final class OutboundClient: ServiceClient {
         }
     }
 
+    private func setDeadline(_ deadline: Instant, of connection: Connection) {
+        (connection.deadline, nextDeadline) = (deadline, min(nextDeadline, deadline))
+    }
+
     // MARK: Connecting
+
+    /// Each socket has its own token, so that a closed one's events reach no other.
+    private func renewToken(of connection: Connection) {
+        connections[connection.token] = nil
+        generation += 1
+        connection.token = makeToken(generation)
+        connections[connection.token] = connection
+    }
 
     private func connect(_ connection: Connection, at now: Instant) {
         guard let address = connection.addresses.first, let job = connection.job else {
@@ -206,10 +230,9 @@ package final class OutboundClient: ServiceClient {
         // An address that drops packets must leave time for the others.
         let share =
             job.deadline.nanoseconds(since: now) / UInt64(min(connection.addresses.count, 3))
-        connection.deadline = now.advanced(nanoseconds: share)
+        setDeadline(now.advanced(nanoseconds: share), of: connection)
         connection.phase = .connecting
-        generation += 1
-        connection.token = makeToken(generation)
+        renewToken(of: connection)
         do throws(SystemError) {
             connection.stream = try ByteStream(
                 try Socket.connect(to: address),
@@ -251,7 +274,7 @@ package final class OutboundClient: ServiceClient {
             headOnly: request.method == "HEAD"
         )
         connection.phase = .waiting
-        connection.deadline = job.deadline
+        setDeadline(job.deadline, of: connection)
         let bytes = request.bytes(to: origin, forwardedBy: origin.isSecure ? nil : proxy)
         stream.output.bytes.append(contentsOf: bytes)
         flush(connection, stream, at: now)
@@ -310,7 +333,10 @@ package final class OutboundClient: ServiceClient {
         } else if hasEnded {
             respond(on: connection, at: now)
         } else {
-            connection.deadline = min(connection.deadline, now.advanced(by: limits.timeAfterStatus))
+            setDeadline(
+                min(connection.deadline, now.advanced(by: limits.timeAfterStatus)),
+                of: connection
+            )
         }
     }
 
@@ -333,7 +359,8 @@ package final class OutboundClient: ServiceClient {
             return close(connection)
         }
         connection.phase = .idle
-        connection.deadline = now.advanced(by: Self.maxIdle)
+        idle.append(connection)
+        setDeadline(now.advanced(by: Self.maxIdle), of: connection)
         connection.parser = LenientResponseParser(maxBodyBytes: 0)
     }
 
@@ -379,11 +406,14 @@ package final class OutboundClient: ServiceClient {
         end(job, .failed(failure), at: now)
         guard connection.mayBeStale else { return }
         // The server has probably closed the others too.
-        for other in connections where other.phase == .idle { close(other) }
+        for other in exchange(&idle, with: []) { close(other) }
     }
 
     private func end(_ job: Job, _ result: OutboundResult, at now: Instant) {
-        if let id = job.id { results.append((id, result)) }
+        if let id = job.id {
+            results.append((id, result))
+            requestsInFlight -= 1
+        }
         monitor.record(result, isProbe: job.id == nil, at: now)
     }
 
@@ -393,6 +423,7 @@ package final class OutboundClient: ServiceClient {
 
     private func close(_ connection: Connection) {
         connection.stream.take()?.close()
-        connections.removeAll { $0 === connection }
+        connections[connection.token] = nil
+        if connection.phase == .idle { idle.removeAll { $0 === connection } }
     }
 }

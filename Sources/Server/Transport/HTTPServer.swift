@@ -25,8 +25,6 @@ final class HTTPServer: Connections {
         var handshakeFailures: UInt64 = 0
     }
 
-    /// Descriptors that clients never get: 64 each for the log and the state, 256 for the peer port and the rest.
-    private static let reservedDescriptors = 384
     /// Bytes of requests that may wait behind the one in flight.
     private static let maxWaitingBytes = 256 * 1024
     /// Unsent bytes at which a connection's next request has to wait.
@@ -42,8 +40,7 @@ final class HTTPServer: Connections {
     private static let lingerTime = Duration.seconds(2)
 
     private(set) var counters = Counters()
-    /// `limits.connections`, or fewer if descriptors are short.
-    let maxConnections: Int
+    var maxConnections: Int
     private let poller: Poller
     private let log: Log
     private let tls: NodeTLS
@@ -68,11 +65,13 @@ final class HTTPServer: Connections {
     private var now: Instant
     private var nextEvictionAt: Instant
     private var spentOnHandshakes: UInt64 = 0
+    private var handshakes = HandshakeQueue()
     private var date = (second: UInt64(0), text: "")
     private var readBuffer = [UInt8](repeating: 0, count: 256 * 1024)
 
     init(
         _ configuration: NodeConfiguration,
+        maxConnections: Int,
         refusal: Response,
         tls: NodeTLS,
         poller: Poller,
@@ -94,29 +93,7 @@ final class HTTPServer: Connections {
             ResponseSerializer.lines(of: Headers([node])),
             ResponseSerializer.lines(of: Headers([("Cache-Control", "no-store"), node]))
         )
-        let (descriptors, configured) = (
-            try DescriptorLimit.raise(), configuration.limits.connections
-        )
-        let webhooks = WebhookSender.connectionLimit(
-            endpoints: configuration.webhooks.count,
-            descriptors: descriptors
-        )
-        let outbound =
-            webhooks + Dialer.connectionLimit(configuration)
-            + configuration.checkers.count * Checkers.maxInFlight
-        let free = max(descriptors - HTTPServer.reservedDescriptors - outbound, descriptors / 4)
-        let limit = max(1, min(configured, free))
-        maxConnections = limit
-        if limit < configured {
-            log.warning(
-                "http",
-                "the file descriptor limit is too low for limits.connections; raise ulimit -n",
-                [
-                    "descriptors": .number(Int64(descriptors)),
-                    "configured": .number(Int64(configured)), "connections": .number(Int64(limit)),
-                ]
-            )
-        }
+        self.maxConnections = maxConnections
         acceptor = try Acceptor(
             configuration.http,
             .httpListener,
@@ -128,6 +105,7 @@ final class HTTPServer: Connections {
 
     var port: UInt16 { acceptor?.port ?? 0 }
     var connectionCount: Int { connections.count }
+    var isOverloaded: Bool { handshakes.isLong }
     /// Whether `servePipelined` has work.
     var hasPipelined: Bool { !ready.isEmpty }
 
@@ -139,6 +117,7 @@ final class HTTPServer: Connections {
     func setTime(_ now: Instant, wallMilliseconds: UInt64) {
         self.now = now
         spentOnHandshakes = 0
+        handshakes.beginIteration(at: now)
         let second = wallMilliseconds / 1000
         if second != date.second { date = (second, IMFFixdate.string(secondsSinceEpoch: second)) }
     }
@@ -185,9 +164,12 @@ final class HTTPServer: Connections {
                     token: context,
                     output: output
                 )
-                if connections.count < maxConnections {
+                if connections.count < maxConnections, !handshakes.isFull {
                     counters.accepted += 1
-                    if let session = tls.httpSession() { stream.startTLS(session) }
+                    if let session = tls.httpSession() {
+                        stream.startTLS(session)
+                        handshakes.add(context)
+                    }
                     connections.insert(
                         HTTPConnection(stream, context: context, limits: limits, at: now)
                     )
@@ -234,12 +216,15 @@ final class HTTPServer: Connections {
     func handle(_ event: Poller.Event, _ sink: Sink) {
         guard let connection = connections.find(event.token) else { return }
         guard connection.stream.isHandshaking else { return handle(event, on: connection, sink) }
-        // The poller reports a skipped event again.
-        guard spentOnHandshakes < Self.handshakeTime else { return }
+        guard spentOnHandshakes < Self.handshakeTime else { return postpone(event) }
         let start = Clock.monotonic()
         handle(event, on: connection, sink)
         spentOnHandshakes += Clock.monotonic() - start
+        if !connection.stream.isHandshaking { handshakes.remove(event.token) }
     }
+
+    /// Skips an event; the poller reports it again.
+    func postpone(_ event: Poller.Event) { handshakes.postpone(event.token) }
 
     private func handle(_ event: Poller.Event, on connection: HTTPConnection, _ sink: Sink) {
         if event.isReadable {
@@ -550,6 +535,7 @@ final class HTTPServer: Connections {
         connection.stream.close()
         connection.isClosing = true
         connections.remove(connection)
+        handshakes.remove(connection.context)
     }
 
     /// Ends connections that are too slow or idle for too long.

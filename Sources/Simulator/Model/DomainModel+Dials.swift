@@ -28,6 +28,31 @@ extension DomainModel {
         return .dialLimit(.perHour(terms.callsPerHour), until: LogTime(milliseconds: end))
     }
 
+    /// Plays the flows' turns until it is the new dial's.
+    func queueRefusal(of attempt: Attempt, _ terms: DialTerms, at time: UInt64) -> Refusal? {
+        guard let queue = terms.queue else { return nil }
+        var waiting = open.compactMap { attempts[$0] }.filter {
+            $0.state == .open && $0.dials.last?.status == .pending && $0.dials.last?.claim == nil
+                && $0.dials.last?.terms.queue?.carrier == queue.carrier
+        }.map(\.flow.name)
+        var turns: UInt64 = 0
+        for _ in 0...waiting.count(where: { $0 == attempt.flow.name }) {
+            for flow in Set(waiting).sorted() {
+                waiting.remove(at: waiting.firstIndex(of: flow) ?? 0)
+                turns += 1
+            }
+        }
+        let left = attempt.expiresAt - time
+        let useful = left >= 21_000 ? left - 16_000 : left >= 10_000 ? 5000 : left / 2
+        let allowed = min(useful, UInt64(queue.maxWaitSeconds) * 1000)
+        let wait = turns * 1000 / UInt64(queue.callsPerSecond)
+        guard turns > 0, wait >= allowed else { return nil }
+        return .dialLimit(
+            .queue(carrier: queue.carrier, seconds: UInt32(allowed / 1000)),
+            until: LogTime(milliseconds: time + wait - allowed + 1000)
+        )
+    }
+
     /// Applies a command to its attempt, which is not forgotten.
     mutating func apply(
         _ command: DialCommand,
@@ -45,7 +70,11 @@ extension DomainModel {
                 return .refused(.dialConflict(conflict))
             }
             guard let number = attempt.open.dial?.destination else { return .noted }
-            if let refusal = refusal(ofCallTo: number, terms, at: time) { return .refused(refusal) }
+            if let refusal = refusal(ofCallTo: number, terms, at: time)
+                ?? queueRefusal(of: attempt, terms, at: time)
+            {
+                return .refused(refusal)
+            }
             askedCalls.append((number.digest, time))
             attempt.dials.append(.init(terms: terms, askedIndex: index, askedAt: time, key: key))
             (attempt.servedCall, attempt.graceEnds) = (nil, nil)

@@ -112,7 +112,7 @@ struct DomainModel {
     var attempts: [AttemptID: Attempt] = [:]
     private var flows: [FlowDigest: FlowDefinition] = [:]
     /// Attempts not decided yet, in the order they were opened.
-    private var open: [AttemptID] = []
+    private(set) var open: [AttemptID] = []
     /// No deadline passes before, in log time.
     private var soonest = UInt64.max
     /// Attempts that a deadline decided at the newest entry.
@@ -238,6 +238,7 @@ struct DomainModel {
         }
         if let dial = opening.dial,
             let refusal = refusal(ofCallTo: dial.destination, dial.terms, at: time)
+                ?? queueRefusal(of: attempt, dial.terms, at: time)
         {
             return .refused(refusal)
         }

@@ -25,6 +25,8 @@ struct DialPlan: Sendable {
     static let code = [UInt8](repeating: 1, count: 32)
 
     private(set) var attempts: [Attempt] = []
+    /// Shorter than a configuration allows, so that few dials fill it.
+    private(set) var queue: DialQueue.Terms?
     private(set) var terms = DialTerms(
         ringSeconds: 30,
         callsPerNumber: .init(count: 5, seconds: 600),
@@ -59,6 +61,12 @@ struct DialPlan: Sendable {
         terms.ringSeconds = random.pick([5, 30, 30])
         terms.callsPerNumber = .init(count: random.pick([1, 2, 5]), seconds: random.pick([5, 60]))
         if random.chance(percent: 20) { terms.callsPerHour = UInt32(count) }
+        var limits = SeededRandom(seed: seed, stream: "dial queue")
+        queue = .init(
+            carrier: "slow",
+            callsPerSecond: 1,
+            maxWaitSeconds: limits.pick([1, 2, 120, 120])
+        )
         var at: UInt64 = 0
         for number in others..<others + count {
             // Some come together, so that they compete for limits and carriers.

@@ -36,10 +36,13 @@ extension World {
             case (.open(let open), .waiting(.commit(let id)), _):
                 checker.submitted(.open(open.command), as: id)
             case (
-                .dial(let key, let terms, let origin), .waiting(.commit(let id)),
+                .dial(let key, var terms, let origin), .waiting(.commit(let id)),
                 .dial(_, let attempt)
             ):
                 let flow = checker.model.attempts[attempt]?.flow.name ?? ""
+                if process.replica.machine.level(of: attempt)?.rules.limitsDialQueue != true {
+                    terms.queue = nil
+                }
                 let again = DialCommand.Action.again(key: key, flow: flow, terms)
                 checker.submitted(.dial(DialCommand(again, of: attempt, origin: origin)), as: id)
             default: break

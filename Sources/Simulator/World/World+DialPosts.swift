@@ -73,7 +73,7 @@ extension World {
         -> RequestHandler.Operation
     {
         var terms = plan.dials.terms
-        terms.feedOrigin = feedOrigin
+        (terms.feedOrigin, terms.queue) = (feedOrigin, plan.dials.queue)
         switch post {
         case .open(let attempt):
             let flow = Flows.versions(of: attempt.kind, at: level)[0]

@@ -29,6 +29,7 @@ extension AttemptRecord {
         let first = dialing.dials.lastIndex { !$0.isFailover } ?? 0
         return PendingDial(
             attempt: id,
+            flow: flow.definition.name,
             dial: dialing.newest,
             destination: dialing.destination,
             salt: salt,
@@ -133,7 +134,7 @@ extension AttemptRecord {
         guard var dialing, dialing.newest.status == .pending else { return }
         dialing.newest.status = dialing.newest.claim == nil ? .refused : .unknown
         dialing.newest.detail =
-            dialing.newest.claim == nil ? "not sent" : "no response before the outcome"
+            dialing.newest.claim == nil ? Dial.unsentDetail : "no response before the outcome"
         self.dialing = dialing
     }
 

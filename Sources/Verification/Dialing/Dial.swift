@@ -14,6 +14,8 @@ package struct Dial: Hashable, Sendable {
     }
 
     static let lockedDetail = "the subject is locked"
+    /// No carrier has got its request.
+    package static let unsentDetail = "not sent"
 
     /// Counted from 1.
     package let number: UInt8
@@ -34,8 +36,6 @@ package struct Dial: Hashable, Sendable {
 
 /// The calls that Verdict places for one attempt.
 struct Dialing: Sendable {
-    /// A dial that no carrier has room for in this time would ring too late to be of use.
-    private static let maxQueueSeconds: UInt32 = 120
     static let maxDials = 64
 
     let destination: Destination
@@ -94,7 +94,7 @@ struct Dialing: Sendable {
     /// When the newest dial is given up, unless its call has reported.
     func deadline(graceSeconds: UInt32, _ rules: Rules) -> LogTime {
         guard let claim = newest.claim else {
-            return newest.asked.time.advanced(bySeconds: Self.maxQueueSeconds)
+            return newest.asked.time.advanced(bySeconds: UInt32(DialQueue.maxWaitSeconds))
         }
         return claim.time.advanced(
             bySeconds: UInt32(newest.terms.ringSeconds) + graceSeconds + rules.dialMarginSeconds
@@ -119,6 +119,7 @@ package struct DialingView: Hashable, Sendable {
 /// The newest dial of an open attempt, while it is pending.
 package struct PendingDial: Sendable {
     package let attempt: AttemptID
+    package let flow: String
     package let dial: Dial
     package let destination: Destination
     package let salt: Salt
@@ -132,6 +133,14 @@ package struct PendingDial: Sendable {
 
     package var askedAt: EntryIndex { dial.asked.index }
     package var askedTime: LogTime { dial.asked.time }
+
+    /// From then on it would ring too late, and is not claimed.
+    package var startBy: LogTime {
+        let left = expiresAt.milliseconds(since: askedTime)
+        return askedTime.advanced(
+            byMilliseconds: dial.terms.allowedWait(withMillisecondsLeft: left)
+        )
+    }
 
     /// The carriers that may take it, best first; `configured` are those that serve its number.
     package func route<Carrier>(among configured: [Carrier], name: (Carrier) -> String) -> [Carrier]

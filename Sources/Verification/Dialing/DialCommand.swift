@@ -19,6 +19,8 @@ package struct DialTerms: Hashable, Sendable {
     package var callsPerHour: UInt32
     /// A restored cluster has another one, and cannot know whether the dial was sent after its backup.
     package var feedOrigin: UInt64
+    /// Needs an attempt of level 7.
+    package var queue: DialQueue.Terms?
 
     package init(
         ringSeconds: UInt8,
@@ -71,12 +73,18 @@ package struct DialCommand: Hashable, Sendable {
     package init(_ action: Action, of attempt: AttemptID, origin: Origin) {
         (self.attempt, self.action, self.origin) = (attempt, action, origin)
     }
+
+    var level: FeatureLevel {
+        if case .again(_, _, let terms) = action, terms.queue != nil { .seven } else { .three }
+    }
 }
 
 /// The limit that has refused a call.
 package enum DialLimit: Hashable, Sendable {
     case perNumber(FlowLimits.Window)
     case perHour(UInt32)
+    /// Its turn would not come within that many seconds.
+    case queue(carrier: String, seconds: UInt32)
 }
 
 /// Why an attempt cannot be called again.

@@ -1,8 +1,8 @@
 /// Applies dial commands, and keeps the limits on calls.
 extension StateMachine {
-    package var hasPendingDials: Bool { !pendingDialPositions.isEmpty }
+    package var hasPendingDials: Bool { !dialQueue.positions.isEmpty }
 
-    package var pendingDialCount: Int { pendingDialPositions.count }
+    package var pendingDialCount: Int { dialQueue.positions.count }
 
     package func pendingDial(of attempt: AttemptID) -> PendingDial? {
         position(of: attempt).flatMap { attempts[$0].pendingDial }
@@ -10,7 +10,7 @@ extension StateMachine {
 
     /// In the order in which they were asked for.
     package var pendingDials: [PendingDial] {
-        pendingDialPositions.compactMap { attempts[$0].pendingDial }.sorted {
+        dialQueue.positions.compactMap { attempts[$0].pendingDial }.sorted {
             $0.askedAt < $1.askedAt
         }
     }
@@ -32,12 +32,9 @@ extension StateMachine {
 
     /// Call it after any change of an attempt that may have dials.
     mutating func trackDial(of position: Int) {
-        guard let status = attempts[position].dialing?.newest.status else { return }
-        if status == .pending {
-            pendingDialPositions.insert(position)
-        } else if pendingDialPositions.remove(position) == nil {
-            return
-        }
+        guard let dial = attempts[position].dialing?.newest,
+            dialQueue.update(dial, of: attempts[position].flow.definition.name, at: position)
+        else { return }
         dialChanges.note(attempts[position].id)
     }
 
@@ -105,7 +102,12 @@ extension StateMachine {
             return .tooManyCalls(limit: Dialing.maxDials)
         }
         if let lock = lock(ofAttemptAt: position) { return .subjectLocked(lock) }
-        if let refusal = refusal(ofCallTo: dialing.destination, terms) { return refusal }
+        let (flow, expiry) = attempts.read(position) { ($0.flow.definition.name, $0.expiresAt) }
+        if let refusal = refusal(ofCallTo: dialing.destination, terms)
+            ?? dialQueue.refusal(of: terms, in: flow, expiringAt: expiry, at: time)
+        {
+            return refusal
+        }
         countCall(to: dialing.destination, terms)
         return nil
     }

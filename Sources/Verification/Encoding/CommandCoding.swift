@@ -39,7 +39,7 @@ extension Command {
             bytes.append((open.dial == nil ? Kind.open : .openAndDial).rawValue)
             open.encode(into: &bytes, as: request)
             open.dial?.destination.encode(into: &bytes, at: open.level)
-            open.dial?.terms.encode(into: &bytes)
+            open.dial?.terms.encode(into: &bytes, at: open.level)
         case .dial(let command):
             bytes.append(Kind.dial.rawValue)
             command.encode(into: &bytes)
@@ -120,10 +120,10 @@ extension Command {
             var open = try OpenAttempt(level: version, from: &reader)
             open.dial = FirstDial(
                 to: try Destination(from: &reader, at: version),
-                try DialTerms(from: &reader)
+                try DialTerms(from: &reader, at: version)
             )
             self = .open(open)
-        case .dial: self = .dial(try DialCommand(from: &reader))
+        case .dial: self = .dial(try DialCommand(from: &reader, at: version))
         case .erase: self = .erase(try Erasure(from: &reader, liftsProtections: version >= .four))
         case .callback: self = .callback(try Callback(level: version, from: &reader))
         case .defineFlow:

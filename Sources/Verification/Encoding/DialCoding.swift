@@ -17,15 +17,21 @@ extension Destination {
 }
 
 extension DialTerms {
-    func encode(into bytes: inout [UInt8]) {
+    func encode(into bytes: inout [UInt8], at level: FeatureLevel) {
         bytes.append(ringSeconds)
         for number in [callsPerNumber.count, callsPerNumber.seconds, callsPerHour] {
             bytes.append(varint: UInt64(number))
         }
         bytes.append(fixed: feedOrigin)
+        guard level >= .seven else { return }
+        bytes.append(optional: queue) {
+            $0.append(text: $1.carrier)
+            $0.append(varint: UInt64($1.callsPerSecond))
+            $0.append($1.maxWaitSeconds)
+        }
     }
 
-    init(from reader: inout ByteReader) throws(CommandDecodeError) {
+    init(from reader: inout ByteReader, at level: FeatureLevel) throws(CommandDecodeError) {
         self.init(
             ringSeconds: try reader.byte(),
             callsPerNumber: .init(
@@ -35,6 +41,13 @@ extension DialTerms {
             callsPerHour: try reader.number("calls per hour"),
             feedOrigin: try reader.fixed()
         )
+        guard level >= .seven, try reader.flag("queue") else { return }
+        queue = DialQueue.Terms(
+            carrier: try reader.text("carrier"),
+            callsPerSecond: try reader.number("calls per second"),
+            maxWaitSeconds: try reader.byte()
+        )
+        guard queue?.callsPerSecond != 0 else { throw .invalid(field: "calls per second") }
     }
 }
 
@@ -47,7 +60,7 @@ extension DialCommand {
             bytes.append(1)
             bytes.append(text: key)
             bytes.append(text: flow)
-            terms.encode(into: &bytes)
+            terms.encode(into: &bytes, at: level)
         case .claim(let dial, let carrier):
             bytes += [2, dial]
             bytes.append(text: carrier)
@@ -66,7 +79,7 @@ extension DialCommand {
         }
     }
 
-    init(from reader: inout ByteReader) throws(CommandDecodeError) {
+    init(from reader: inout ByteReader, at level: FeatureLevel) throws(CommandDecodeError) {
         attempt = try reader.attempt()
         origin = try reader.originWithClient()
         switch try reader.byte() {
@@ -74,7 +87,7 @@ extension DialCommand {
             action = .again(
                 key: try reader.text("key"),
                 flow: try reader.text("flow"),
-                try DialTerms(from: &reader)
+                try DialTerms(from: &reader, at: level)
             )
         case 2: action = .claim(dial: try reader.byte(), carrier: try reader.text("carrier"))
         case 3:
@@ -105,7 +118,7 @@ extension Dialing {
             bytes.append(withClient: dial.origin)
             bytes.append(optionalText: dial.key)
             bytes.append(dial.isFailover ? 1 : 0)
-            dial.terms.encode(into: &bytes)
+            dial.terms.encode(into: &bytes, at: level)
             bytes.append(optional: dial.claim) {
                 $0.append($1.request)
                 $0.append(text: $1.carrier)
@@ -136,7 +149,7 @@ extension Dialing {
                 origin: try reader.originWithClient(),
                 key: try reader.optionalText("key"),
                 isFailover: try reader.flag("failover"),
-                terms: try DialTerms(from: &reader)
+                terms: try DialTerms(from: &reader, at: level)
             )
             if try reader.flag("claim") {
                 dial.claim = Dial.Claim(

@@ -37,7 +37,7 @@ package enum Command: Hashable, Sendable {
         case .defineFlow(let flow): flow.level
         case .repeats, .tick, .settings, .readmit, .checkDigest: .one
         case .feedOrigin, .unlock, .webhook, .cosigner: .two
-        case .dial: .three
+        case .dial(let command): command.level
         case .clock: .six
         case .erase(let erasure): erasure.liftsProtections ? .four : .three
         }

@@ -151,6 +151,8 @@ package struct Rules: Sendable {
 
     /// A declined call is busy only if it has rung; networks signal a spam block in the same way.
     package var declinesNeedRing: Bool { level >= .seven }
+    /// A dial is refused if it would wait too long for its carrier.
+    package var limitsDialQueue: Bool { level >= .seven }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }

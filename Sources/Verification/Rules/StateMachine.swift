@@ -38,6 +38,7 @@ package struct StateMachine: ~Copyable {
     package internal(set) var cosigners: [Cosigner] = []
     package internal(set) var dialLedger = DialLedger()
     package internal(set) var dialChanges = DialChanges()
+    package internal(set) var dialQueue = DialQueue()
     /// The payload of the newest configuration entry, for checkpoints to carry; no part of the digest.
     package var membership: [UInt8] = []
     /// Collects the attempts that entries decide, unless it is `nil`; no part of the replicated state.
@@ -54,7 +55,6 @@ package struct StateMachine: ~Copyable {
     var attempts = AttemptSlab()
     var positions = AttemptIndex()
     var deadlines = DeadlineHeap()
-    var pendingDialPositions: Set<Int> = []
     /// The entry that is about to be applied, if some deadlines that it brings were passed already.
     var deadlinesPassedFor: EntryIndex?
     var reporters = RepeatReporters()
@@ -337,7 +337,15 @@ package struct StateMachine: ~Copyable {
         var record = AttemptRecord(open, ordinal: openedCount, flow: flow, at: moment)
         if open.rules.hasCalendar { record.leadAtOpen = calendar.lead }
         guard !isCallTaken(from: open, flow: flow) else { return .refused(.callInUse) }
-        if let dial = open.dial, let refusal = refusal(ofCallTo: dial.destination, dial.terms) {
+        if let dial = open.dial,
+            let refusal = refusal(ofCallTo: dial.destination, dial.terms)
+                ?? dialQueue.refusal(
+                    of: dial.terms,
+                    in: flow.definition.name,
+                    expiringAt: record.expiresAt,
+                    at: time
+                )
+        {
             return .refused(refusal)
         }
         if let refusal = link(&record, as: open) { return .refused(refusal) }

@@ -5,6 +5,7 @@ import HTTP
 /// The node's ends of its connections; a stream arrives as one response when it ends.
 final class VirtualSockets: Connections {
     let maxConnections = 1000
+    var isOverloaded = false
     fileprivate var responses: [UInt64: Response] = [:]
     fileprivate var count: UInt64 = 0
     fileprivate var endedInputs: Set<UInt64> = []

@@ -27,6 +27,9 @@ final class VirtualNode {
     private let index: Int
     private var nextSweepAt: Instant
     private var deadline = Instant.distantFuture
+    /// The dialer gets a turn only so often, as in a loop that is short of processor time.
+    var dialerPeriod = Duration.zero
+    private var nextDialerTurnAt = Instant(nanoseconds: 0)
 
     init(
         _ configuration: NodeConfiguration,
@@ -53,14 +56,10 @@ final class VirtualNode {
             configuration, try cluster.secrets().matched(with: configuration)
         )
         keys = AttemptKeys(secrets.digestKey)
-        dialer = Dialer(configuration.dialing, secrets, host: host, context: 1 << 60)
-        checkers = Checkers(configuration.checkers, host: host)
-        webhooks = WebhookSender(
-            configuration,
-            host: host,
-            descriptors: 65_536,
-            firstContext: 1 << 61
-        )
+        let budget = ConnectionBudget(configuration, descriptors: 65_536)
+        dialer = Dialer(configuration.dialing, secrets, budget, host: host, context: 1 << 60)
+        checkers = Checkers(configuration.checkers, budget, host: host)
+        webhooks = WebhookSender(configuration, budget, host: host, firstContext: 1 << 61)
         let clocks = Clocks(now: nextSweepAt, wall: cluster.replicas.wall(index), process.replica)
         frontEnd = FrontEnd(configuration, secrets, host: host, at: clocks)
         administration = Administration(configuration, secrets, frontEnd.metrics, host: host)
@@ -73,8 +72,9 @@ final class VirtualNode {
 
     func reload(_ newer: NodeConfiguration, _ fresh: Secrets) throws {
         (configuration, secrets) = (newer, try fresh.matched(with: newer))
-        dialer.use(newer.dialing, secrets)
-        checkers.use(newer.checkers)
+        let budget = ConnectionBudget(newer, descriptors: 65_536)
+        dialer.use(newer.dialing, secrets, budget)
+        checkers.use(newer.checkers, budget)
         frontEnd.reload(newer, secrets)
     }
 
@@ -157,6 +157,8 @@ final class VirtualNode {
                 perform(administration.driveMemberChange(&process.replica, at: now))
             case .dispatchWebhooks: webhooks.dispatch(&process.replica, at: now, wall: wall)
             case .dispatchDials:
+                guard now >= nextDialerTurnAt else { break }
+                nextDialerTurnAt = now.advanced(by: dialerPeriod)
                 dialer.dispatch(
                     &process.replica,
                     keys: keys,
@@ -177,7 +179,8 @@ final class VirtualNode {
         while frontEnd.serveReader(&process.replica) {}
         send(at: now, wall: frontEnd.clocks.cluster)
         if frontEnd.needsTurn { process.needsTurn = true }
-        deadline = min(min(nextSweepAt, webhooks.deadline), min(dialer.deadline, checkers.deadline))
+        let dialerDeadline = nextDialerTurnAt > now ? nextDialerTurnAt : dialer.deadline
+        deadline = min(nextSweepAt, webhooks.deadline, dialerDeadline, checkers.deadline)
     }
 
     private func send(at now: Instant, wall: WallTime) {
@@ -202,7 +205,9 @@ final class VirtualNode {
         let hasDialled = dialer.send(&process.replica, keys: keys, at: now, wall: wall) {
             frontEnd.calls.origins(forDialOf: $0, $1, at: now)
         }
-        if hasWebhooks || hasDialled || dialer.isDue(process.replica, at: now) {
+        if hasWebhooks || hasDialled
+            || now >= nextDialerTurnAt && dialer.isDue(process.replica, at: now)
+        {
             process.needsTurn = true
         }
     }

@@ -18,6 +18,8 @@ final class VirtualTraffic {
         fileprivate(set) var hasPassed = false
         /// It was sent to another node.
         fileprivate(set) var wasMoved = false
+        /// Its open got 429.
+        fileprivate(set) var refusal: Response?
 
         fileprivate init(_ number: Int, at node: Int, _ now: Instant) {
             (self.number, self.node, openedAt) = (number, node, now)
@@ -31,21 +33,31 @@ final class VirtualTraffic {
     let cluster: VirtualCluster
     /// They take the calls in turn.
     var nodes = [1, 2, 3]
+    /// These two apply to further opens; the other flow is `bulk`.
+    var flow = "played"
+    var expiresIn = 600
     private(set) var calls: [Call] = []
     private let kinds: [Kind]
     private var ringing: [(call: Call, query: String)] = []
     private var waiting: [(connection: VirtualConnection, resume: (Response) throws -> Void)] = []
 
     /// Each call uses these kinds of service.
-    init(_ kinds: [Kind], carriers: Int = 1, callsPerSecond: Int = 50) throws {
+    init(
+        _ kinds: [Kind],
+        carriers: Int = 1,
+        callsPerSecond: Int = 50,
+        dialing: String = "max_calls_per_hour: 100000,",
+        maxInFlight: Int? = nil
+    ) throws {
         (self.kinds, cluster) = (kinds, try VirtualCluster(nodes: 3, timers: ""))
         if kinds.contains(.carrier) {
             let all = (0..<carriers).map { _ in cluster.carrier(nil) }
             for carrier in all { carrier.handle = { [unowned self] in ring($0) } }
-            try cluster.configure(all, "max_calls_per_hour: 100000,", rate: callsPerSecond)
+            try cluster.configure(all, dialing, rate: callsPerSecond)
         }
-        if kinds.contains(.receiver) { try cluster.configureWebhook() }
-        if kinds.contains(.checker) { try cluster.configureChecker(timeout: 2000) }
+        let limit = maxInFlight.map { "max_in_flight: \($0)" } ?? ""
+        if kinds.contains(.receiver) { try cluster.configureWebhook(limit) }
+        if kinds.contains(.checker) { try cluster.configureChecker(timeout: 2000, settings: limit) }
         for kind in [Kind.checker, .receiver] {
             self[kind].handle = { [unowned self] in
                 note($0, at: kind)
@@ -53,7 +65,8 @@ final class VirtualTraffic {
             }
         }
         try cluster.start(
-            flows: "played: { kind: 'code', \(kinds.contains(.checker) ? "checker: 'bank'" : "") }"
+            flows:
+                "bulk: { kind: 'code' }, played: { kind: 'code', \(kinds.contains(.checker) ? "checker: 'bank'" : "") }"
         )
         try wait(seconds: 2)
     }
@@ -75,6 +88,13 @@ final class VirtualTraffic {
             try advance()
         }
         return Array(calls[first...])
+    }
+
+    /// Opens attempts at the same moment.
+    @discardableResult
+    func burst(_ count: Int) throws -> [Call] {
+        for _ in 0..<count { try open() }
+        return calls.suffix(count)
     }
 
     func wait(seconds: Int) throws {
@@ -131,7 +151,7 @@ final class VirtualTraffic {
         let dial =
             kinds.contains(.carrier) ? #","dial":{"to":"+1500\#(5_000_000 + call.number)"}"# : ""
         let body =
-            #"{"flow":"played","targets":{"verified":"\#(Phone.verifiedTarget)"},\#(code)\#(dial)}"#
+            #"{"flow":"\#(flow)","expires_in":\#(expiresIn),"targets":{"verified":"\#(Phone.verifiedTarget)"},\#(code)\#(dial)}"#
         let connection = try cluster.connect(call.node)
         try connection.send(
             Wire.request(
@@ -142,6 +162,7 @@ final class VirtualTraffic {
             )
         )
         expect(connection) { [unowned self] response in
+            if response.status == 429 { return call.refusal = response }
             guard response.status == 201 else { throw TestFailure(description: response.text) }
             if dial.isEmpty { try enterCode(call) }
         }

@@ -11,9 +11,10 @@ extension TestCluster {
     func configureChecker(
         url: String = "http://127.0.0.1:1/",
         timeout: Int = 9000,
+        settings: String = "",
         at some: [Int]? = nil
     ) throws {
-        let checker = "checkers: { bank: { url: '\(url)', timeout_ms: \(timeout) } }"
+        let checker = "checkers: { bank: { url: '\(url)', timeout_ms: \(timeout), \(settings) } }"
         for node in some ?? numbers {
             try edit(configuration(of: node)) {
                 $0.replacingFirst("flows: {", with: "\(checker), flows: {")

@@ -691,6 +691,17 @@ tests:
     promql_expr_test:
       - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{carrier="main"}', value: 1}]}
 
+  - name: "VerdictDialsWaiting: a lasting queue counts, and a short one or a brief burst does not"
+    interval: 30s
+    input_series:
+      - {series: 'verdict_dial_wait_seconds{carrier="main",job="verdict",instance="a"}', values: 20x10}
+      - {series: 'verdict_dial_wait_seconds{carrier="spare",job="verdict",instance="a"}', values: 2x10}
+      - {series: 'verdict_dial_wait_seconds{carrier="idle",job="verdict",instance="a"}', values: 0x8 40 10}
+    promql_expr_test:
+      - eval_time: 5m
+        expr: 'count by (carrier) (ALERTS{alertname="VerdictDialsWaiting", alertstate="firing"})'
+        exp_samples: [{labels: '{carrier="main"}', value: 1}]
+
   - name: "VerdictDialsUnknown: a small share counts, and refusals or a single timeout do not"
     interval: 1m
     input_series:

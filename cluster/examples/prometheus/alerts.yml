@@ -191,6 +191,14 @@ groups:
           summary: "The carrier {{ $labels.carrier }} is failing, or refuses many dials."
           runbook_url: docs/operate/troubleshoot-calls.md#calls-are-not-placed
 
+      - alert: VerdictDialsWaiting
+        expr: max by (job, carrier) (verdict_dial_wait_seconds) > 3
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Dials wait for up to {{ $value }} s for the carrier {{ $labels.carrier }}."
+          runbook_url: docs/operate/troubleshoot-calls.md#calls-are-not-placed
+
       # An unknown dial has no failover, so a smaller share matters.
       - alert: VerdictDialsUnknown
         expr: |

@@ -1,0 +1,75 @@
+@testable import TestSupport
+import API
+import HTTP
+import Raft
+import Testing
+
+@Suite("the busiest hour")
+struct LoadTests {
+    @Test(
+        "a service that takes a second sets no fixed ceiling",
+        arguments: VirtualTraffic.Kind.allCases
+    )
+    func slowService(kind: VirtualTraffic.Kind) throws {
+        let rate = kind == .checker ? 150 : kind == .carrier ? 100 : 50
+        let traffic = try VirtualTraffic([kind], callsPerSecond: rate, maxInFlight: 256)
+        (traffic.nodes, traffic[kind].responseTime) = ([1], .seconds(1))
+        // A webhook's window has to grow first.
+        try traffic.play(perSecond: rate, seconds: kind == .receiver ? 7 : 1)
+        let calls = try traffic.play(perSecond: rate, seconds: 1)
+        try traffic.wait(seconds: 2)
+        let late = calls.count {
+            !$0.hasPassed || $0.wait[kind] ?? .seconds(1) > .milliseconds(200)
+        }
+        #expect(late == 0)
+    }
+
+    @Test(
+        "a leader that is short of processor time keeps the carrier's rate, and does not exceed it"
+    )
+    func busyLeader() throws {
+        let traffic = try VirtualTraffic([.carrier], callsPerSecond: 100)
+        for node in traffic.cluster.nodes.values { node.dialerPeriod = .milliseconds(40) }
+        try traffic.burst(300)
+        try traffic.wait(seconds: 4)
+        let times = traffic[.carrier].exchanges.map(\.sentAt)
+        try #require(times.count == 300)
+        let shortest = zip(times, times.dropFirst(105)).map { $1.nanoseconds(since: $0) }.min()
+        #expect(shortest ?? 0 >= 1_000_000_000)
+    }
+
+    @Test("an overloaded node refuses new attempts, but serves repeats and begun calls")
+    func overload() throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            let carrier = cluster.carrier(201, #"{"sid":"CA1"}"#)
+            try cluster.configure([carrier])
+            try cluster.startAll()
+            _ = try cluster.dial("va_1")
+            try cluster.awaitDials(["placed"], [])
+            cluster.nodes[1]?.sockets.isOverloaded = true
+            let refused = try cluster.open("va_2", at: 1, body: #"{"flow":"login"}"#)
+            #expect(
+                refused.problem?.name == "overloaded" && refused.headers.first("retry-after") == "1"
+            )
+            #expect(try cluster.dial("va_1").status == 200)
+            let phone = Phone(cluster, "va_1")
+            try phone.post(carrier.query(0))
+            #expect(try phone.press("482913").passes)
+            #expect(try cluster.get("/v1/attempts/va_2", at: 1).status == 404)
+        }
+    }
+
+    @Test("clients and services share a low descriptor limit", arguments: [1024, 4096, 65_536])
+    func descriptors(limit: Int) throws {
+        let traffic = try VirtualTraffic(
+            [.carrier, .checker, .receiver],
+            callsPerSecond: 1000,
+            maxInFlight: 1024
+        )
+        let budget = ConnectionBudget(try traffic.cluster.settings(of: 1), descriptors: limit)
+        let total = budget.clients + budget.share(of: 2000) + 2 * budget.share(of: 1024)
+        #expect(budget.neededDescriptors == 384 + 10_000 + 4048)
+        #expect(budget.clients >= min(10_000, limit / 4))
+        #expect(limit > budget.neededDescriptors ? total == 14_048 : total <= limit - 384)
+    }
+}
