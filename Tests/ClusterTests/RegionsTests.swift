@@ -107,6 +107,32 @@ extension ClusterTests {
             }
         }
 
+        @Test("--capacity plays whole verifications at one rate, and plots them")
+        func capacity() throws {
+            struct Report: Decodable {
+                struct Step: Decodable { var calls: Int, delivery_p99_ms: Int? }
+                var verifications_per_second, wrong: Int
+                var steps: [Step]
+            }
+            try withDirectory { directory in
+                let run = try start(
+                    [
+                        "--capacity", "--rate", "9", "--seconds", "1", "--warmup", "0",
+                        "--service-ms", "0", "--json", "--report", directory + "/report",
+                    ],
+                    in: directory
+                )
+                #expect(try run.exitStatus(within: .seconds(100)) == 0, "\(run.errors)")
+                let report = try JSONDecoder().decode(Report.self, from: Data(run.output.utf8))
+                #expect(report.wrong == 0 && report.steps.map(\.calls) == [9], "\(run.output)")
+                #expect(report.steps.first?.delivery_p99_ms != nil, "\(run.output)")
+                let page = try String(contentsOfFile: directory + "/report", encoding: .utf8)
+                #expect(page.contains("<circle"))
+                #expect(left(in: directory) == [])
+                #expect(try processes(of: directory) == [])
+            }
+        }
+
         @Test("interrupted, it leaves no process and no file", arguments: [SIGINT, SIGTERM])
         func interrupted(signal: Int32) throws {
             try withDirectory { directory in
@@ -128,7 +154,8 @@ extension ClusterTests {
             try withDirectory { directory in
                 for words in [
                     ["--nodes", "4"], ["--matrix", "/no/such/file"], ["--leader", "atlantis"],
-                    ["--nodes", "5", "--matrix", "80-150-220"],
+                    ["--nodes", "5", "--matrix", "80-150-220"], ["--service-ms", "0"],
+                    ["--capacity", "--calls"],
                 ] {
                     let run = try start(words, in: directory)
                     #expect(try run.exitStatus() == 2, "\(words): \(run.errors)")

@@ -14,6 +14,8 @@ final class ChaosCarriers {
         let fallback: CallURL?
     }
 
+    /// The most that a node accepts.
+    static let callsPerSecond = 1000
     private static let names = ["main", "spare"]
     /// Longer than a node waits for a carrier.
     private static let tooLateMilliseconds = 11_000
@@ -24,6 +26,7 @@ final class ChaosCarriers {
     private(set) var requests: [CarrierRequest] = []
     private(set) var problems: [String] = []
     var isFlaky = true
+    var maxCallsPerHour = 100_000
     var placed: (Call) -> Void = { _ in }
 
     init(_ loop: HarnessLoop, seed: UInt64) throws(SystemError) {
@@ -39,13 +42,13 @@ final class ChaosCarriers {
     var settings: String {
         let carriers = zip(Self.names, servers).map { name, server in
             """
-            { name: "\(name)", provider: "twilio", from: "+15005550001", calls_per_second: 1000, \
+            { name: "\(name)", provider: "twilio", from: "+15005550001", calls_per_second: \(Self.callsPerSecond), \
             api: "\(server.origin)" }
             """
         }
         return """
               dialing: {
-                allowed_prefixes: ["+1"], max_calls_per_hour: 100000, ring_seconds: 5,
+                allowed_prefixes: ["+1"], max_calls_per_hour: \(maxCallsPerHour), ring_seconds: 5,
                 carriers: [\(carriers.joined(separator: ", "))],
               },
             """

@@ -31,6 +31,8 @@ final class LoopbackServer: HarnessWatcher {
     var handle: (Request, _ reply: @escaping (Reply) -> Void) -> Void = { $1(.close) }
     /// Sees each request first, and may fail it.
     var fault: (Request) -> Reply? = { _ in nil }
+    /// Delays each reply of `handle`.
+    var delayMilliseconds = 0
 
     init(_ loop: HarnessLoop) throws(SystemError) {
         self.loop = loop
@@ -72,7 +74,10 @@ final class LoopbackServer: HarnessWatcher {
         if let failure = fault(request) { return reply(failure) }
         // A node's probe.
         if request.method == .head { return reply(.respond(status: "405 Method Not Allowed")) }
-        handle(request, reply)
+        guard delayMilliseconds > 0 else { return handle(request, reply) }
+        handle(request) { [loop, delayMilliseconds] response in
+            loop.after(milliseconds: delayMilliseconds) { reply(response) }
+        }
     }
 
     private func send(_ reply: Reply, on connection: Connection, keepsAlive: Bool) {

@@ -5,7 +5,7 @@ import Client
 package enum RegionCommand {
     package static let command = Command(
         name: "regions",
-        summary: "measure latency, or count lost calls, across emulated regions",
+        summary: "measure latency, lost calls or capacity across emulated regions",
         details: """
             Starts its own cluster with one node per region. Relays between the nodes add half the round-trip
             time in each direction. Clients in each region post to the local node. Prints each region's
@@ -19,6 +19,11 @@ package enum RegionCommand {
             The loss flaky fails a tenth of the requests to the carriers, the checker and the receiver instead.
             Only the calls of those requests may then miss their ring or be asked again.
 
+            With --capacity it offers those calls at rising rates, for at most five minutes. It prints the
+            highest rate that the cluster sustains, and what limits it. A rate counts if 99 % of the calls ring
+            within 3 s and are delivered within 3 s, and no queue grows. Exits 1 if a phone rings twice or an
+            outcome is wrong.
+
             Built-in matrices: \(RegionMatrix.known.map(\.name).joined(separator: ", ")). A file is
             JSON5: {regions: ["a", "b", "c"], round_trip_ms: [[0, 80, 150], [80, 0, 220], [150, 220, 0]]}.
 
@@ -28,6 +33,16 @@ package enum RegionCommand {
             .init(
                 name: "--calls",
                 help: "play whole calls through each of --losses (default: all)"
+            ),
+            .init(
+                name: "--capacity",
+                help: "find the highest sustained rate of whole verifications"
+            ),
+            .init(
+                name: "--service-ms",
+                value: "N",
+                help:
+                    "for --capacity: response time of the carrier, checker and receiver (default 300)"
             ),
             .init(name: "--nodes", value: "N", help: "3 or 5 (default 3)"),
             .init(
@@ -39,13 +54,18 @@ package enum RegionCommand {
             .init(
                 name: "--seconds",
                 value: "S",
-                help: "measurement time (default 10; 15 for --calls)"
+                help: "measurement time (default 10; 15 for --calls; 12 per rate for --capacity)"
             ),
-            .init(name: "--warmup", value: "S", help: "warm-up time (default 2; 5 for --calls)"),
+            .init(
+                name: "--warmup",
+                value: "S",
+                help: "warm-up time (default 2; 5 for --calls; 4 per rate for --capacity)"
+            ),
             .init(
                 name: "--rate",
                 value: "R",
-                help: "attempts per second in each region (default 20; 3 for --calls)"
+                help:
+                    "attempts per second in each region (default 20; 3 for --calls); for --capacity, the only total rate to try"
             ),
             .init(
                 name: "--leader",
@@ -73,12 +93,20 @@ package enum RegionCommand {
         ] + RunDirectory.options
     ) { arguments throws(CommandFailure) in
         var settings = try settings(arguments)
+        let serviceMilliseconds = try arguments.integer("--service-ms", 0...10_000) ?? 300
         let directory = try RunDirectory(arguments)
         settings.directory = directory.path
         defer { directory.finish(keeping: arguments.has("--keep")) }
         let run = try RegionRun(settings)
         defer { run.tearDown() }
         do {
+            if arguments.has("--capacity") {
+                let report = try CapacitySearch(run, serviceMilliseconds: serviceMilliseconds)
+                    .report(onlyRate: arguments.has("--rate") ? settings.rate : nil)
+                Terminal.print(arguments.has("--json") ? try JSON.text(report) : report.text)
+                if let path = arguments.value("--report") { try save(report.page, to: path) }
+                return report.wrong == 0 ? .done : .no
+            }
             if arguments.has("--calls") {
                 let report = try CallTrial(run).report()
                 Terminal.print(arguments.has("--json") ? try JSON.text(report) : report.text)
@@ -106,11 +134,22 @@ package enum RegionCommand {
         var settings = RegionRun.Settings(matrix: matrix)
         let playsCalls = arguments.has("--calls")
         if playsCalls { (settings.seconds, settings.warmup, settings.rate) = (15, 5, 3) }
-        settings.seconds = try arguments.integer("--seconds", 1...3600) ?? settings.seconds
-        settings.warmup = try arguments.integer("--warmup", 0...600) ?? settings.warmup
-        // Each call takes two threads.
-        settings.rate =
-            try arguments.integer("--rate", 1...(playsCalls ? 20 : 500)) ?? settings.rate
+        // With --calls, each call takes two threads.
+        var most = (seconds: 3600, warmup: 600, rate: playsCalls ? 20 : 500)
+        if arguments.has("--capacity") {
+            let others = ["--calls", "--failover", "--losses", "--rounds", "--no-plain"]
+            if let other = others.first(where: arguments.has) {
+                throw arguments.failure("\(other) cannot be combined with --capacity")
+            }
+            (settings.seconds, settings.warmup) = (12, 4)
+            // One step must fit into the five minutes.
+            most = (120, 60, CapacitySearch.maxRate)
+        } else if arguments.has("--service-ms") {
+            throw arguments.failure("--service-ms needs --capacity")
+        }
+        settings.seconds = try arguments.integer("--seconds", 1...most.seconds) ?? settings.seconds
+        settings.warmup = try arguments.integer("--warmup", 0...most.warmup) ?? settings.warmup
+        settings.rate = try arguments.integer("--rate", 1...most.rate) ?? settings.rate
         switch arguments.value("--leader") {
         case nil, "best": settings.leader = .best
         case "worst": settings.leader = .worst

@@ -88,30 +88,17 @@ struct CallsReport: Encodable {
     }
 
     var page: String {
-        func row(_ cells: [String], tag: String) -> String {
-            let cells = cells.enumerated().map {
-                "<\(tag)\($0 < 2 ? "" : " class=\"n\"")>\(ChaosReport.escaped($1))</\(tag)>"
-            }
-            return "<tr>\(cells.joined())</tr>\n"
-        }
-        let rows = row(Self.headings, tag: "th") + losses.map { row($0.cells, tag: "td") }.joined()
-        let name = ChaosReport.escaped(matrix)
-        return """
-            <!doctype html>
-            <html lang="en"><head><meta charset="utf-8">
-            <meta name="viewport" content="width=device-width, initial-scale=1">
-            <title>Verdict's calls across regions: \(name)</title>
-            <style>\(RegionReport.style)</style></head>
-            <body>
-            <header><h1>\(name)</h1><span class="badge \(lost == 0 ? "good" : "bad")">\(result)</span>
-            <p>Dialled calls in every region while the leader's region is lost. The platform has one timeout,
-            one fallback URL and no other retry.</p></header>
-            <table>\(rows)</table>
-            <p class="legend">\(notes.joined(separator: "<br>"))</p>
-            \(examples.map { "<p class=\"no\">\(ChaosReport.escaped($0))</p>" }.joined())
-            <footer>Run it again: <code>\(ChaosReport.escaped(command))</code></footer>
-            </body></html>
-
-            """
+        ReportHTML.page(
+            title: "Verdict's calls across regions: \(matrix)",
+            command: command,
+            body: """
+                <header><h1>\(ChaosReport.escaped(matrix))</h1><span class="badge \(lost == 0 ? "good" : "bad")">\(result)</span>
+                <p>Dialled calls in every region while the leader's region is lost. The platform has one timeout,
+                one fallback URL and no other retry.</p></header>
+                \(ReportHTML.table(Self.headings, losses.map(\.cells), textColumns: 2))
+                <p class="legend">\(notes.joined(separator: "<br>"))</p>
+                \(examples.map { "<p class=\"no\">\(ChaosReport.escaped($0))</p>" }.joined())
+                """
+        )
     }
 }
