@@ -137,8 +137,7 @@ package final class OutboundClient: ServiceClient {
         let known: [ResolvedAddress]?
         do { known = try addresses.current(at: now) } catch { return refuse("\(error)") }
         let place = idle.lastIndex {
-            limits.reusesConnections && $0.addresses.first == known?.first && $0.tls === tls
-                && now < $0.reusableUntil
+            $0.addresses.first == known?.first && $0.tls === tls && now < $0.reusableUntil
         }
         if let place, job.id != nil {
             let reusable = idle.remove(at: place)
@@ -354,7 +353,8 @@ package final class OutboundClient: ServiceClient {
             if proxy == nil { demote(connection) }
             if proxy != nil, response.status >= 500 { return close(connection) }
         }
-        guard job.id != nil, connection.parser.keepsAlive, connection.stream?.output.isEmpty == true
+        guard limits.reusesConnections, job.id != nil, connection.parser.keepsAlive,
+            connection.stream?.output.isEmpty == true
         else {
             return close(connection)
         }
