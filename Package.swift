@@ -272,7 +272,7 @@ let package = Package(
         tests(
             of: "API",
             [
-                "API", "Configuration", "Digest", "HTTP", "Providers", "Raft", "Replica",
+                "API", "Client", "Configuration", "Digest", "HTTP", "Providers", "Raft", "Replica",
                 "Requests", "Verification", "TestSupport",
             ]
         ),

@@ -263,7 +263,7 @@ paths:
     get:
       operationId: findAttempts
       summary: Find attempts, newest first
-      description: Needs exactly one of subject, call and state, and a client that is not limited to flows.
+      description: Needs exactly one of subject, call and state. A client that is limited to flows finds only those.
       security: [{ bearer: [read] }]
       parameters:
         - { name: subject, in: query, description: At most 256 bytes., schema: { type: string, minLength: 1 } }
@@ -1566,7 +1566,8 @@ components:
       description: >-
         The problem bad-signature. Its detail is missing_header, malformed, signature_mismatch, body_hash_mismatch,
         body_not_covered, unsupported_algorithm, unknown_key, account_not_allowed, issuer_mismatch,
-        timestamp_out_of_tolerance, missing_url_token or url_token_mismatch.
+        timestamp_out_of_tolerance, missing_url_token or url_token_mismatch. Or the problem forbidden: the secret may
+        not use the attempt's flow, or another platform or account has placed the call.
       headers:
         Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
       content:
@@ -1935,6 +1936,11 @@ components:
             cause: { $ref: "#/components/schemas/Cause" }
             channel: { type: string }
             call: { type: string }
+            client:
+              type: string
+              description: >-
+                The client or platform key of the deciding callback. Absent after a deadline, and if the attempt was
+                opened below feature level 7.
             region: { type: string }
             verified_call: { type: string, description: The one call that may go to the verified target. }
         unconfirmed_fraud_at:
@@ -2391,6 +2397,19 @@ components:
       properties:
         origin: { type: string, description: Changes with a restore. }
         items: { type: array, items: { $ref: "#/components/schemas/FeedItem" } }
+        cursor: { $ref: "#/components/schemas/FeedCursor" }
+        flows: { $ref: "#/components/schemas/FeedFlows" }
+    FeedCursor:
+      type: integer
+      description: >-
+        The last sequence that was examined, for the next after, or with order=desc for the next before. Absent while
+        the stream is empty.
+    FeedFlows:
+      type: array
+      items: { type: string }
+      description: >-
+        Present if the client is limited to these flows. The page then has only their items, out of up to 10,000 that
+        were examined.
     FeedItem:
       type: object
       required: [sequence, attempt, flow, state, index, decided_at, leaf]
@@ -2429,6 +2448,8 @@ components:
       properties:
         origin: { type: string, description: Changes with a restore. }
         items: { type: array, items: { $ref: "#/components/schemas/Alert" } }
+        cursor: { $ref: "#/components/schemas/FeedCursor" }
+        flows: { $ref: "#/components/schemas/FeedFlows" }
     Alert:
       type: object
       required: [sequence, type, attempt, flow, at]

@@ -26,7 +26,9 @@ package final class Exchange {
     /// Dropped once a callback is read, since it may hold digits.
     var request: Request?
     /// Set once a bearer token is accepted.
-    var client: APIClient?
+    var client: APIClient? { didSet { flows = client?.flows ?? .all } }
+    /// Those that the sender may touch, by its token or its platform's secret.
+    var flows = FlowFilter.all
     /// Set once a platform's signature is accepted; other requests get JSON.
     var platform: PlatformCallback?
     /// The route's; at a platform's fixed URL, set once the call's attempt is found.
@@ -58,9 +60,9 @@ package final class Exchange {
     /// Whether a request that has nothing to report yet has time left.
     func mayWait(at now: Instant) -> Bool { waitsUntil.map { now < $0 } ?? false }
 
-    /// For routes that span all flows: leaving items out would put gaps into the feed.
+    /// For routes about what all flows share.
     func requireAllFlows() throws(Problem) {
-        guard client?.flows != nil else { return }
+        guard flows.isLimited else { return }
         throw Problem(.forbidden, "this route covers all flows, but the client is limited to some")
     }
 
@@ -91,7 +93,8 @@ final class AttemptRequest {
             context: exchange.context,
             arrivedAt: exchange.startedAt,
             deadline: exchange.deadline(within: longestWait),
-            flows: exchange.client?.flows
+            flows: exchange.flows,
+            isOpen: exchange.route.kind == .openAttempt
         )
     }
 }

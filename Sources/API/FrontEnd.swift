@@ -326,6 +326,9 @@ package final class FrontEnd {
                 respond(exchange, try renderer.poll(step, hasWaited: hasWaited, exchange, replica))
             } catch { refuse(exchange, error) }
         case .hold(let destination, let reason):
+            if access.wouldHoldGrantMore(exchange), renderer.knownFlow(exchange, &replica) == nil {
+                return refuse(exchange, Problem(reason, replica))
+            }
             let callback = reader.heldCallback(exchange, at: clocks.wall)
             let hold = renderer.hold(
                 callback,
@@ -356,6 +359,8 @@ package final class FrontEnd {
     package func refuse(_ exchange: Exchange, _ problem: Problem) {
         guard isOpen(exchange) else { return }
         access.record(problem, exchange, at: now)
+        // An apology has the words of the attempt's flow.
+        if problem.denial != nil { exchange.apology = nil }
         respond(exchange, problem.response)
     }
 
@@ -499,7 +504,7 @@ package final class FrontEnd {
         do {
             // The token may have been removed, or have expired, since the request came.
             exchange.client = try access.client(of: request, exchange, at: clocks)
-            query(try queries.readers.resume(reader, at: now), exchange, &replica)
+            query(queries.readers.resume(reader, at: now), exchange, &replica)
         } catch {
             if reader.isStream {
                 query(queries.readers.endStream(exchange), exchange, &replica)

@@ -21,8 +21,7 @@ package struct APIClient: Sendable {
     package var name: String
     package var tokens: [Secret]
     package var scopes: Set<Scope>
-    /// `nil` if it may use every flow.
-    package var flows: Set<String>?
+    package var flows = FlowFilter.all
     /// Its tokens are refused from this time on.
     package var expiresAt: WallTime?
     /// It comes from `tokens`.
@@ -36,10 +35,8 @@ package struct APIClient: Sendable {
 
     /// Findings that do not keep a node from starting, as `FIELD: PROBLEM`.
     package func warnings(flows configured: [String], at now: WallTime) -> [String] {
-        let unknown = (flows ?? []).subtracting(configured).sorted().map {
-            "clients.\(name).flows: \($0) is not a configured flow"
-        }
-        return unknown + [expiryWarning(at: now)].compactMap(\.self)
+        flows.warnings(at: "clients.\(name).flows", configured: configured)
+            + [expiryWarning(at: now)].compactMap(\.self)
     }
 
     package func expiryWarning(at now: WallTime) -> String? {

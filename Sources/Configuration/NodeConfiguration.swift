@@ -217,9 +217,14 @@ extension NodeConfiguration {
             }
         }
         let layout = RegionLayout(voters: peers.map(\.region)).warnings.map { "peers: \($0)" }
-        let own: [String] = voices + undetected + layout + OriginWarnings.of(self)
+        let names = flows.map(\.name)
+        let unsent = webhooks.flatMap {
+            $0.flows.warnings(at: "webhooks.\($0.name).flows", configured: names)
+        }
+        let platforms = secrets.providerWarnings(flows: names)
+        let own: [String] = voices + undetected + unsent + layout + OriginWarnings.of(self)
         return warnings.map(\.description) + own.map { "\(source): \($0)" }
-            + (clients + evidence).map { "\(secretsFile): \($0)" }
+            + (clients + platforms + evidence).map { "\(secretsFile): \($0)" }
             + CarrierWarnings.of(self, secrets)
             + unsigned.map {
                 "\(source): flows.\($0.name).proof: needs signing_keys in \(secretsFile); "

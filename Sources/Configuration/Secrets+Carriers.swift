@@ -1,6 +1,7 @@
 import Digest
 import HTTP
 import Providers
+package import Verification
 
 /// An entry of `carriers` in the secrets file; only the configuration says which members it needs.
 struct CarrierEntry: Sendable {
@@ -63,6 +64,23 @@ extension Secrets {
                 ($0, CarrierEntry(reading: section.object($0), seen))
             }
         )
+    }
+
+    package func account(of carrier: CarrierSettings) -> Dial.Account {
+        Dial.Account(
+            platform: carrier.provider,
+            id: carrierEntries[carrier.name]?.credentials.account ?? ""
+        )
+    }
+
+    /// The flows in which the callbacks of a carrier's calls would be accepted.
+    ///
+    /// Only at Twilio do a carrier and a callback's secret name their account in the same way.
+    package func flows(of carrier: CarrierSettings) -> FlowFilter {
+        let own = account(of: carrier)
+        return platformAccess[own.platform]?.flows {
+            own.platform != TwilioProvider.name || $0 == own.id
+        } ?? .all
     }
 
     /// Makes the configuration's carriers, and returns what they lack.

@@ -54,12 +54,8 @@ extension APIClient {
             fields.report("scopes", "must name at least one of \(allowed)")
         }
 
-        let flows = fields.strings("flows") {
-            Token.isValid($0.utf8) ? nil : "must be a flow's name"
-        }
-        if fields.count(of: "flows") == 0 {
-            fields.report("flows", "must name at least one flow; leave it out to allow all")
-        } else if fields.has("flows"), scopes.contains(.operate) {
+        let flows = fields.flowFilter()
+        if flows.names?.isEmpty == false, scopes.contains(.operate) {
             fields.report(
                 "flows",
                 "cannot limit the scope operate, whose backups hold every flow; use a separate client"
@@ -76,7 +72,7 @@ extension APIClient {
             name: name,
             tokens: tokens,
             scopes: Set(scopes),
-            flows: fields.has("flows") ? Set(flows.map(\.text)) : nil,
+            flows: flows,
             expiresAt: expiry.map(WallTime.init(milliseconds:))
         )
     }

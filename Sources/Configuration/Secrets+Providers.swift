@@ -1,27 +1,42 @@
 import Digest
 import HTTP
 import Providers
+import Verification
 
 extension Secrets {
     /// Reads the platforms that have an entry; the others' callbacks are refused.
-    static func readProviders(_ all: FieldReader, _ seen: inout SecretUses) -> [String:
-        any Provider]
-    {
-        var providers: [String: any Provider] = [:]
-        func read<Platform: Provider>(_ make: (FieldReader, inout SecretUses) -> Platform?) {
+    mutating func readProviders(_ all: FieldReader, _ seen: inout SecretUses) {
+        func read<Platform: Provider>(_ make: (FieldReader, inout PlatformAccess) -> Platform?) {
             guard let fields = all.optionalObject(Platform.name) else { return }
-            providers[Platform.name] = make(fields, &seen)
+            var access = PlatformAccess(reading: fields)
+            let provider = make(fields, &access)
+            (providers[Platform.name], platformAccess[Platform.name]) = (provider, access)
             fields.close()
         }
         let count = 1...TwilioProvider.maxSecrets
-        read { TwilioProvider(reading: $0, &$1) }
-        read { SignalWireProvider(secrets: $1.secrets($0, "secrets", count)) }
-        read { PlivoProvider(secrets: $1.secrets($0, "secrets", count)) }
-        read { JambonzProvider(secrets: $1.secrets($0, "secrets", count)) }
-        read { AsteriskProvider(secrets: $1.secrets($0, "secrets", count)) }
-        read { VonageProvider(secrets: $1.accounts($0, named: "api_key", secrets: "secrets")) }
-        read {
-            BandwidthProvider(passwords: $1.accounts($0, named: "username", secrets: "passwords"))
+        var hasEmptyList = false
+        read { fields, access in
+            hasEmptyList = fields.count(of: "accounts") == 0
+            return TwilioProvider(reading: fields, &seen, &access)
+        }
+        hasEmptyAccountList = hasEmptyList
+        read { fields, _ in SignalWireProvider(secrets: seen.secrets(fields, "secrets", count)) }
+        read { fields, _ in PlivoProvider(secrets: seen.secrets(fields, "secrets", count)) }
+        read { fields, _ in JambonzProvider(secrets: seen.secrets(fields, "secrets", count)) }
+        read { fields, _ in AsteriskProvider(secrets: seen.secrets(fields, "secrets", count)) }
+        read { fields, access in
+            let secrets = seen.accounts(fields, named: "api_key", secrets: "secrets", &access) {
+                VonageProvider.signer(of: $1)
+            }
+            return VonageProvider(secrets: secrets)
+        }
+        read { fields, access in
+            let passwords = seen.accounts(fields, named: "username", secrets: "passwords", &access)
+            {
+                user,
+                _ in BandwidthProvider.signer(ofUser: user)
+            }
+            return BandwidthProvider(passwords: passwords)
         }
         read { fields, _ in
             let keys = fields.strings(
@@ -43,7 +58,16 @@ extension Secrets {
         }
         read { fields, _ in fields.flag("enabled", default: true) ? VoiceXMLProvider() : nil }
         all.close()
-        return providers
+    }
+
+    /// Findings that do not keep a node from starting, as `FIELD: PROBLEM`.
+    package func providerWarnings(flows configured: [String]) -> [String] {
+        let unknown = platformAccess.values.flatMap(\.lists).flatMap {
+            $0.flows.warnings(at: $0.field, configured: configured)
+        }
+        let empty =
+            "providers.twilio.accounts: is empty, so it admits every account; name yours, or remove the list"
+        return unknown.sorted() + (hasEmptyAccountList ? [empty] : [])
     }
 }
 
@@ -52,7 +76,9 @@ extension SecretUses {
     fileprivate mutating func accounts(
         _ fields: FieldReader,
         named name: String,
-        secrets list: String
+        secrets list: String,
+        _ access: inout PlatformAccess,
+        signer: (_ account: String, Secret) -> String
     ) -> [String: [Secret]] {
         let items = fields.list("accounts", isRequired: true)
         if let given = fields.count(of: "accounts"),
@@ -71,7 +97,9 @@ extension SecretUses {
                     ?? ((1...128).contains($0.utf8.count) && !$0.contains(":")
                         ? nil : "must be 1…128 characters without a colon")
             }
-            accounts[account, default: []] += secrets(entry, list, 1...2)
+            let own = secrets(entry, list, 1...2)
+            accounts[account, default: []] += own
+            access.add(account: account, signers: own.map { signer(account, $0) }, reading: entry)
             entry.close()
         }
         return accounts
@@ -80,7 +108,11 @@ extension SecretUses {
 
 extension TwilioProvider {
     /// - Returns: `nil` after a report.
-    fileprivate init?(reading fields: FieldReader, _ seen: inout SecretUses) {
+    fileprivate init?(
+        reading fields: FieldReader,
+        _ seen: inout SecretUses,
+        _ access: inout PlatformAccess
+    ) {
         let keys = fields.object("shared_keys")
         let bound = fields.list("account_tokens")
         let secrets = seen.secrets(
@@ -94,7 +126,9 @@ extension TwilioProvider {
             let account = entry.string("account", problem: accountProblem)
             // Only a label: a request does not say which region has signed it.
             _ = entry.string("region", default: "")
-            accountTokens[account, default: []] += seen.secrets(entry, "secrets", 1...2)
+            let own = seen.secrets(entry, "secrets", 1...2)
+            accountTokens[account, default: []] += own
+            access.add(account: account, signers: own.map(Self.signer), reading: entry)
             entry.close()
         }
         let sharedKeys = keys.names.compactMap { TwilioSharedKey(reading: $0, in: keys, &seen) }

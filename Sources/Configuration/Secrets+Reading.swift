@@ -32,7 +32,7 @@ extension Secrets {
 
         evidence = EvidenceSeeds(fields.object("evidence"), &seen)
         carrierEntries = Secrets.readCarriers(fields.object("carriers"), seen)
-        providers = Secrets.readProviders(fields.object("providers"), &seen)
+        readProviders(fields.object("providers"), &seen)
         webhooks = Secrets.readWebhooks(fields.object("webhooks"), &seen)
         checkers = Secrets.readWebhooks(fields.object("checkers"), &seen)
         fields.close()

@@ -12,6 +12,10 @@ package struct Secrets: Sendable, CustomStringConvertible, CustomReflectable {
     package var evidence: EvidenceSeeds
     /// The platforms whose secrets are configured, by name.
     package var providers: [String: any Provider] = [:]
+    /// By the same names.
+    package var platformAccess: [String: PlatformAccess] = [:]
+    /// Twilio's list `accounts` is empty, which looks as if it admitted none.
+    var hasEmptyAccountList = false
     /// By endpoint name.
     package var webhooks: [String: WebhookCredentials] = [:]
     package var checkers: [String: WebhookCredentials] = [:]

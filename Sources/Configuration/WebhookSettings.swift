@@ -24,6 +24,7 @@ package struct WebhookSettings: Sendable {
     package let keyPair: TLSSettings.KeyPair?
     package let timeoutSeconds: Int
     package let maxInFlight: Int
+    package let flows: FlowFilter
 
     /// The PEM files that it names.
     package var files: [String] {
@@ -35,7 +36,8 @@ package struct WebhookSettings: Sendable {
 
     /// For the fingerprint: the settings that release 0.2.0 lacks, if they are set.
     var newerSettings: [String] {
-        (keyPair == nil ? [] : ["certificate"])
+        let limit = flows.names.map { ["flows \($0.sorted())"] } ?? []
+        return (keyPair == nil ? [] : ["certificate"]) + limit
             + (maxInFlight == WebhookDefaults.maxInFlight ? [] : ["max_in_flight \(maxInFlight)"])
     }
 
@@ -85,6 +87,7 @@ package struct WebhookSettings: Sendable {
                 "selects outcomes, so it cannot be combined with the stream alerts"
             )
         }
+        flows = fields.flowFilter()
         let schedule = Self.schedule(in: fields)
         let authority = fields.string("ca", default: "", problem: pathProblem)
         let timeout = fields.integer("timeout_seconds", 1...300, default: 15)

@@ -49,6 +49,8 @@ package struct NormalizedCallback: Sendable {
     package var hold: HoldHistory?
     /// Names the key that signed the request, without revealing it.
     package var signer: String?
+    /// The account that this key is tied to, if a dialled call has to be that account's.
+    package var account: String?
     /// The origin that a live call's platform has called.
     package var calledOrigin: PublicOrigin?
     /// The same, if the response needs absolute URLs.
@@ -114,7 +116,7 @@ package struct NormalizedCallback: Sendable {
         if let hold, hold.since.milliseconds < origin.receivedAt.milliseconds {
             callback.origin.receivedAt = hold.since
         }
-        callback.origin.client = signer
+        (callback.origin.client, callback.account) = (signer, account)
         callback.shape = shape
         (callback.terminator, callback.repeatsFraudKey) = (terminator, repeatsFraudKey)
         callback.answeredBy = answeredBy

@@ -5,20 +5,21 @@ struct AttemptScan {
     private let filter: AttemptFilter
     private let cursor: SearchCursor?
     private let limit: Int
+    private let flows: FlowFilter
     private var lastOrdinal: UInt64?
     private var hits: [SearchHit] = []
     /// Attempts still to be looked at, the next one last; nil until the index record is read.
     private var pending: [AttemptID]?
     private var unlinked: UnlinkedScan?
 
-    init(_ filter: AttemptFilter, cursor: SearchCursor?, limit: Int) {
-        (self.filter, self.cursor, self.limit) = (filter, cursor, limit)
+    init(_ filter: AttemptFilter, cursor: SearchCursor?, limit: Int, flows: FlowFilter) {
+        (self.filter, self.cursor, self.limit, self.flows) = (filter, cursor, limit, flows)
     }
 
     mutating func run(_ machine: borrowing StateMachine) -> Scan {
         let before = cursor?.ordinal ?? .max
         switch filter {
-        case .open: hits = machine.openAttempts(before: before, limit: limit + 1)
+        case .open: hits = machine.openAttempts(before: before, limit: limit + 1, in: flows)
         case .call(let call):
             if pending == nil {
                 if machine.isUnloaded(.call(call)) { return .needs(.call(call)) }
@@ -27,7 +28,11 @@ struct AttemptScan {
             while let id = pending?.last {
                 if machine.isUnloaded(.attempt(id)) { return .needs(.attempt(id)) }
                 pending?.removeLast()
-                if let hit = machine.hit(id, call: call), hit.ordinal < before { hits.append(hit) }
+                if let hit = machine.hit(id, call: call), hit.ordinal < before,
+                    flows.allows(hit.view.flow)
+                {
+                    hits.append(hit)
+                }
             }
             hits.sort { $0.ordinal > $1.ordinal }
         case .subject(let subject), .chain(let subject):
@@ -40,14 +45,22 @@ struct AttemptScan {
                     ? machine.subject(subject, at: machine.time).newestAttempt : cursor?.next
                 pending = first.map { [$0] } ?? []
             }
+            var skipped = 0
             while unlinked == nil, let id = pending?.last, hits.count <= limit {
+                // Live calls are served in between, however many attempts the subject has in other flows.
+                if skipped == 256 { return .needsTurn }
                 if machine.isUnloaded(.attempt(id)) { return .needs(.attempt(id)) }
                 // The chain ends at an attempt whose details are gone, or whose ID was used again.
                 guard let hit = machine.hit(id, subject: subject),
                     hit.ordinal < lastOrdinal ?? before
                 else { break }
                 lastOrdinal = hit.ordinal
-                if case .subject = filter, hit.view.isErased {} else { hits.append(hit) }
+                if !flows.allows(hit.view.flow) {
+                    skipped += 1
+                } else if case .subject = filter, hit.view.isErased {
+                } else {
+                    hits.append(hit)
+                }
                 pending = hit.previousOfSubject.map { [$0] } ?? []
             }
             if case .chain = filter, let key = addUnlinked(of: subject, machine) {

@@ -11,6 +11,7 @@ package struct DialDispatcher {
         package let name: String
         fileprivate let interval: Duration
         fileprivate let maxInFlight: Int
+        fileprivate var account: Dial.Account?
 
         /// `maxInFlight` bounds the open requests, together with the claims for them.
         package init(name: String, callsPerSecond: Int, maxInFlight: Int = 64) {
@@ -107,6 +108,11 @@ package struct DialDispatcher {
         paces += more.map { DialPace(interval: $0.interval) }
         load += more.map { _ in 0 }
         (backlog, seenChanges) = (nil, nil)
+    }
+
+    /// Further claims name this account, so that no other can act as their calls.
+    package mutating func use(_ account: Dial.Account, for carrier: Int) {
+        carriers[carrier].account = account
     }
 
     /// Whether the carrier's circuit breaker is open.
@@ -330,7 +336,8 @@ package struct DialDispatcher {
             own.nextCommandAt = turn.now.advanced(by: Self.retryInterval)
             let action = DialCommand.Action.claim(
                 dial: next.key.dial,
-                carrier: carriers[carrier].name
+                carrier: carriers[carrier].name,
+                account: pending.rules.bindsCallsToAccounts ? carriers[carrier].account : nil
             )
             guard let request = submit(action, for: next.key, turn.origin, &replica, turn.now)
             else {

@@ -9,7 +9,7 @@ package enum EvidenceQuery: Sendable {
     /// `from` must not be above `to`.
     case consistency(from: UInt64, to: UInt64)
     /// `flows` are those that the client is limited to.
-    case file(AttemptID, flows: Set<String>?)
+    case file(AttemptID, flows: FlowFilter)
 }
 
 package enum EvidenceReply: Sendable {
@@ -76,7 +76,7 @@ struct EvidenceScan {
     /// Makes the file without its proof; returns what has to happen first, or why there is none.
     private mutating func beginFile(
         of attempt: AttemptID,
-        flows: Set<String>?,
+        flows: FlowFilter,
         _ replica: borrowing ReplicaNode
     ) -> Scan? {
         guard file == nil else { return nil }
@@ -85,7 +85,7 @@ struct EvidenceScan {
             source = replica.machine.evidenceSource(of: attempt)
         }
         guard let source else { return .reply(.unknownAttempt) }
-        guard flows?.contains(source.flow) ?? true else { return .reply(.forbiddenFlow) }
+        guard flows.allows(source.flow) else { return .reply(.forbiddenFlow) }
         if let obstacle = replica.evidenceObstacle(needing: replica.raft.membership.quorum) {
             return .reply(.obstacle(obstacle))
         }

@@ -7,6 +7,7 @@ struct FeedScan {
     private var remaining: Range<UInt64>?
     private var search: FeedSearch?
     private var items: [FeedItem] = []
+    private var examined = 0
     private var hasMissedStart = false
 
     init(_ request: FeedRange) { self.request = request }
@@ -39,23 +40,28 @@ struct FeedScan {
 
     private mutating func collect(_ machine: borrowing StateMachine) -> Scan {
         let (stream, feed) = (request.stream, machine.feed(request.stream))
-        while let range = remaining, !range.isEmpty, items.count < request.limit {
-            let room = request.limit - items.count
+        let start = examined
+        while let range = remaining, !range.isEmpty, items.count < request.limit,
+            examined < request.scanLimit
+        {
+            let room =
+                request.flows.isLimited ? request.scanLimit - examined : request.limit - items.count
             let page = feed.page(
                 of: request.isDescending ? range.upperBound - 1 : range.lowerBound
             )
             if let key = machine.unloadedFeedPage(page, of: stream) { return .needs(key) }
+            // Live calls are served between the pages of a long search.
+            if request.flows.isLimited, examined > start { return .needsTurn }
             let inPage = feed.sequences(ofPage: page).clamped(to: range)
             let wanted = request.isDescending ? inPage.suffix(room) : inPage.prefix(room)
             let found = machine.feedItems(page: page, in: wanted, of: stream)
             if request.isDescending {
-                items += found.reversed()
+                let count = UInt64(take(found.reversed()))
                 // Below a forgotten item all are forgotten.
-                remaining =
-                    found.count < wanted.count ? 0..<0 : range.lowerBound..<wanted.lowerBound
+                let isLast = found.count < wanted.count && count == found.count
+                remaining = isLast ? 0..<0 : range.lowerBound..<range.upperBound - count
             } else if found.count == wanted.count {
-                items += found
-                remaining = wanted.upperBound..<range.upperBound
+                remaining = range.lowerBound + UInt64(take(found))..<range.upperBound
             } else if items.isEmpty, !machine.retention.keepsAll, search?.isCurrent(machine) != true
             {
                 (hasMissedStart, remaining, search) = (true, nil, nil)
@@ -66,7 +72,18 @@ struct FeedScan {
                 break
             }
         }
-        return .done(.feed(items, next: remaining?.lowerBound ?? 0))
+        let next = request.isDescending ? remaining?.upperBound : remaining?.lowerBound
+        return .done(.feed(items, next: next ?? 0))
+    }
+
+    /// Keeps those of the reader's flows, up to its limit, and returns how many it has examined.
+    private mutating func take(_ found: [FeedItem]) -> Int {
+        let start = examined
+        for item in found where items.count < request.limit {
+            if request.flows.allows(item.flow) { items.append(item) }
+            examined += 1
+        }
+        return examined - start
     }
 }
 

@@ -43,6 +43,7 @@ package struct IncomingCallback {
     /// Kept apart from the command, which drops what its level lacks: the level can rise while the request waits.
     private let isNotification: Bool
     private let dial: UInt8?
+    private let account: String?
     private var draw: DrawMatch
     private var terminator: Terminator
 
@@ -59,7 +60,7 @@ package struct IncomingCallback {
         (self.checkers, self.followsSilence) = (checkers, followsSilence)
         (self.sender, self.maxHold, self.hint) = (sender, maxHold, hint)
         (keys, hasSeveralKeys) = (digits.map(EnteredKeys.init), digits?.count ?? 0 > 1)
-        (isNotification, dial) = (callback.isNotification, callback.dial)
+        (isNotification, dial, account) = (callback.isNotification, callback.dial, callback.account)
         (draw, terminator) = (callback.draw, callback.terminator)
         command = callback
     }
@@ -93,6 +94,7 @@ package struct IncomingCallback {
         if !rules.recordsCallDetails { command.origin.client = nil }
         command.isNotification = rules.requiresPromptBeforeKey && isNotification
         command.dial = rules.placesCalls ? dial : nil
+        command.account = rules.bindsCallsToAccounts ? account : nil
         if let flow, let bare = unterminated.take(), flow.rules.dropsTerminators,
             machine.codeShape(of: command.attempt)?.hasSymbols != true
         {

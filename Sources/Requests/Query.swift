@@ -4,7 +4,7 @@ package import Verification
 package enum Query: Sendable {
     case feed(FeedRange)
     /// Newest first; `cursor` is the `next` of the page before.
-    case attempts(AttemptFilter, cursor: SearchCursor?, limit: Int)
+    case attempts(AttemptFilter, cursor: SearchCursor?, limit: Int, flows: FlowFilter = .all)
     /// The time is this node's, for a lock that ends by itself.
     case subject(String, at: LogTime)
     /// The attempt that the fixed URL serves; a newer open can take the call over, so a local hit may be stale.
@@ -17,7 +17,7 @@ package enum Query: Sendable {
     var level: FeatureLevel {
         switch self {
         case .feed(let range): range.stream.level
-        case .attempts(.chain, _, _): .three
+        case .attempts(.chain, _, _, _): .three
         default: .two
         }
     }
@@ -32,6 +32,9 @@ package struct FeedRange: Hashable, Sendable {
     package var since: LogTime?
     package var isDescending = false
     package var limit: Int
+    package var flows = FlowFilter.all
+    /// The read ends after so many items, also if they were of other flows.
+    package var scanLimit = FeedStream.scanLimit
 
     package init(_ stream: FeedStream = .outcomes, after: UInt64? = nil, limit: Int) {
         self.stream = stream
@@ -61,7 +64,7 @@ package struct SearchCursor: Hashable, Sendable {
 }
 
 package enum QueryReply: Sendable {
-    /// An ascending reader continues at the sequence `next`, also if there are no items.
+    /// An ascending reader continues at the sequence `next`, and a descending one before it, also if there are no items.
     case feed([FeedItem], next: UInt64)
     /// The cursor names an item that does not exist; the feed has `count` items.
     case beyondEnd(count: UInt64)

@@ -121,8 +121,8 @@ package struct QueryHandler {
     private mutating func restart() {
         switch query {
         case .feed(let range): work = .feed(FeedScan(range))
-        case .attempts(let filter, let cursor, let limit):
-            work = .attempts(AttemptScan(filter, cursor: cursor, limit: limit))
+        case .attempts(let filter, let cursor, let limit, let flows):
+            work = .attempts(AttemptScan(filter, cursor: cursor, limit: limit, flows: flows))
         case .evidence(let query): work = .evidence(EvidenceScan(query))
         case .summary(let summary): work = .summary(SummaryScan(summary))
         case .subject, .attemptOfCall: break

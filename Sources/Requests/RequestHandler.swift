@@ -61,8 +61,9 @@ package struct RequestHandler {
     private let arrivedAt: Instant
     /// Ends all of the request's waits, if its client has set a limit.
     private let deadline: Instant?
-    /// The flows that the client is limited to; `nil` if it may use all.
-    private let flows: Set<String>?
+    /// Those of the client, or of the platform's secret.
+    private let flows: FlowFilter
+    private let isOpen: Bool
     /// The longest that the sender waits.
     private var maxHold: Duration?
     private var isOpenerChecked = false
@@ -73,9 +74,10 @@ package struct RequestHandler {
         context: UInt64,
         arrivedAt: Instant,
         deadline: Instant? = nil,
-        flows: Set<String>? = nil
+        flows: FlowFilter = .all,
+        isOpen: Bool = false
     ) {
-        self.flows = flows
+        (self.flows, self.isOpen) = (flows, isOpen)
         self.deadline = deadline
         self.attempt = attempt
         self.context = context
@@ -119,7 +121,8 @@ package struct RequestHandler {
                 )
             )
         }
-        return load(for: nil, &replica, now) ?? refuseFlow(&replica) ?? .admitted
+        // An open is first checked for the flow that it asks for.
+        return load(for: nil, &replica, now) ?? (isOpen ? nil : refuseFlow(&replica)) ?? .admitted
     }
 
     /// Starts an admitted request; with `shouldMove`, a live call leaves for another node instead of waiting for a quorum.
@@ -131,7 +134,8 @@ package struct RequestHandler {
     ) -> RequestStep {
         switch consume operation {
         case .open(let open):
-            guard flows?.contains(open.flow.name) ?? true else { return .reply(.forbiddenFlow) }
+            guard flows.allows(open.flow.name) else { return .reply(.forbiddenFlow) }
+            if let refusal = refuseFlow(&replica) { return refusal }
             if replica.machine.state(of: attempt) != nil {
                 if let view = replica.machine.knownAnswer(to: open.command) {
                     return .reply(.opened(view, isNew: false))
@@ -156,6 +160,7 @@ package struct RequestHandler {
             let isPoll = incoming.command.event == .poll
             maxHold = incoming.maxHold
             self.incoming = incoming
+            if let refusal = refuseAccount(&replica) { return refusal }
             guard isPoll else { return take(shouldMove, &replica, now) }
             if replica.machine.hasFinalAnswer(for: attempt, call: callback?.call) {
                 return finish(.poll, &replica, now)
@@ -241,19 +246,27 @@ package struct RequestHandler {
         }
     }
 
-    // MARK: Limited clients
+    // MARK: Limited senders
 
     /// Refuses an attempt of another flow; needed after every wait, since the attempt may have arrived meanwhile.
     private func refuseFlow(_ replica: inout ReplicaNode) -> RequestStep? {
-        guard let flows, let flow = Self.knownFlow(of: attempt, in: &replica),
-            !flows.contains(flow.name)
+        guard flows.isLimited, let flow = Self.knownFlow(of: attempt, in: &replica),
+            !flows.allows(flow.name)
         else { return nil }
-        return .reply(.forbiddenFlow)
+        return .reply(isOpen ? .refused(.openedDifferently(differs: ["flow"])) : .forbiddenFlow)
+    }
+
+    /// The state machine refuses such a callback too, but this node may answer it without the log.
+    private func refuseAccount(_ replica: inout ReplicaNode) -> RequestStep? {
+        guard let callback, callback.isFromPlatform, replica.isServing, replica.isAtHand(attempt),
+            replica.machine.isFromOtherAccount(callback)
+        else { return nil }
+        return .reply(.otherAccount)
     }
 
     /// Whether the callback may go to the log or the intake: a limited client's must wait until its attempt is known.
     private var isAuthorized: Bool {
-        (flows == nil || incoming?.command.requiredFlow != nil)
+        (!flows.isLimited || incoming?.command.requiredFlow != nil)
             && (incoming?.requiredOpener == nil || isOpenerChecked)
     }
 
@@ -305,7 +318,9 @@ package struct RequestHandler {
         _ replica: inout ReplicaNode,
         _ now: Instant
     ) -> RequestStep {
-        read == .existence ? undecided(reason, &replica, now) : .reply(.unavailable(reason))
+        read == .existence
+            ? undecided(reason, &replica, now)
+            : refuseFlow(&replica) ?? refuseAccount(&replica) ?? .reply(.unavailable(reason))
     }
 
     private mutating func finish(
@@ -318,7 +333,7 @@ package struct RequestHandler {
         if read == .timeline, !replica.isServing { return .reply(.unavailable(.notServing)) }
         if let step = load(for: read, &replica, now) { return step }
         state = .idle
-        if let refusal = refuseFlow(&replica) { return refusal }
+        if let refusal = refuseFlow(&replica) ?? refuseAccount(&replica) { return refusal }
         switch read {
         case .attempt: return .reply(.attempt(replica.machine.attempt(attempt)))
         case .timeline: return .reply(.timeline(attempt, replica.machine.timeline(attempt)))
@@ -353,7 +368,9 @@ package struct RequestHandler {
         -> RequestStep
     {
         let (state, flow) = (replica.machine.state(of: attempt), flowOfEntry(&replica))
-        if flows != nil { incoming?.command.requiredFlow = replica.machine.flow(of: attempt)?.name }
+        if flows.isLimited {
+            incoming?.command.requiredFlow = replica.machine.flow(of: attempt)?.name
+        }
         let mayBePIN = incoming?.prepare(in: replica.machine, flow: flow) ?? false
         guard let callback else { return .reply(.unavailable(.undecided)) }
         // An opener never changes. If the ID is forgotten and reused, `notDecidedBefore` stops the callback.
@@ -361,7 +378,9 @@ package struct RequestHandler {
             guard replica.machine.opener(of: attempt) == opener else { return .reply(.notOpener) }
             isOpenerChecked = true
         }
-        guard isAuthorized else { return read(.existence, &replica, now) }
+        guard isAuthorized else {
+            return shouldMove ? .reply(.unavailable(.undecided)) : read(.existence, &replica, now)
+        }
         if let decision = replica.answerLocally(callback) { return .reply(.decided(decision)) }
         // A fraud report is committed first if it can be, so that whatever follows its acknowledgement sees it.
         if let late = replica.lateDecision(on: callback),
@@ -432,7 +451,7 @@ package struct RequestHandler {
         if let refusal = refuseFlow(&replica) { return refusal }
         switch result {
         case .applied(.refused(.openedDifferently(let differs)))
-        where flows != nil && differs.contains("flow"):
+        where flows.isLimited && differs.contains("flow"):
             // The record may have left memory unchecked, and the other differences would confirm a guessed code.
             return .reply(.refused(.openedDifferently(differs: ["flow"])))
         case .timedOut: return undecided(.undecided, as: callback?.origin.request, &replica, now)
@@ -453,6 +472,7 @@ package struct RequestHandler {
             state = .awaitingOtherCheck(until: schedule(replica).endOfWait(at: now))
             return .waiting(.otherCheck)
         case .applied(.refused(let refusal)):
+            if let refusal = refuseAccount(&replica) { return refusal }
             // The attempt can record no more, but its calls still need their next step.
             let isFull = [.tooManyCalls, .tooManyCallbacks, .tooManyBytes].contains(refusal.kind)
             return isFull && sender == .liveCall
@@ -522,7 +542,7 @@ package struct RequestHandler {
         _ now: Instant
     ) -> RequestStep {
         let unavailable = RequestStep.reply(.unavailable(reason))
-        if let refusal = refuseFlow(&replica) { return refusal }
+        if let refusal = refuseFlow(&replica) ?? refuseAccount(&replica) { return refusal }
         incoming?.giveUpAskingAgain()
         let mayBePIN = redactPIN(&replica)
         guard let callback, isAuthorized else { return unavailable }

@@ -41,8 +41,10 @@ package enum RequestReply {
     case refused(Refusal)
     /// A read found no such attempt, or an erased one; nothing was written.
     case notFound(Refusal)
-    /// The attempt belongs to a flow that the client may not use; nothing was recorded.
+    /// The attempt belongs to a flow that the sender may not use; nothing was recorded.
     case forbiddenFlow
+    /// Another platform or account has placed the call; nothing was recorded.
+    case otherAccount
     /// The attempt does not name the required opener; nothing was recorded.
     case notOpener
     case tooLarge(limit: Int)

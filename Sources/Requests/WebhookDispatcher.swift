@@ -47,6 +47,7 @@ package struct WebhookDispatcher {
     package let name: String
     private let stream: FeedStream
     private let states: Set<AttemptState>
+    private let flows: FlowFilter
     private let schedule: [UInt32]
     private let context: UInt64
     private let initialPace: DeliveryPace
@@ -89,13 +90,14 @@ package struct WebhookDispatcher {
     package init(
         name: String,
         states: Set<AttemptState>,
+        flows: FlowFilter = .all,
         schedule: [UInt32],
         maxInFlight: Int = WebhookDefaults.maxInFlight,
         timeoutSeconds: Int = 15,
         context: UInt64
     ) {
         (self.name, self.states, self.schedule, self.context) = (name, states, schedule, context)
-        stream = FeedStream(ofWebhookState: name)
+        (stream, self.flows) = (FeedStream(ofWebhookState: name), flows)
         window = UInt64(max(4096, 64 * maxInFlight))
         initialPace = DeliveryPace(maxInFlight: maxInFlight, timeoutSeconds: timeoutSeconds)
     }
@@ -252,12 +254,13 @@ package struct WebhookDispatcher {
             guard session.allowance > 0 else { return }
             guard let items = read(retry.sequence..<retry.sequence + 1, &session, &replica, now)
             else { return }
-            if let item = items.first {
+            // The endpoint may have lost the item's flow since its first try.
+            if let item = items.first, flows.allows(item.flow) {
                 deliveries.append(begin(item, isRetry: true, &session))
             } else {
                 session.state.retries.removeAll { $0.sequence == retry.sequence }
                 session.freeTries[retry.sequence] = nil
-                session.state.skipped += 1
+                if items.isEmpty { session.state.skipped += 1 }
             }
         }
         session.nextRetryAt = WallTime(milliseconds: next)
@@ -284,6 +287,7 @@ package struct WebhookDispatcher {
             session.state.skipped += UInt64(range.count - items.count)
             session.next = range.upperBound
             for item in items where stream == .alerts || states.contains(item.state) {
+                guard flows.allows(item.flow) else { continue }
                 // An earlier leader may have committed its failure ahead of the cursor.
                 if item.sequence < session.inheritedEnd,
                     session.state.retries.contains(where: { $0.sequence == item.sequence })

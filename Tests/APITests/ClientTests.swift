@@ -149,7 +149,7 @@ struct ClientTests {
                         + [verified, digits, #"{"event":"poll"}"#].map {
                             try cluster.report(as: "shop", attempt, $0, key: "k")
                         }
-                    #expect(responses.map(\.status) == Array(repeating: 403, count: 8))
+                    #expect(responses.map(\.status) == [403, 403, 403, 409, 403, 403, 403, 403])
                 }
             }
             #expect(
@@ -189,7 +189,7 @@ struct ClientTests {
             }
             for node in [1, 2] { try cluster.start(node) }
             for connection in waiting {
-                #expect([403, 503].contains(try connection.receive().response?.status))
+                #expect([403, 409, 503].contains(try connection.receive().response?.status))
             }
             try cluster.awaitReady()
             #expect(try cluster.timeline("va_1", at: 3).entries.count == 1)

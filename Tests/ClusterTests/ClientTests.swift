@@ -90,6 +90,34 @@ extension ClusterTests {
             }
         }
 
+        @Test("with a limited token, verdict feed prints its flows and an audit refuses")
+        func limitedCommands() throws {
+            try withClients { cluster in
+                for (attempt, flow) in [("va_1", "login"), ("va_2", "app"), ("va_3", "login")] {
+                    try cluster.ask(attempt, flow: flow)
+                    try cluster.cancel(attempt)
+                }
+                try cluster.edit(cluster.clusterFile) {
+                    $0.replacing(cluster.document.tokens.read, with: LocalCluster.token(of: "shop"))
+                }
+                let feed = try cluster.command("feed", "--cluster", cluster.clusterFile)
+                #expect(feed.output.matches(of: /va_\d/).map(\.0) == ["va_2"], "\(feed.errors)")
+                let state = cluster.directory + "/audit"
+                let audit = try cluster.command(
+                    "evidence",
+                    "audit",
+                    "--state",
+                    state,
+                    "--cluster",
+                    cluster.clusterFile
+                )
+                #expect(
+                    audit.status == 1 && audit.errors.contains("limited to flows"),
+                    "\(audit.errors)"
+                )
+            }
+        }
+
         @Test("operator actions and their refusals are logged with the client")
         func operatorActions() throws {
             try withClients { cluster in

@@ -16,7 +16,7 @@ struct ConfigurationClientTests {
             ]
         )
         let client = try #require(try SecretsFixture.read(lines).clients.first)
-        #expect(client.scopes == [.open, .report] && client.flows == ["login", "gone"])
+        #expect(client.scopes == [.open, .report] && client.flows.names == ["login", "gone"])
         func warnings(daysLeft: UInt64, flows: [String] = ["login", "gone"]) -> String {
             let now = WallTime(milliseconds: 1_893_456_000_000 - daysLeft * 86_400_000)
             return client.warnings(flows: flows, at: now).joined()

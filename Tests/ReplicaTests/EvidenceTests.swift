@@ -37,7 +37,7 @@ struct EvidenceTests {
     }
 
     private func file(_ number: Int, _ cluster: Cluster) throws -> EvidenceFile {
-        let reply = try ask(.file(Example.id("va_\(number)"), flows: nil), cluster)
+        let reply = try ask(.file(Example.id("va_\(number)"), flows: .all), cluster)
         guard case .file(let file) = reply else { throw Unexpected(reply: .evidence(reply)) }
         return file
     }
@@ -117,7 +117,7 @@ struct EvidenceTests {
             return from == 0 ? .cosignature(wrong.bytes) : isHeard ? message : nil
         }
         try cluster.decide(4..<5)
-        let reply = try cluster.query(.evidence(.file(Example.id("va_4"), flows: nil)))
+        let reply = try cluster.query(.evidence(.file(Example.id("va_4"), flows: .all)))
         guard case .unavailable = reply else { throw Unexpected(reply: reply) }
         isHeard = true
         #expect(try signers(of: file(4, cluster).checkpoint, cluster) == [2, 3])
@@ -128,7 +128,9 @@ struct EvidenceTests {
         let cluster = try signing()
         try cluster.open(number: 0)
         let id = Example.id("va_0")
-        var replies = try [nil, ["other"]].map { try ask(.file(id, flows: $0), cluster) }
+        var replies = try [nil, ["other"]].map {
+            try ask(.file(id, flows: FlowFilter($0)), cluster)
+        }
         cluster.with(1) { $0.useEvidenceKeys(nil) }
         replies.append(try ask(.checkpoint, cluster))
         guard case .notDecided = replies[0], case .forbiddenFlow = replies[1],

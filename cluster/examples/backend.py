@@ -44,7 +44,9 @@ CREATE TABLE IF NOT EXISTS cursors (stream TEXT PRIMARY KEY, origin TEXT, sequen
 
 app = Flask(__name__)
 app.config["MAX_CONTENT_LENGTH"] = 65536
-verdict = Verdict(NODES, os.environ["VERDICT_OPEN_TOKEN"])
+# One client with the scopes open, dial and read is enough, limited to the flows transfer and pin.
+OWN_TOKEN = os.environ.get("VERDICT_TOKEN")
+verdict = Verdict(NODES, OWN_TOKEN or os.environ["VERDICT_OPEN_TOKEN"])
 
 
 @contextlib.contextmanager
@@ -59,6 +61,12 @@ def transaction() -> Iterator[sqlite3.Connection]:
 def find(attempt: str) -> Any:
     with transaction() as db:
         return db.execute("SELECT * FROM attempts WHERE id = ?", (attempt,)).fetchone()
+
+
+def payment_attempt(payment: str) -> str:
+    """The keyed hash keeps others from guessing the ID. A payment from before it was added keeps its plain one."""
+    plain = f"pay-{payment}"
+    return plain if find(plain) else attempt_id(plain, ID_KEY, payment)
 
 
 def open_attempt(attempt: str, subject: str, variables: dict[str, str], **members: object) -> Any:
@@ -122,7 +130,7 @@ def start_payment(payment: str) -> ResponseReturnValue:
         return {"error": "expected an ID of letters and digits, and the strings customer, amount and payee"}, 400
     try:
         opened = open_attempt(
-            f"pay-{payment}",
+            payment_attempt(payment),
             customer,
             {"amount": amount, "payee": payee},
             flow="transfer",
@@ -140,14 +148,14 @@ def start_payment(payment: str) -> ResponseReturnValue:
 
 @app.get("/payments/<payment>")
 def read_payment(payment: str) -> dict[str, Any]:
-    row = find(f"pay-{payment}") or abort(404)
+    row = find(payment_attempt(payment)) or abort(404)
     return {"payment": payment, "state": row["state"], "reason": row["reason"]}
 
 
 @app.delete("/payments/<payment>")
 def cancel_payment(payment: str) -> ResponseReturnValue:
     """The customer may have been faster, so the response has the outcome that holds."""
-    row = find(f"pay-{payment}") or abort(404)
+    row = find(payment_attempt(payment)) or abort(404)
     try:
         result = verdict.send("POST", f"/v1/attempts/{row['id']}/callbacks", {"event": "cancel"})
     except Refused as refusal:
@@ -275,7 +283,7 @@ def record_alert(db: sqlite3.Connection, item: dict[str, Any]) -> None:
 
 
 def consume(stream: str, record: Callable[[sqlite3.Connection, dict[str, Any]], None]) -> None:
-    reader = Verdict(NODES, os.environ["VERDICT_READ_TOKEN"])
+    reader = Verdict(NODES, OWN_TOKEN or os.environ["VERDICT_READ_TOKEN"])
     select = "SELECT origin, sequence FROM cursors WHERE stream = ?"
     while True:
         try:
@@ -291,7 +299,10 @@ def consume(stream: str, record: Callable[[sqlite3.Connection, dict[str, Any]], 
                     continue  # Another process of this backend was faster.
                 for item in page["items"]:
                     record(db, item)
-                    db.execute("REPLACE INTO cursors VALUES (?, ?, ?)", (stream, page["origin"], item["sequence"]))
+                # The cursor also passes the items of other teams' flows, which this client does not get.
+                last = page.get("cursor", page["items"][-1]["sequence"] if page["items"] else None)
+                if last is not None:
+                    db.execute("REPLACE INTO cursors VALUES (?, ?, ?)", (stream, page["origin"], last))
             if not page["items"]:
                 # A node that is cut off from the others has nothing new either.
                 reader.node = reader.after(reader.node)

@@ -14,6 +14,7 @@ try:
     configuration = (directory / f"node-{cluster['nodes'][0]['node']}.json5").read_text()
     name = re.findall(r'cluster: "(.*?)"', configuration)[0]
     backend = re.findall(r'allowed_targets: .*"(http://127\.0\.0\.1:[0-9]+)/"', configuration)[0]
+    own = re.findall(r'backend: \{ tokens: \["(\w+)"', (directory / "secrets.json5").read_text())
 except (OSError, IndexError):
     sys.exit(f"{directory} holds no cluster from `cluster/up --backend PORT`.")
 settings = {
@@ -28,6 +29,9 @@ settings = {
     # A new cluster has a new feed, which an old cursor does not fit.
     "BACKEND_DATABASE": str(directory / f"backend-{name}.db"),
 }
+# The backend's own client, which is limited to its flows. A cluster from an older release has none.
+if own:
+    settings["VERDICT_TOKEN"] = own[0]
 if "ca" in cluster:
     settings["SSL_CERT_FILE"] = str(directory / cluster["ca"])
 for variable, value in settings.items():

@@ -14,6 +14,7 @@ struct AccessControl {
     private let metrics: RequestMetrics
     private(set) var authorizer: Authorizer
     private var providers: [String: any Provider]
+    private var platforms: [String: PlatformAccess]
     private var audit: AuditLog
     private(set) var refusedCallbacks = RefusedCallbacks()
 
@@ -27,10 +28,12 @@ struct AccessControl {
         (origins, keys) = (configuration.publicOrigins, AttemptKeys(secrets.digestKey))
         (self.connections, self.metrics, audit) = (connections, metrics, AuditLog(log))
         (authorizer, providers) = (Authorizer(secrets), secrets.providers)
+        platforms = secrets.platformAccess
     }
 
     mutating func use(_ secrets: Secrets) {
         (authorizer, providers) = (Authorizer(secrets, after: authorizer), secrets.providers)
+        platforms = secrets.platformAccess
     }
 
     // MARK: Bearer tokens
@@ -70,8 +73,18 @@ struct AccessControl {
         return client
     }
 
-    /// Records a right that a known client has turned out to lack, and an operator's action that has failed.
+    /// Records a right that a known sender has turned out to lack, and an operator's action that has failed.
     mutating func record(_ problem: Problem, _ exchange: Exchange, at now: Instant) {
+        if let reason = problem.denial, let platform = exchange.platform {
+            metrics.unauthenticated += 1
+            audit.callbackRefused(
+                reason,
+                sender: platform.received.signer ?? platform.provider.name,
+                attempt: exchange.attempt,
+                from: connections.remoteAddress(of: exchange.context),
+                at: now
+            )
+        }
         guard let client = exchange.client?.name else { return }
         if let reason = problem.denial {
             _ = deny(.init(reason: reason, client: client, problem: problem), exchange, at: now)
@@ -120,7 +133,12 @@ struct AccessControl {
             isAtFixedURL: exchange.route.kind == .inboundCallback
         )
         do {
-            return (try provider.receive(request, in: context), provider)
+            var received = try provider.receive(request, in: context)
+            if let access = platforms[exchange.route.name] {
+                exchange.flows = access.flows(of: received.signer)
+                received.account = account(of: received, from: provider, access, context)
+            }
+            return (received, provider)
         } catch {
             switch error {
             case .unauthenticated(let reason):
@@ -138,6 +156,29 @@ struct AccessControl {
             case .unsupportedType(let expected): throw .unsupportedType(expected: expected)
             }
         }
+    }
+
+    /// The account that must have placed a dialled call.
+    ///
+    /// Vonage's and Bandwidth's carriers name none. There the URL's token shows who has placed the call, so
+    /// several accounts cannot act as one at the fixed URL, which has no token.
+    private func account(
+        of received: NormalizedCallback,
+        from provider: any Provider,
+        _ access: PlatformAccess,
+        _ context: CallbackContext
+    ) -> String? {
+        guard provider.traits.authentication == .credentialsAndToken else {
+            return access.account(of: received.signer)
+        }
+        return context.isAtFixedURL && received.failedAttempt == nil && access.hasSeveralAccounts
+            ? received.signer : nil
+    }
+
+    /// A hold for Bandwidth has a password that serves the flows of all its accounts.
+    func wouldHoldGrantMore(_ exchange: Exchange) -> Bool {
+        exchange.route.name == BandwidthProvider.name
+            && exchange.flows != platforms[BandwidthProvider.name]?.flows { _ in true }
     }
 
     /// Refuses a call that no attempt has named; whoever has no token must not learn which calls exist.

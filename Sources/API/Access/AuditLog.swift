@@ -91,6 +91,26 @@ struct AuditLog {
         )
     }
 
+    /// `sender` names the key of an authentic callback.
+    mutating func callbackRefused(
+        _ reason: Authorizer.Denial.Reason,
+        sender: String,
+        attempt: AttemptID?,
+        from remote: @autoclosure () -> String?,
+        at now: Instant
+    ) {
+        guard let leftOut = admit("\(sender) \(reason.rawValue)", at: now) else { return }
+        log.warning(
+            "audit",
+            "callback refused; its sender may not act on this attempt",
+            [
+                "reason": .text(reason.rawValue), "client": .text(sender),
+                "attempt": .text(attempt?.text ?? "-"), "remote": .text(remote() ?? "-"),
+                "left_out": .count(leftOut),
+            ]
+        )
+    }
+
     static func reason(_ failure: AuthenticationFailure?) -> String {
         failure?.rawValue ?? "provider_not_configured"
     }

@@ -17,6 +17,7 @@ package final class Authorizer {
             case expired
             case missingScope = "missing_scope"
             case otherFlow = "flow_not_allowed"
+            case otherAccount = "call_of_other_account"
         }
         package var reason: Reason
         /// `nil` unless the token is known.

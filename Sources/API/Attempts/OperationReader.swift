@@ -12,6 +12,8 @@ struct OperationReader {
     private let bodies: BodyReader
     var usableCheckers: [String]
     private let signingKey: String?
+    /// In the order of preference, each with the flows that its calls can serve.
+    private let carriers: [(settings: CarrierSettings, flows: FlowFilter)]
     private let metrics: RequestMetrics
     private let log: Log
     private var salts: SaltSource
@@ -27,6 +29,7 @@ struct OperationReader {
             configuration, metrics, log, SaltSource(random)
         )
         usableCheckers = configuration.checkers.map(\.name)
+        carriers = (configuration.dialing?.carriers ?? []).map { ($0, secrets.flows(of: $0)) }
         signingKey =
             ProofSigner(issuer: configuration.cluster, seeds: secrets.signingKeys).currentKey
         let named = (configuration.flows + [CarrierTestFlow.settings]).map {
@@ -140,11 +143,19 @@ struct OperationReader {
                 salt: salts.next()
             )
             opening.open.guessLimit = configuration.guessLimit
-            opening.open.isClientLimited = exchange.client?.flows != nil
+            opening.open.isClientLimited = exchange.flows.isLimited
             if let callee = opening.dial {
                 try exchange.client?.require(.dial)
                 try callee.checkNumberingPlan()
-                guard let terms = try dialTerms(for: callee, exchange, replica, clocks) else {
+                guard
+                    let terms = try dialTerms(
+                        for: callee,
+                        in: opening.flow.name,
+                        exchange,
+                        replica,
+                        clocks
+                    )
+                else {
                     return .catchUp()
                 }
                 opening.open.dial = FirstDial(
@@ -227,8 +238,11 @@ struct OperationReader {
         if replica.machine.dial(of: attempt, key: key.text) != nil {
             return .dial(key: key.text, DialSettings().terms(feedOrigin: 0), origin)
         }
-        let callee = replica.machine.attempt(attempt)?.callee(keys: bodies.keys)
-        guard let terms = try dialTerms(for: callee, exchange, replica, clocks) else {
+        let view = replica.machine.attempt(attempt)
+        let callee = view?.callee(keys: bodies.keys)
+        guard
+            let terms = try dialTerms(for: callee, in: view?.flow ?? "", exchange, replica, clocks)
+        else {
             return .catchUp()
         }
         return .dial(key: key.text, terms, origin)
@@ -237,6 +251,7 @@ struct OperationReader {
     /// - Returns: `nil` if this node has to catch up first.
     private func dialTerms(
         for callee: Callee?,
+        in flow: String,
         _ exchange: Exchange,
         _ replica: borrowing ReplicaNode,
         _ clocks: Clocks
@@ -248,8 +263,15 @@ struct OperationReader {
             )
         }
         if let problem = callee.flatMap(settings.problem) { throw problem }
+        let serving = carriers.filter { callee.map($0.settings.serves) == true }
+        let carrier = serving.first { $0.flows.allows(flow) }?.settings
+        if carrier == nil, let platform = serving.first?.settings.provider {
+            throw .destinationNotAllowed(
+                field: "dial",
+                "the call's callbacks would be refused, because the flows of providers.\(platform) lack this one"
+            )
+        }
         if let origin = replica.machine.feed.origin {
-            let carrier = settings.carriers.first { callee.map($0.serves) == true }
             return settings.terms(feedOrigin: origin, carrier: carrier)
         }
         if mustCatchUp(.noFeedOrigin, exchange, replica, clocks) { return nil }

@@ -72,6 +72,10 @@ final class ResponseRenderer {
             metrics.refused(refusal)
             throw Problem(refusal)
         case .forbiddenFlow: throw .forbiddenFlow.audited(as: .otherFlow)
+        case .otherAccount:
+            throw Problem(.forbidden, "another platform or account has placed this call").audited(
+                as: .otherAccount
+            )
         case .notOpener:
             var problem = Problem.forbidden(needs: Scope.decide.rawValue)
             problem.detail += ", and the attempt does not name this client as its opener"
@@ -202,7 +206,7 @@ final class ResponseRenderer {
         )
     }
 
-    private func knownFlow(_ exchange: Exchange, _ replica: inout ReplicaNode) -> FlowDefinition? {
+    func knownFlow(_ exchange: Exchange, _ replica: inout ReplicaNode) -> FlowDefinition? {
         exchange.attempt.flatMap { RequestHandler.knownFlow(of: $0, in: &replica) }
     }
 }

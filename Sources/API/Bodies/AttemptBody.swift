@@ -94,6 +94,7 @@ package enum AttemptBody {
         if let cause = outcome.cause { json.member("cause", cause.name) }
         if let channel = outcome.channel { json.member("channel", channel) }
         if let call = outcome.call { json.member("call", call) }
+        if let client = outcome.client { json.member("client", client) }
         if let region = outcome.region { json.member("region", region) }
         if let call = outcome.verifiedCall { json.member("verified_call", call) }
         json.endObject()

@@ -32,25 +32,31 @@ extension FeedItem {
 struct FeedRenderer {
     private struct Rendered {
         private let first: FeedItem?
-        private let last: UInt64?
+        private let sequences: [UInt64]
         let bytes: [UInt8]
 
         init(_ items: [FeedItem], as bytes: [UInt8]) {
-            (first, last, self.bytes) = (items.first, items.last?.sequence, bytes)
+            (first, sequences, self.bytes) = (items.first, items.map(\.sequence), bytes)
         }
 
         /// Sequences alone would not tell an alert from an outcome.
         func shows(_ items: [FeedItem]) -> Bool {
-            first == items.first && last == items.last?.sequence
+            first == items.first && sequences.elementsEqual(items.lazy.map(\.sequence))
         }
     }
 
-    private var lastPage: Rendered?
+    private var lastPage: (items: Rendered, cursor: UInt64?, flows: FlowFilter)?
     private var lastEvents: Rendered?
 
     /// `origin` must be the same in every call.
-    mutating func page(_ items: [FeedItem], origin: String) -> [UInt8] {
-        if let lastPage, lastPage.shows(items) { return lastPage.bytes }
+    mutating func page(_ items: [FeedItem], origin: String, cursor: UInt64?, flows: FlowFilter)
+        -> [UInt8]
+    {
+        if let lastPage, lastPage.items.shows(items), lastPage.cursor == cursor,
+            lastPage.flows == flows
+        {
+            return lastPage.items.bytes
+        }
         var json = JSONText()
         json.beginObject()
         json.member("origin", origin)
@@ -58,8 +64,15 @@ struct FeedRenderer {
         json.beginArray()
         for item in items { item.write(into: &json) }
         json.endArray()
+        if let cursor { json.member("cursor", cursor) }
+        if let names = flows.names {
+            json.key("flows")
+            json.beginArray()
+            for name in names.sorted() { json.string(name) }
+            json.endArray()
+        }
         json.endObject()
-        lastPage = Rendered(items, as: json.bytes)
+        lastPage = (Rendered(items, as: json.bytes), cursor, flows)
         return json.bytes
     }
 

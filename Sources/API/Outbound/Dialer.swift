@@ -24,6 +24,9 @@ package final class Dialer {
         let tokens: TokenSource?
         /// A replaced version keeps its own, so that no address gets another's credentials.
         var credentials: (carrier: any Carrier, provider: any Provider)?
+        var account: Dial.Account?
+        /// In other flows its calls' callbacks would be refused.
+        var flows = FlowFilter.all
 
         var neededTokens: TokenSource? { credentials?.carrier.oauth == nil ? nil : tokens }
 
@@ -83,11 +86,6 @@ package final class Dialer {
             )
         }
         current = carriers.compactMap { carrier in slots.firstIndex { $0.settings == carrier } }
-        for (slot, carrier) in zip(current, carriers) {
-            slots[slot].credentials = secrets.carriers[carrier.name].flatMap { own in
-                secrets.providers[carrier.provider].map { (own, $0) }
-            }
-        }
         dispatcher.reconfigure(
             adding: added.map {
                 .init(
@@ -97,6 +95,14 @@ package final class Dialer {
                 )
             }
         )
+        for (slot, carrier) in zip(current, carriers) {
+            slots[slot].credentials = secrets.carriers[carrier.name].flatMap { own in
+                secrets.providers[carrier.provider].map { (own, $0) }
+            }
+            let account = secrets.account(of: carrier)
+            (slots[slot].account, slots[slot].flows) = (account, secrets.flows(of: carrier))
+            dispatcher.use(account, for: slot)
+        }
     }
 
     private func connect(
@@ -176,7 +182,9 @@ package final class Dialer {
             guard let callee = keys.callee(pending.destination, of: pending.attempt, pending.salt),
                 settings.problem(with: callee) == nil
             else { return [] }
-            return current.filter { slots[$0].settings.serves(callee) }
+            return current.filter {
+                slots[$0].settings.serves(callee) && slots[$0].flows.allows(pending.flow)
+            }
         }
         orders += new.map { ($0, now) }
         for name in before.symmetricDifference(failingCarriers) { logHealth(of: name) }
@@ -252,6 +260,10 @@ package final class Dialer {
             // A reload may have blocked the number since the dial was claimed.
             guard settings.problem(with: callee) == nil else {
                 dispatcher.finish(order.id, .blocked, detail: "the number is blocked")
+                continue
+            }
+            guard pending.dial.claim?.account ?? slot.account == slot.account else {
+                decline("a reload has changed the carrier's account", isTransient: true)
                 continue
             }
             var token: Secret?

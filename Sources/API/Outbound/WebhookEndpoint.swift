@@ -54,6 +54,7 @@ package final class WebhookEndpoint {
         dispatcher = WebhookDispatcher(
             name: settings.stateName,
             states: settings.states,
+            flows: settings.flows,
             schedule: settings.retrySchedule,
             maxInFlight: maxInFlight,
             timeoutSeconds: settings.timeoutSeconds,

@@ -15,7 +15,9 @@ struct AttemptSearch {
     private var limit = 100
     private var cursor: SearchCursor?
 
-    var query: Query { .attempts(filter, cursor: cursor, limit: limit) }
+    func query(in flows: FlowFilter) -> Query {
+        .attempts(filter, cursor: cursor, limit: limit, flows: flows)
+    }
 
     init(query: Substring?) throws(Problem) {
         let form = try AttemptSearch.form(query)

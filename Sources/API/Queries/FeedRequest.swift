@@ -11,7 +11,7 @@ struct FeedRequest {
     /// Items that a stream reads at a time; this bounds its buffer.
     static let streamBatch = 256
 
-    private(set) var range: FeedRange
+    var range: FeedRange
     let wait: Duration?
     let isStream: Bool
     /// The origin that the client's cursor belongs to, if it says so.
@@ -45,7 +45,7 @@ struct FeedRequest {
         cursorField = range.isDescending ? "before" : "after"
         try refuseConflicts()
         guard isStream else { return }
-        range.limit = FeedRequest.streamBatch
+        (range.limit, range.scanLimit) = (FeedRequest.streamBatch, FeedRequest.streamBatch)
         // A client reconnects with its first URL, so the header overrides the query.
         if let last = request.headers.first("last-event-id"), !last.isEmpty {
             cursorField = "Last-Event-ID"

@@ -43,20 +43,22 @@ struct Queries {
         }
         let route = exchange.route
         switch route.kind {
-        case .evidence: return evidence(.file(route.attempt, flows: exchange.client?.flows))
+        case .evidence: return evidence(.file(route.attempt, flows: exchange.flows))
         case .checkpoint: return evidence(.checkpoint)
         case .checkpointKeys: return evidence(.keys)
         case .consistency: return evidence(try EvidenceQuery(consistency: request))
-        case .feed: return try readers.firstStep(FeedRequest(request, for: .outcomes), exchange)
-        case .alerts: return try readers.firstStep(FeedRequest(request, for: .alerts), exchange)
+        case .feed: return readers.firstStep(try FeedRequest(request, for: .outcomes), exchange)
+        case .alerts: return readers.firstStep(try FeedRequest(request, for: .alerts), exchange)
+        case .summary:
+            var summary = try SummaryBody.read(request, at: clocks.cluster)
+            summary.allowedFlows = exchange.flows
+            return .read(.summary(summary), for: .summary)
+        case .findAttempts:
+            let search = try AttemptSearch(query: request.query)
+            return .read(search.query(in: exchange.flows), for: .search(search))
         default: try exchange.requireAllFlows()
         }
         switch route.kind {
-        case .summary:
-            return .read(.summary(try SummaryBody.read(request, at: clocks.cluster)), for: .summary)
-        case .findAttempts:
-            let search = try AttemptSearch(query: request.query)
-            return .read(search.query, for: .search(search))
         case .showSubject:
             return read(subject: try Subject.text(inPath: route.name), isCurrent: false, clocks)
         case .unlockSubject:

@@ -58,8 +58,8 @@ struct Readers {
     mutating func wake(decided attempts: [AttemptID]) { waiting.wake(decided: attempts) }
 
     mutating func wakeForNewItems(_ replica: borrowing ReplicaNode) {
-        waiting.wake(atEndOf: .outcomes, count: replica.machine.feed.count)
-        waiting.wake(atEndOf: .alerts, count: replica.machine.alerts.count)
+        waiting.wake(atEndOf: .outcomes, in: replica.machine)
+        waiting.wake(atEndOf: .alerts, in: replica.machine)
     }
 
     /// Wakes the readers whose time is over, and returns the streams that have ended.
@@ -92,7 +92,7 @@ struct Readers {
         return nil
     }
 
-    mutating func resume(_ reader: WaitingReader, at now: Instant) throws(Problem) -> QueryStep {
+    mutating func resume(_ reader: WaitingReader, at now: Instant) -> QueryStep {
         let exchange = reader.exchange
         // A client that has closed only its sending side still gets a response.
         if connections.hasInputEnded(exchange.context) {
@@ -104,22 +104,31 @@ struct Readers {
             (reader.isAnswering, exchange.wait, exchange.waitsUntil) = (true, .nothing, nil)
             return .showAttempt(attempt)
         case .page(let feed):
-            try exchange.requireAllFlows()
-            return .read(.feed(feed.range), for: .page(feed), isCurrent: true, maxWait: feed.wait)
+            return .read(
+                query(feed.range, exchange),
+                for: .page(feed),
+                isCurrent: true,
+                maxWait: feed.wait
+            )
         case .stream(let range):
-            try exchange.requireAllFlows()
             // It is woken again once its socket has taken the last batch.
             if connections.isBlocked(exchange.context) { return .wait }
-            return .read(.feed(range), for: .stream(range.stream), isCurrent: true)
+            return .read(query(range, exchange), for: .stream(range.stream), isCurrent: true)
         }
     }
 
     // MARK: Pages
 
-    func firstStep(_ feed: FeedRequest, _ exchange: Exchange) throws(Problem) -> QueryStep {
+    func firstStep(_ feed: FeedRequest, _ exchange: Exchange) -> QueryStep {
         exchange.allowWait(feed.wait)
-        try exchange.requireAllFlows()
-        return .read(.feed(feed.range), for: .page(feed), maxWait: feed.wait)
+        return .read(query(feed.range, exchange), for: .page(feed), maxWait: feed.wait)
+    }
+
+    /// A reload may change a waiting client's flows, so each read takes them anew.
+    private func query(_ range: FeedRange, _ exchange: Exchange) -> Query {
+        var range = range
+        range.flows = exchange.flows
+        return .feed(range)
     }
 
     /// Responds with a request's first items, lets it wait for some, or begins its stream.
@@ -136,11 +145,19 @@ struct Readers {
             guard try beginStream(feed.range, origin: origin, exchange, now) else {
                 return .streamEnded
             }
-            send(items, origin: origin, of: stream, exchange, now)
+            send(items, upTo: next, origin: origin, exchange, now)
         } else if items.isEmpty, exchange.mayWait(at: now) {
-            try admit(.page(feed), exchange, at: now)
+            var rest = feed
+            if next > 0 { rest.range.after = next - 1 }
+            try admit(.page(rest), exchange, at: now)
+            waiting[exchange.context]?.kind = .page(rest)
         } else {
-            var response = Response.json(renderer.page(items, origin: origin))
+            let isEmpty =
+                feed.range.isDescending ? replica.machine.feed(stream).count == 0 : next == 0
+            let cursor = isEmpty ? nil : feed.range.isDescending ? next : next - 1
+            var response = Response.json(
+                renderer.page(items, origin: origin, cursor: cursor, flows: exchange.flows)
+            )
             response.headers.append(Self.originHeader, origin)
             return .respond(response)
         }
@@ -199,7 +216,7 @@ struct Readers {
         guard case .feed(let items, let next) = reply,
             !items.isEmpty || !replica.isWithoutQuorum(at: now)
         else { return endStream(exchange) }
-        send(items, origin: origin(replica), of: stream, exchange, now)
+        send(items, upTo: next, origin: origin(replica), exchange, now)
         waiting.wake(
             exchange.context,
             atItem: next,
@@ -243,19 +260,21 @@ struct Readers {
 
     private mutating func send(
         _ items: [FeedItem],
+        upTo next: UInt64,
         origin: String,
-        of stream: FeedStream,
         _ exchange: Exchange,
         _ now: Instant
     ) {
-        if let last = items.last, let reader = waiting[exchange.context] {
-            reader.kind = .stream(
-                FeedRange(stream, after: last.sequence, limit: FeedRequest.streamBatch)
-            )
+        if next > 0, let reader = waiting[exchange.context], case .stream(var range) = reader.kind {
+            (range.after, range.since) = (next - 1, items.isEmpty ? range.since : nil)
+            reader.kind = .stream(range)
         }
         guard !items.isEmpty || !exchange.mayWait(at: now) else { return }
+        // An ID without data moves the client's cursor past the items of other flows.
+        let cursor = exchange.flows.isLimited && next > 0 ? "id: \(next - 1)\n" : ""
         let bytes =
-            items.isEmpty ? Array(": keep-alive\n\n".utf8) : renderer.events(items, origin: origin)
+            items.isEmpty
+            ? Array(": keep-alive\n\(cursor)\n".utf8) : renderer.events(items, origin: origin)
         connections.write(bytes, toStream: exchange.context)
         exchange.waitsUntil = now.advanced(by: Self.keepAliveInterval)
     }

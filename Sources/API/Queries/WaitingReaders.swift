@@ -19,13 +19,15 @@ final class WaitingReader {
     /// Its handler has taken over again, and may wait for the disk.
     var isAnswering = false
     fileprivate var isQueued = false
+    /// Those for which it waits at the end of its stream.
+    fileprivate var flows = FlowFilter.all
     fileprivate let limitedClient: String?
 
     init(_ kind: Kind, _ exchange: Exchange, since: Instant) {
         self.kind = kind
         self.exchange = exchange
         self.since = since
-        limitedClient = exchange.client.flatMap { $0.flows == nil ? nil : $0.name }
+        limitedClient = exchange.flows.isLimited ? exchange.client?.name : nil
     }
 
     fileprivate var stream: FeedStream? {
@@ -43,7 +45,7 @@ final class WaitingReader {
 struct WaitingReaders {
     private struct StreamEnd {
         var count: UInt64 = 0
-        var waiting: Set<UInt64> = []
+        var waiting: [FlowFilter: Set<UInt64>] = [:]
     }
 
     private var readers: [UInt64: WaitingReader] = [:]
@@ -78,7 +80,7 @@ struct WaitingReaders {
             return nil
         }
         if let client = reader.limitedClient { limitedClients[client]? -= 1 }
-        if let stream = reader.stream { ends[stream]?.waiting.remove(context) }
+        if let stream = reader.stream { ends[stream]?.waiting[reader.flows]?.remove(context) }
         if case .attempt(let attempt) = reader.kind { byAttempt.remove(context, for: attempt) }
         return reader
     }
@@ -91,13 +93,17 @@ struct WaitingReaders {
         count: UInt64
     ) {
         guard sequence >= count else { return wake(context) }
-        ends[stream, default: StreamEnd(count: count)].waiting.insert(context)
+        guard let reader = readers[context] else { return }
+        reader.flows = reader.exchange.flows
+        ends[stream, default: StreamEnd(count: count)].waiting[reader.flows, default: []].insert(
+            context
+        )
     }
 
     mutating func wake(_ context: UInt64) {
         guard let reader = readers[context], !reader.isQueued else { return }
         reader.isQueued = true
-        if let stream = reader.stream { ends[stream]?.waiting.remove(context) }
+        if let stream = reader.stream { ends[stream]?.waiting[reader.flows]?.remove(context) }
         queue.append(context)
     }
 
@@ -106,11 +112,27 @@ struct WaitingReaders {
         for context in byAttempt.take(decided: attempts) { wake(context) }
     }
 
-    /// Queues the readers at the end of a stream, if it has grown to `count` items.
-    mutating func wake(atEndOf stream: FeedStream, count: UInt64) {
-        guard let end = ends[stream], end.count != count else { return }
-        ends[stream] = nil
-        for context in end.waiting { wake(context) }
+    /// Queues the readers at the end of a stream, if it has grown by items of their flows.
+    mutating func wake(atEndOf stream: FeedStream, in machine: borrowing StateMachine) {
+        guard let seen = ends[stream]?.count, case let feed = machine.feed(stream),
+            seen != feed.count,
+            var end = ends.removeValue(forKey: stream)
+        else { return }
+        // Only the unfinished page is sure to be in memory, so all readers look once a page is full.
+        var newFlows: [String]?
+        if end.waiting.keys.contains(where: \.isLimited), seen < feed.count,
+            feed.page(of: seen) == feed.fullPages
+        {
+            newFlows = machine.feedItems(page: feed.fullPages, in: seen..<feed.count, of: stream)
+                .map(\.flow)
+        }
+        for (flows, contexts) in end.waiting where newFlows?.contains(where: flows.allows) ?? true {
+            end.waiting[flows] = nil
+            for context in contexts { wake(context) }
+        }
+        if !end.waiting.isEmpty {
+            ends[stream] = StreamEnd(count: feed.count, waiting: end.waiting)
+        }
     }
 
     /// The reader that has been queued for longest.

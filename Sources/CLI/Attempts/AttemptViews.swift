@@ -24,6 +24,7 @@ extension Attempt {
             )
             rows.append(("cause", outcome.cause))
             if !origin.isEmpty { rows.append(("from", origin.joined(separator: ", "))) }
+            rows.append(("sent by", outcome.client))
             rows.append(("received in", outcome.region))
             rows.append(("verified call", outcome.verified_call))
         }

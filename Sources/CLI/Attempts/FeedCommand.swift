@@ -1,6 +1,7 @@
 import Client
 import Glibc
 import HTTP
+import Verification
 
 /// Prints the feed or the alerts, and moves to another node when one fails.
 package struct FeedCommand {
@@ -31,7 +32,7 @@ package struct FeedCommand {
                 If a node fails, the next one continues without a gap or a duplicate. Exits 1 if the cursor is refused or
                 the feed's origin changes, as it does after a restore, and 3 if no node responds. Once started, --follow
                 outlasts an outage. To continue later, give --after with --origin; --follow prints the origin on
-                standard error.
+                standard error. A token that is limited to flows gets only their \(item)s.
 
                 \(TimeText.help)
                 """,
@@ -86,19 +87,26 @@ package struct FeedCommand {
     private mutating func run() throws(CommandFailure) {
         while remaining > 0, FeedCommand.isOutputOpen {
             let limit = min(remaining, 1000)
-            let items = try read(limit: limit)
-            if let last = items.last {
+            let page = try read(limit: limit)
+            let items = page.items
+            // A token that is limited to flows gets a short page behind many items of others.
+            let examined = page.cursor.map { $0 + 1 - min($0 + 1, after.map { $0 + 1 } ?? 0) } ?? 0
+            let hasMore =
+                items.count == limit || page.flows != nil && examined >= FeedStream.scanLimit
+            if let cursor = page.flows == nil ? items.last?.sequence : page.cursor {
+                (after, since) = (cursor, nil)
+            }
+            if !items.isEmpty {
                 Terminal.print(items.map { printsJSON ? $0.json : $0.line }.joined(separator: "\n"))
-                (after, since) = (last.sequence, nil)
                 remaining -= items.count
-            } else {
+            } else if !hasMore {
                 client.moveToNextNode()
             }
-            if !follows, items.count < limit { return }
+            if !follows, !hasMore { return }
         }
     }
 
-    private mutating func read(limit: Int) throws(CommandFailure) -> [FeedPage.Item] {
+    private mutating func read(limit: Int) throws(CommandFailure) -> FeedPage {
         let wait = follows ? FeedCommand.waitSeconds : 0
         let reply = try ask(.feed(stream, limit: limit, after: after, since: since, wait: wait))
         if let seen = reply.response.headers.first("verdict-feed-origin") {
@@ -112,7 +120,7 @@ package struct FeedCommand {
             if follows, origin == nil { Terminal.error("verdict: the origin is \(seen)") }
             (origin, hasStarted) = (seen, true)
         }
-        return try reply.decoded().items
+        return try reply.decoded()
     }
 
     /// A follower that has started outlasts an outage.

@@ -258,6 +258,12 @@ final class Auditor {
             else {
                 throw shortened(below: head.size)
             }
+            guard page.flows == nil else {
+                throw CommandFailure(
+                    .no,
+                    "the token is limited to flows, but an audit must read every outcome"
+                )
+            }
             guard page.origin == head.origin else {
                 throw Finding(
                     .restored,

@@ -169,7 +169,7 @@ extension EvidenceReport.Entry {
     }
 
     fileprivate var summary: String {
-        "the \(event) callback from \(provider ?? "-"), received by node \(node) in \(region) at \(received_at)"
+        "the \(event) callback from \(client ?? provider ?? "-"), received by node \(node) in \(region) at \(received_at)"
     }
 
     fileprivate var notes: String {

@@ -121,6 +121,9 @@ package struct LocalCluster {
                 },
               },
             """
+        let client = backend.map { _ in
+            #"  clients: { backend: { tokens: ["\#(randomHex(bytes: 16))"], scopes: ["open", "dial", "read"], flows: ["transfer", "pin"] } },"#
+        }
         try makeDirectory(directory)
         // First, and never over another CA: the directory may belong to a real cluster.
         try authority.files(in: directory).create()
@@ -128,7 +131,7 @@ package struct LocalCluster {
             secrets.document(
                 nodes: Array(1...count),
                 providers: trial.settings,
-                lines: secretLines + [phone?.secrets, checker?.secrets].compactMap(\.self)
+                lines: secretLines + [phone?.secrets, checker?.secrets, client].compactMap(\.self)
             ),
             to: secretsFile,
             mode: 0o600

@@ -58,6 +58,7 @@ package struct Attempt: Decodable, Sendable {
         package var channel: String?
         package var call: String?
         package var region: String?
+        package var client: String?
         package var verified_call: String?
         package var reason: String?
         package var cause: String?

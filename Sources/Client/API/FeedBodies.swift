@@ -9,6 +9,10 @@ package struct FeedPage: Decodable {
     }
     package var origin: String
     package var items: [Item]
+    /// The last sequence that was examined; releases before 0.7.0 do not send it.
+    package var cursor: UInt64?
+    /// Set if the token is limited to these.
+    package var flows: [String]?
 }
 
 /// The hashes, in Base64, that show one checkpoint to extend another.

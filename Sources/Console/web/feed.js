@@ -107,7 +107,8 @@ export function showFeed(view, signal, stream, query = "") {
     const number = count(items.length, stream.noun);
     const scope = feed.since ? `first ${number} from that time` : `newest ${number}`;
     const share = matching.length < items.length ? `${matching.length} of ` : "";
-    const nothing = feed.since ? `No ${plural} since that time.` : `No ${plural} yet. ${stream.hint}`;
+    const none = feed.isCutShort ? "of your flows lately. Choose an earlier start." : `yet. ${stream.hint}`;
+    const nothing = `No ${plural} ${feed.since ? "since that time." : none}`;
     show(
       content,
       html("p", { class: "muted" }, items.length ? `${mode}: ${share}the ${scope}.` : `${mode}.`),

@@ -39,8 +39,8 @@ export async function showSearch(view, signal, text) {
    */
   const orNone = (search) =>
     search.catch((error) => {
-      // Text that cannot be an ID of some kind is no match of that kind.
-      if (![400, 404].includes(statusOf(error))) errors.push(error);
+      // Text that cannot be an ID of some kind is no match of that kind. Nor is another flow's attempt.
+      if (![400, 403, 404].includes(statusOf(error))) errors.push(error);
       return [];
     });
   const isID = /^[\w.:-]+$/.test(text) && !/^\.\.?$/.test(text);
@@ -83,9 +83,12 @@ export function showSubject(view, signal, subject) {
   /** @param {HTMLElement} content */
   async function update(content) {
     const asked = position;
-    /** @type {[import("./api.js").Subject, Page]} */
+    /** @type {[import("./api.js").Subject | null, Page]} */
     const [state, { attempts, next }] = await Promise.all([
-      read(`subjects/${encodeURIComponent(subject)}`, {}, signal),
+      // A token that is limited to flows may not see the locks, which all flows share.
+      read(`subjects/${encodeURIComponent(subject)}`, {}, signal).catch((error) =>
+        statusOf(error) === 403 ? null : Promise.reject(error),
+      ),
       read("attempts", { subject, limit: "50", ...position }, signal),
     ]);
     if (asked !== position) return 2000;
@@ -103,7 +106,7 @@ export function showSubject(view, signal, subject) {
     }
     show(
       content,
-      lockNotice(state),
+      state && lockNotice(state),
       attempts.length ? list(attempts) : empty("This subject has no attempts."),
       html("div", { class: "actions" }, position.cursor && turn("Newest", {}), next && turn("Older", { cursor: next })),
       html("div", { class: "actions" }, erasure("subject", subject)),

@@ -238,9 +238,10 @@ export function answer(entry) {
  * @returns {string}
  */
 function sender({ kind, event, call, channel, client, provider }) {
-  if (channel !== "voice") return `the ${channel} channel`;
+  const name = client ? ` (${provider === "verdict" ? "client" : "key"} ${client})` : "";
+  if (channel !== "voice") return `the ${channel} channel${name}`;
   const isFromCall = provider !== "verdict" || (event === "digits" && kind !== "speak");
-  if (call && isFromCall) return `call ${shortened(call)}`;
+  if (call && isFromCall) return `call ${shortened(call)}${name}`;
   return `${client ? `client ${client}` : "a client"}${call ? ` for call ${shortened(call)}` : ""}`;
 }
 

@@ -5,6 +5,10 @@ import { read, request } from "./api.js";
 
 /** Filters and the chart cover this many items. */
 const pageSize = 500;
+/** For a token that is limited to flows, one request examines at most this many items. */
+const scanLimit = 10000;
+/** The search for the newest items ends after so many requests. */
+const maxScans = 10;
 
 /**
  * A window onto a stream. Without a start time it slides with the newest items; with one it fills up and stops.
@@ -23,8 +27,12 @@ export class FeedWindow {
     this.isPast = (item) => until !== "" && time(item) >= until;
     /** @type {(item: Item) => boolean} */
     this.keeps = (item) => !this.isPast(item) && (!cause || causeOf(item) === cause) && (!flow || item.flow === flow);
-    /** @type {Item | undefined} the cursor */
+    /** @type {Item | undefined} */
     this.last = undefined;
+    /** @type {number | undefined} the last sequence that was examined */
+    this.cursor = undefined;
+    /** Older items of the token's flows may exist. */
+    this.isCutShort = false;
     this.isBehind = false;
     /** @type {Item[]} oldest first */
     this.items = [];
@@ -49,25 +57,39 @@ export class FeedWindow {
   async advance(signal) {
     const { last } = this;
     const limit = String(pageSize);
-    if (!this.isLoaded && !this.since) {
-      const page = await read(this.path, { order: "desc", limit }, signal);
-      this.last = page.items[0];
-      Object.assign(this, { items: page.items.reverse().filter(this.keeps), origin: page.origin, isLoaded: true });
-      return;
-    }
+    if (!this.isLoaded && !this.since) return this.loadNewest(signal);
     const query = new URLSearchParams({ limit, wait: this.isLoaded ? "5" : "0" });
-    if (last) query.set("after", String(last.sequence));
+    const after = this.cursor === undefined ? last && last.sequence : this.cursor;
+    if (after !== undefined) query.set("after", String(after));
     else if (this.since) query.set("since", this.since);
     const page = await request(`${this.path}?${query}`, { signal });
     // A restored cluster has another feed, and a full page means that a live window has fallen behind.
-    if ((last && page.origin !== this.origin) || (!this.since && page.items.length === pageSize)) return this.reset();
+    const isOther = after !== undefined && page.origin !== this.origin;
+    if (isOther || (!this.since && page.items.length === pageSize)) return this.reset();
     const items = [...this.items, ...page.items.filter(this.keeps)];
     this.items = this.since ? items.slice(0, pageSize) : items.slice(-pageSize);
     this.last = (this.isFull ? this.items : page.items).slice(-1)[0] || last;
-    Object.assign(this, { origin: page.origin, isLoaded: true, isBehind: page.items.length === pageSize });
+    const cursor = page.flows ? page.cursor : undefined;
+    const isBehind = page.items.length === pageSize || cursor - (after === undefined ? -1 : after) >= scanLimit;
+    Object.assign(this, { origin: page.origin, isLoaded: true, cursor, isBehind });
+  }
+
+  /** @param {AbortSignal} signal */
+  async loadNewest(signal) {
+    const first = await read(this.path, { order: "desc", limit: String(pageSize) }, signal);
+    const { items, origin } = first;
+    let page = first;
+    const hasOlder = () => Boolean(page.flows) && page.cursor > 0 && items.length < pageSize;
+    for (let scans = 1; scans < maxScans && hasOlder(); scans++) {
+      const position = { before: String(page.cursor), limit: String(pageSize - items.length) };
+      page = await read(this.path, { order: "desc", ...position }, signal);
+      items.push(...page.items);
+    }
+    Object.assign(this, { last: items[0], cursor: items.length ? undefined : first.cursor, isCutShort: hasOlder() });
+    Object.assign(this, { items: items.reverse().filter(this.keeps), origin, isLoaded: true });
   }
 
   reset() {
-    Object.assign(this, { items: [], last: undefined, isLoaded: false });
+    Object.assign(this, { items: [], last: undefined, cursor: undefined, isLoaded: false });
   }
 }

@@ -28,10 +28,15 @@ package struct BandwidthProvider: Provider {
             passwords.map {
                 (
                     SHA256.hash(of: Array("\(user):".utf8) + $0.bytes),
-                    SigningKey.name(of: Self.name, id: user, key: Array(user.utf8))
+                    Self.signer(ofUser: user)
                 )
             }
         }
+    }
+
+    /// The `signer` of a user's requests.
+    package static func signer(ofUser user: String) -> String {
+        SigningKey.name(of: name, id: user, key: Array(user.utf8))
     }
 
     package func read(_ request: Request, in context: CallbackContext) throws(CallbackError)
@@ -64,7 +69,7 @@ package struct BandwidthProvider: Provider {
             known.append(
                 (
                     SHA256.hash(of: Array("\(Self.stepUser):\(password)".utf8)),
-                    "\(Self.name):\(Self.stepUser)"
+                    Self.signer(ofUser: Self.stepUser)
                 )
             )
         }

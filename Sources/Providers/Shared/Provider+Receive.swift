@@ -18,7 +18,9 @@ extension Provider {
         let isAuthentic = try reader.checkToken()
         var callback = reader.callback()
         callback.isAuthentic = isAuthentic
-        if context.attempt == nil { callback.failedAttempt = reader.failedAttempt }
+        if context.attempt == nil || context.isAtFixedURL {
+            callback.failedAttempt = reader.failedAttempt
+        }
         callback.signer = report.signer
         callback.dial = reader.dial
         callback.level = context.level

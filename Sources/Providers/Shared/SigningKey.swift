@@ -27,6 +27,13 @@ struct SigningKey: Sendable {
     }
 }
 
+extension Provider {
+    /// The `signer` of the requests that a secret has signed.
+    package static func signer(of secret: Secret) -> String {
+        SigningKey.name(of: name, key: secret.bytes)
+    }
+}
+
 extension [SigningKey] {
     /// The name of a key that made one of the signatures, each compared in constant time.
     func signer(of signatures: [[UInt8]], over text: [UInt8]) -> String? {

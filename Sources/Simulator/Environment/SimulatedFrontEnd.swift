@@ -316,7 +316,7 @@ extension World {
         case .unavailable(let reason, _):
             if reason == .diskFull { statistics.refusedForRoom += 1 }
             return .unavailable
-        case .timeline, .dialled, .tooLarge, .forbiddenFlow, .notOpener:
+        case .timeline, .dialled, .tooLarge, .forbiddenFlow, .otherAccount, .notOpener:
             fatalError("invariant broken: no post leads to \(reply)")
         }
     }

@@ -79,7 +79,7 @@ extension DomainModel {
             attempt.dials.append(.init(terms: terms, askedIndex: index, askedAt: time, key: key))
             (attempt.servedCall, attempt.graceEnds) = (nil, nil)
             return .dialled(isNew: true, dial: UInt8(attempt.dials.count))
-        case .claim(let dial, let carrier):
+        case .claim(let dial, let carrier, _):
             attempt.claim(dial, (command.origin.request, carrier, time))
         case .finish(let dial, let claim, let result, _):
             if !isCompact { attempt.finish(dial, claim, result, index, time) }

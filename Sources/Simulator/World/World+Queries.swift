@@ -58,7 +58,7 @@ extension World {
         if plan.outcomes.hasEvidence, let decided = checker.model.decisions.last {
             let earlier = clients.random.pick(checker.model.decisions)
             let attempt = clients.random.pick([decided, earlier]).attempt
-            begin(.evidence(.file(attempt, flows: nil)), host, process)
+            begin(.evidence(.file(attempt, flows: .all)), host, process)
         }
     }
 
@@ -146,7 +146,7 @@ extension World {
             if items.count == range.limit { consume(host, process) }
         case (.forgotten(let oldest), _) where pending.isConsumer:
             clients.cursors[host.number] = max(clients.cursors[host.number], oldest)
-        case (.attempts(let views, let next?), .attempts(let filter, _, let limit)):
+        case (.attempts(let views, let next?), .attempts(let filter, _, let limit, _)):
             begin(.attempts(filter, cursor: next, limit: limit), host, process) {
                 ($0.applied, $0.acknowledged) = (pending.applied, pending.acknowledged)
                 $0.found = pending.found + views.map(\.attempt)
@@ -186,7 +186,7 @@ extension World {
         case (.attemptOfCall(let found), .attemptOfCall(let call, _)):
             return current.check(found, ofCall: call)
         case (.attempts(_, .some), .attempts): return nil
-        case (.attempts(let views, nil), .attempts(let filter, _, _)):
+        case (.attempts(let views, nil), .attempts(let filter, _, _, _)):
             return current.check(pending.found + views.map(\.attempt), for: filter)
         case (.subject(let view), .subject(let name, _)):
             return current.check(view, of: name, at: checker.committed[Int(applied) - 1].time)

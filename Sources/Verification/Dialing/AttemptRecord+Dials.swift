@@ -30,6 +30,7 @@ extension AttemptRecord {
         return PendingDial(
             attempt: id,
             flow: flow.definition.name,
+            rules: attemptRules,
             dial: dialing.newest,
             destination: dialing.destination,
             salt: salt,
@@ -66,17 +67,12 @@ extension AttemptRecord {
         (self.dialing, graceEnds) = (dialing, nil)
     }
 
-    mutating func claim(
-        _ number: UInt8,
-        for carrier: String,
-        by request: RequestID,
-        at moment: Moment
-    ) {
+    mutating func claim(_ number: UInt8, with claim: Dial.Claim) {
         guard state == .open, var dialing, dialing.newest.number == number,
             dialing.newest.status == .pending,
             dialing.newest.claim == nil
         else { return }
-        dialing.newest.claim = Dial.Claim(request: request, carrier: carrier, time: moment.time)
+        dialing.newest.claim = claim
         self.dialing = dialing
     }
 
@@ -136,6 +132,17 @@ extension AttemptRecord {
         dialing.newest.detail =
             dialing.newest.claim == nil ? Dial.unsentDetail : "no response before the outcome"
         self.dialing = dialing
+    }
+
+    /// Whether a callback speaks for a dialled call that another platform or account has placed.
+    func isFromOtherAccount(_ callback: Callback) -> Bool {
+        guard let dialing, callback.isFromPlatform else { return false }
+        return dialing.dials.contains { dial in
+            guard let own = dial.claim?.account,
+                dial.number == callback.dial || dial.call != nil && dial.call == callback.call
+            else { return false }
+            return callback.provider != own.platform || callback.account ?? own.id != own.id
+        }
     }
 
     /// Takes a callback at a dial's URL as proof of its call, which may overtake the carrier's response.

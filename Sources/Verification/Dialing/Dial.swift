@@ -6,11 +6,22 @@ package struct Dial: Hashable, Sendable {
         package var name: String { "\(self)" }
     }
 
+    /// Where a carrier places its calls.
+    package struct Account: Hashable, Sendable {
+        package let platform: String
+        /// Empty if the carrier's credentials name none.
+        package let id: String
+
+        package init(platform: String, id: String) { (self.platform, self.id) = (platform, id) }
+    }
+
     /// The entry that gave a node the right to send the request.
     package struct Claim: Hashable, Sendable {
         package let request: RequestID
         package let carrier: String
         package let time: LogTime
+        /// Needs an attempt of level 7. It is recorded, so that the call outlasts changes of its carrier.
+        package var account: Account?
     }
 
     static let lockedDetail = "the subject is locked"
@@ -120,6 +131,7 @@ package struct DialingView: Hashable, Sendable {
 package struct PendingDial: Sendable {
     package let attempt: AttemptID
     package let flow: String
+    package let rules: Rules
     package let dial: Dial
     package let destination: Destination
     package let salt: Salt

@@ -61,7 +61,7 @@ package struct DialCommand: Hashable, Sendable {
         /// A client asks for another call; `key` makes that idempotent. `flow` is the one that it was authorized for.
         case again(key: String, flow: String, DialTerms)
         /// The first claim of a dial wins, and only its sender may send the request.
-        case claim(dial: UInt8, carrier: String)
+        case claim(dial: UInt8, carrier: String, account: Dial.Account? = nil)
         /// `claim` is the one that the sender knows of; `detail` has no number and no credential.
         case finish(dial: UInt8, claim: RequestID?, DialResult, detail: String)
     }
@@ -75,7 +75,11 @@ package struct DialCommand: Hashable, Sendable {
     }
 
     var level: FeatureLevel {
-        if case .again(_, _, let terms) = action, terms.queue != nil { .seven } else { .three }
+        switch action {
+        case .again(_, _, let terms) where terms.queue != nil: .seven
+        case .claim(_, _, account: .some): .seven
+        default: .three
+        }
     }
 }
 

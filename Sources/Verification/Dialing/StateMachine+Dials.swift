@@ -20,6 +20,10 @@ extension StateMachine {
         look(attempt) { $0.dialing?.dials.first { $0.key == key }?.number } ?? nil
     }
 
+    package func isFromOtherAccount(_ callback: Callback) -> Bool {
+        look(callback.attempt) { $0.isFromOtherAccount(callback) } ?? false
+    }
+
     /// `nil` unless the attempt's details are in memory.
     package func result(ofDial number: UInt8, of attempt: AttemptID) -> CallResult? {
         guard let position = position(of: attempt) else { return nil }
@@ -62,7 +66,7 @@ extension StateMachine {
             if let refusal = admitRedial(of: position, terms) { return .refused(refusal) }
             attempts[position].redial(key: key, terms, by: command.origin, at: moment)
             applied = .dialled(isNew: true, dial: attempts[position].dialing?.newest.number ?? 0)
-        case .claim(let dial, _) where state == .open && lock(ofAttemptAt: position) != nil:
+        case .claim(let dial, _, _) where state == .open && lock(ofAttemptAt: position) != nil:
             _ = attempts[position].finish(
                 dial,
                 claim: nil,
@@ -70,8 +74,14 @@ extension StateMachine {
                 detail: Dial.lockedDetail,
                 at: moment
             )
-        case .claim(let dial, let carrier):
-            attempts[position].claim(dial, for: carrier, by: command.origin.request, at: moment)
+        case .claim(let dial, let carrier, let account):
+            let claim = Dial.Claim(
+                request: command.origin.request,
+                carrier: carrier,
+                time: moment.time,
+                account: account
+            )
+            attempts[position].claim(dial, with: claim)
         case .finish(let dial, let claim, let result, let detail):
             if let dial = attempts[position].finish(
                 dial,

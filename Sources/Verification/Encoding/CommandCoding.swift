@@ -381,6 +381,7 @@ extension Callback {
         bytes.append(draw.redrawnKey)
         bytes.append(terminator.rawValue)
         if entry != nil { bytes.append(text: checkError) }
+        if level >= .seven { bytes.append(optionalText: account) }
         guard level >= .six, event == .digits else { return }
         bytes.append(varint: UInt64(draw.agentKeys))
         bytes.append(repeatsFraudKey ? 1 : 0)
@@ -437,6 +438,7 @@ extension Callback {
             (draw.redrawnKey, terminator) = try (reader.byte(), reader.raw("terminator"))
             if entry != nil { checkError = try reader.text("check error") }
         }
+        if level >= .seven { account = try reader.optionalText("account") }
         guard level >= .six, event == .digits else { return }
         (draw.agentKeys, repeatsFraudKey) = try (reader.number("draw"), reader.flag("fraud keys"))
     }

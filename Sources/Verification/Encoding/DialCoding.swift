@@ -61,9 +61,10 @@ extension DialCommand {
             bytes.append(text: key)
             bytes.append(text: flow)
             terms.encode(into: &bytes, at: level)
-        case .claim(let dial, let carrier):
+        case .claim(let dial, let carrier, let account):
             bytes += [2, dial]
             bytes.append(text: carrier)
+            bytes.append(account, at: level)
         case .finish(let dial, let claim, let result, let detail):
             bytes += [3, dial]
             bytes.append(optional: claim) { $0.append($1) }
@@ -89,7 +90,12 @@ extension DialCommand {
                 flow: try reader.text("flow"),
                 try DialTerms(from: &reader, at: level)
             )
-        case 2: action = .claim(dial: try reader.byte(), carrier: try reader.text("carrier"))
+        case 2:
+            action = .claim(
+                dial: try reader.byte(),
+                carrier: try reader.text("carrier"),
+                account: try reader.account(at: level)
+            )
         case 3:
             let dial = try reader.byte()
             let claim = try reader.flag("claim") ? try reader.request() : nil
@@ -123,6 +129,7 @@ extension Dialing {
                 $0.append($1.request)
                 $0.append(text: $1.carrier)
                 $0.append(fixed: $1.time.milliseconds)
+                $0.append($1.account, at: level)
             }
             bytes.append(dial.status.rawValue)
             bytes.append(optionalText: dial.call)
@@ -155,7 +162,8 @@ extension Dialing {
                 dial.claim = Dial.Claim(
                     request: try reader.request(),
                     carrier: try reader.text("carrier"),
-                    time: LogTime(milliseconds: try reader.fixed())
+                    time: LogTime(milliseconds: try reader.fixed()),
+                    account: try reader.account(at: level)
                 )
             }
             dial.status = try reader.raw("dial status")
@@ -167,6 +175,14 @@ extension Dialing {
 }
 
 extension [UInt8] {
+    fileprivate mutating func append(_ account: Dial.Account?, at level: FeatureLevel) {
+        guard level >= .seven else { return }
+        append(optional: account) {
+            $0.append(text: $1.platform)
+            $0.append(text: $1.id)
+        }
+    }
+
     fileprivate mutating func append(withClient origin: Origin) {
         append(origin)
         append(text: origin.client ?? "")
@@ -174,6 +190,13 @@ extension [UInt8] {
 }
 
 extension ByteReader {
+    fileprivate mutating func account(at level: FeatureLevel) throws(CommandDecodeError) -> Dial
+        .Account?
+    {
+        guard level >= .seven, try flag("account") else { return nil }
+        return Dial.Account(platform: try text("platform"), id: try text("account"))
+    }
+
     fileprivate mutating func originWithClient() throws(CommandDecodeError) -> Origin {
         var origin = try origin()
         origin.client = try textOrEmpty("client")

@@ -47,7 +47,9 @@ extension StateMachine {
     }
 
     /// The newest open attempts below an ordinal; takes time in proportion to the number of open ones.
-    package func openAttempts(before ordinal: UInt64, limit: Int) -> [SearchHit] {
+    package func openAttempts(before ordinal: UInt64, limit: Int, in flows: FlowFilter = .all)
+        -> [SearchHit]
+    {
         var newest: [(ordinal: UInt64, position: Int)] = []
         var floor: UInt64 = 0
         func trim() {
@@ -59,7 +61,9 @@ extension StateMachine {
         // The heap's last places mostly hold the newest attempts, so few candidates pass the floor.
         for element in deadlines.elements.reversed() {
             let own = attempts[element.attempt].ordinal
-            guard own < ordinal, own >= floor else { continue }
+            guard own < ordinal, own >= floor,
+                !flows.isLimited || flows.allows(attempts[element.attempt].flow.definition.name)
+            else { continue }
             newest.append((own, element.attempt))
             if newest.count > 2 * limit { trim() }
         }

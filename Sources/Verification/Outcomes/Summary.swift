@@ -27,6 +27,8 @@ package struct Summary: Sendable {
     package let dimensions: [Dimension]
     /// The dates of the decisions, in milliseconds since the Unix epoch.
     package let period: Range<UInt64>
+    /// Only their outcomes are counted.
+    package var allowedFlows = FlowFilter.all
     /// In the order of their first outcomes.
     package private(set) var groups: [Group] = []
     private var positions: [Key: Int] = [:]
@@ -56,7 +58,7 @@ package struct Summary: Sendable {
                 guard entry.flow < flows.count else { throw .invalid(field: "feed") }
                 let time = entry.moment.time
                 guard time < times.upperBound else { return false }
-                if time >= first {
+                if time >= first, allowedFlows.allows(flows[entry.flow].definition.name) {
                     count(entry, flow: flows[entry.flow], date: calendar.date(of: time))
                 }
             }

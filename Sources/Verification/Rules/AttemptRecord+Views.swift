@@ -248,6 +248,7 @@ extension AttemptRecord {
             call: line?.call,
             region: line?.origin.region
         )
+        if attemptRules.namesDecidingClient { outcome.client = line?.origin.client }
         outcome.verifiedCall = verifiedCall
         outcome.isFraud = isFraud
         outcome.dialFailure = dialFailure

@@ -483,6 +483,8 @@ package struct Callback: Hashable, Sendable {
     package var repeatsFraudKey = false
     /// Why the check of `entry` has failed; it quotes nothing of the response, and needs level 5.
     package var checkError = ""
+    /// The platform's account that the sender's secret is tied to, if any; needs level 7.
+    package var account: String?
 
     /// The provider of callbacks in Verdict's own form.
     package static let ownProvider = "verdict"

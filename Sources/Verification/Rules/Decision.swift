@@ -168,6 +168,8 @@ package struct Outcome: Hashable, Sendable {
     package var channel: String?
     package var call: String?
     package var region: String?
+    /// The client or platform key of the deciding callback; needs level 7.
+    package var client: String?
     /// The one call that may go to the verified target; `nil` if there is none, and at level 1.
     package var verifiedCall: String?
     /// The caller reported fraud.

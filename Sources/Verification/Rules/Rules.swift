@@ -153,6 +153,10 @@ package struct Rules: Sendable {
     package var declinesNeedRing: Bool { level >= .seven }
     /// A dial is refused if it would wait too long for its carrier.
     package var limitsDialQueue: Bool { level >= .seven }
+    /// A dialled call is accepted only from the platform and account that placed it.
+    package var bindsCallsToAccounts: Bool { level >= .seven }
+    /// An outcome names the client or key of its deciding callback.
+    package var namesDecidingClient: Bool { level >= .seven }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }

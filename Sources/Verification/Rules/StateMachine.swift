@@ -385,6 +385,9 @@ package struct StateMachine: ~Copyable {
         if let flow = callback.requiredFlow, flow != attempts[position].flow.definition.name {
             return .refused(.unknownAttempt)
         }
+        if attempts.read(position, { $0.isFromOtherAccount(callback) }) {
+            return .refused(.unknownAttempt)
+        }
         guard !attempts[position].isCompact else {
             let decision = attempts[position].decisionWithoutDetails(callback)
             counters.count(decision.disposition)

@@ -92,6 +92,8 @@ final class VirtualCluster: TestCluster {
         files[path] = new
     }
 
+    func text(of path: String) throws -> String { try #require(files[path]) }
+
     /// What nodes reach at that port.
     func service(port: Int) -> VirtualService {
         let service = services[port] ?? VirtualService(url: "http://127.0.0.1:\(port)")

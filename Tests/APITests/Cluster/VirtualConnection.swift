@@ -9,7 +9,7 @@ final class VirtualSockets: Connections {
     fileprivate var responses: [UInt64: Response] = [:]
     fileprivate var count: UInt64 = 0
     fileprivate var endedInputs: Set<UInt64> = []
-    private var streams: [UInt64: Response] = [:]
+    private(set) var streams: [UInt64: Response] = [:]
 
     func respond(to context: UInt64, _ response: Response, isCacheable: Bool) {
         precondition(responses[context] == nil, "a second response")
@@ -44,8 +44,10 @@ final class VirtualConnection: TestConnection {
         guard case .request(let request) = parser.next() else {
             throw TestFailure(description: "the bytes are not one request")
         }
-        node.receive(request, on: context)
+        send(request)
     }
+
+    func send(_ request: Request) { node.receive(request, on: context) }
 
     /// Does not wait.
     func takeResponse() -> Response? { node.sockets.responses.removeValue(forKey: context) }

@@ -18,6 +18,7 @@ final class VirtualNode {
     let dialer: Dialer
     let checkers: Checkers
     let webhooks: WebhookSender
+    private(set) var wokenReaders = 0
     private let pool = Pool()
     private var configuration: NodeConfiguration
     private var secrets: Secrets
@@ -176,7 +177,7 @@ final class VirtualNode {
         if isSweep { perform(administration.sweep(process.replica, at: now)) }
         while frontEnd.serveBulkRead(&process.replica) {}
         frontEnd.wakeReaders(isSweep: isSweep, process.replica)
-        while frontEnd.serveReader(&process.replica) {}
+        while frontEnd.serveReader(&process.replica) { wokenReaders += 1 }
         send(at: now, wall: frontEnd.clocks.cluster)
         if frontEnd.needsTurn { process.needsTurn = true }
         let dialerDeadline = nextDialerTurnAt > now ? nextDialerTurnAt : dialer.deadline

@@ -100,7 +100,7 @@ class Check:
         assert "contradicts" not in page.text(".sentence")
         self.report("va_1", "outcome", outcome="rejected", channel="app")
         page.sees("a later report contradicts it", within=".sentence")
-        page.sees("Verified at", "by call a84b4c…mple; a second call was turned away", within=".sentence")
+        page.sees("Verified at", "by call a84b4c…mple (client ingest); a second call was turned", within=".sentence")
         page.sees("Call CA2", "received in ap-south", "Channel app", within=".lane h3")
         kinds = ("deciding", "accepted", "stale", "late", "contradicted", "mismatched", "repeat")
         wait_until("every kind is drawn", lambda: all(page.count(f".track .{kind}") for kind in kinds))
@@ -322,7 +322,7 @@ class Check:
             page.sees("without a proof", f"Sent to the agent at {AGENT}", within=".details")
             assert page.count(".track .transferred") == page.count(".tag.transferred") == 1
         self.report("va_10", "outcome", outcome="verified", channel="agent")
-        page.sees("by the agent channel; the caller was transferred", within=".sentence")
+        page.sees("by the agent channel (client ingest); the caller was transferred", within=".sentence")
         page.look("attempt-agent")
         self.api("PUT", "attempts/va_11", {"flow": "help", "challenge": {"digits": "482913"}})
         self.report("va_11", "agent", call="CA11")

@@ -88,6 +88,9 @@ class Trial:
     def keyed_hash(self, text: str) -> str:
         return hmac.digest(self.environment["ATTEMPT_ID_KEY"].encode(), text.encode(), "sha256").hex()[:32]
 
+    def attempt_of(self, payment: str) -> str:
+        return f"pay-{payment}-{self.keyed_hash(payment)}"
+
     def payment(self, method: str, name: str, body: object = None) -> tuple[int, Any]:
         headers = {"Authorization": "Bearer trial"}
         status, text = send(self.backend, method, f"/payments/{name}", json.dumps(body) if body else "", headers)
@@ -140,6 +143,11 @@ def kill_during_call(trial: Trial) -> None:
 
 
 def payments(trial: Trial) -> None:
+    # The backend's client is limited to its flows, and another team's outcome comes first.
+    trial.run(VERDICT, "call", "--flow", "login", "--cluster", trial.file)
+    headers = {"Authorization": f"Bearer {trial.environment['VERDICT_TOKEN']}"}
+    page = json.loads(send(trial.base + 1, "GET", "/v1/feed", "", headers)[1])
+    assert (page["items"], page["cursor"], page["flows"]) == ([], 0, ["pin", "transfer"]), page
     trial.phone("-")
     assert send(trial.backend, "PUT", "/payments/p1", json.dumps(PAYMENT), {})[0] == 403
     for bad in (["1001"], PAYMENT | {"customer": "9"}, PAYMENT | {"amount": 120}):
@@ -158,8 +166,8 @@ def payments(trial: Trial) -> None:
     assert trial.payment("PUT", "p1", PAYMENT)[1]["state"] == "verified"
     assert trial.payment("PUT", "p1", PAYMENT | {"amount": "999 euros"})[0] == 409
     trial.enter(wait_until("p2 is opened", lambda: trial.payment("PUT", "p2", PAYMENT)[1].get("code")))
-    assert trial.heard(" pay-p2\n").count("rings:") == 2
-    assert len(trial.attempt("pay-p1")["dials"]) == 1
+    assert trial.heard(f" {trial.attempt_of('p2')}\n").count("rings:") == 2
+    assert len(trial.attempt(trial.attempt_of("p1"))["dials"]) == 1
 
     trial.phone("")
     trial.payment("PUT", "p3", PAYMENT)
@@ -207,8 +215,9 @@ def proofs(trial: Trial, pin_call: str) -> None:
     def present(page: str, token: str, call: str) -> tuple[int, str]:
         return trial.twilio(f"/ivr/{page}?verdict_proof={token}", CallSid=call)
 
-    pay_call = trial.attempt("pay-p2")["dials"][0]["call"]
-    pin, pay = proof(f"pin-{trial.keyed_hash(pin_call)}", pin_call), proof("pay-p2", pay_call)
+    pay_call = trial.attempt(trial.attempt_of("p2"))["dials"][0]["call"]
+    pin = proof(f"pin-{trial.keyed_hash(pin_call)}", pin_call)
+    pay = proof(trial.attempt_of("p2"), pay_call)
     for own, other, token, call in (("account", "approved", pin, pin_call), ("approved", "account", pay, pay_call)):
         first = present(own, token, call)
         assert first[0] == 200 and present(own, token, call) == first, first
@@ -221,7 +230,8 @@ def proofs(trial: Trial, pin_call: str) -> None:
     claims, header = jwt.decode(pay, options={"verify_signature": False}), jwt.get_unverified_header(pay)
     assert present("approved", jwt.encode(claims, key, "EdDSA", header), pay_call)[0] == 200
     assert present("approved", jwt.encode(claims, Ed25519PrivateKey.generate(), "EdDSA", header), pay_call)[0] == 403
-    changes = {"iss": "other", "aud": "other", "exp": 1, "state": "rejected", "binding": "00", "attempt": "pay-p1"}
+    changes = {"iss": "other", "aud": "other", "exp": 1, "state": "rejected", "binding": "00"}
+    changes["attempt"] = trial.attempt_of("p1")
     for name, value in changes.items():
         assert present("approved", jwt.encode(claims | {name: value}, key, "EdDSA", header), pay_call)[0] == 403, name
 
@@ -254,8 +264,9 @@ def okta(trial: Trial) -> None:
 
 def effects(trial: Trial) -> None:
     wait_until("the alerts are consumed", lambda: len(trial.rows("SELECT * FROM reviews")) >= 2)
-    assert sorted(trial.rows("SELECT * FROM reviews")) == [("pay-p4", "fraud_reported"), ("pay-p4", "subject_locked")]
-    assert trial.rows("SELECT attempt FROM ledger") == [("pay-p1",), ("pay-p2",)]
+    fraud = trial.attempt_of("p4")
+    assert sorted(trial.rows("SELECT * FROM reviews")) == [(fraud, "fraud_reported"), (fraud, "subject_locked")]
+    assert trial.rows("SELECT attempt FROM ledger") == [(trial.attempt_of("p1"),), (trial.attempt_of("p2"),)]
 
 
 @contextlib.contextmanager

@@ -54,7 +54,7 @@ def request(method: str, name: str) -> Any:
 
 
 def put(name: str, *statuses: int) -> str:
-    faults[f"/v1/attempts/pay-{name}"] = [(status, b"{}") for status in statuses]
+    faults[f"/v1/attempts/{backend.payment_attempt(name)}"] = [(status, b"{}") for status in statuses]
     request("PUT", name)
     return request("GET", name)["state"]
 
@@ -66,8 +66,8 @@ def consumed() -> None:
 
 def verify(name: str, **changes: object) -> str:
     attempt = {"flow": "transfer", "subject": "1001", "variables": VARIABLES} | changes
-    documents[f"/v1/attempts/pay-{name}"] = attempt
-    streams["/v1/feed"].append({"attempt": f"pay-{name}", "flow": attempt["flow"], "state": "verified"})
+    documents[f"/v1/attempts/{backend.payment_attempt(name)}"] = attempt
+    streams["/v1/feed"].append({"attempt": backend.payment_attempt(name), "flow": attempt["flow"], "state": "verified"})
     consumed()
     return request("GET", name)["state"]
 
@@ -86,20 +86,26 @@ def refusals() -> None:
     assert [put("locked", 429), put("locked", 429), put("locked")] == ["refused", "refused", "open"]
 
 
+def older_ids() -> None:
+    rows("INSERT INTO attempts VALUES ('pay-old', '1001', '{}', 'verified', NULL)")
+    assert request("GET", "old")["state"] == "verified" and backend.payment_attempt("new") != "pay-new"
+
+
 def bookings() -> None:
     assert verify("live") == "verified"
     for name, value in {"flow": "login", "subject": "1002", "variables": VARIABLES | {"amount": "1 euro"}}.items():
         put(name)
         assert verify(name, **{name: value}) == "mismatched"
     put("cancelled")
-    documents["/v1/attempts/pay-cancelled/callbacks"] = {"state": "cancelled"}
+    documents[f"/v1/attempts/{backend.payment_attempt('cancelled')}/callbacks"] = {"state": "cancelled"}
     request("DELETE", "cancelled")
     assert verify("cancelled") == "cancelled"
-    streams["/v1/alerts"].append({"attempt": "pay-live", "type": "fraud_reported"})
+    live = backend.payment_attempt("live")
+    streams["/v1/alerts"].append({"attempt": live, "type": "fraud_reported"})
     consumed()
     rows("DELETE FROM cursors")
     consumed()
-    assert rows("SELECT attempt FROM ledger") == [("pay-live",)] and len(rows("SELECT * FROM reviews")) == 4
+    assert rows("SELECT attempt FROM ledger") == [(live,)] and len(rows("SELECT * FROM reviews")) == 4
 
 
 def error_pages() -> None:
@@ -127,5 +133,5 @@ with tempfile.TemporaryDirectory(prefix="verdict-interop-", ignore_cleanup_error
     settings = "VERDICT_CLUSTER VERDICT_OPEN_TOKEN VERDICT_READ_TOKEN TWILIO_AUTH_TOKEN BACKEND_TOKEN"
     os.environ.update(dict.fromkeys(settings.split(), "trial"), OKTA_HOOK_SECRET="hook", ATTEMPT_ID_KEY="key")
     backend = importlib.import_module("backend")
-    for case in (empty_secrets, refusals, bookings, error_pages, removed_key):
+    for case in (empty_secrets, refusals, older_ids, bookings, error_pages, removed_key):
         case()

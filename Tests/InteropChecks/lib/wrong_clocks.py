@@ -66,7 +66,7 @@ def pay(trial, name):
 
 
 def timeline(trial, name):
-    return verdict(trial, "attempt", "timeline", f"pay-{name}", "--json")
+    return verdict(trial, "attempt", "timeline", trial.attempt_of(name), "--json")
 
 
 def await_corrections(trial, count):

@@ -1,0 +1,67 @@
+@testable import TestSupport
+import Client
+import HTTP
+import Testing
+import Verification
+
+/// A voice platform's account that signs callbacks; its cluster has credentials for all nine platforms.
+struct Vendor {
+    /// The one that `TwiMLClient` names.
+    static let twilioAccount = "AC" + String(repeating: "0", count: 32)
+
+    let cluster: VirtualCluster
+    let client: any PlatformClient
+
+    /// `limit` rewrites the platform's entry under `providers`.
+    init(_ platform: String, in cluster: VirtualCluster, limit: (String) -> String) throws {
+        let trial = PlatformCredentials.trial()
+        let file = ClusterFile(nodes: [], tokens: .init([:]), providers: trial.credentials, ca: nil)
+        (self.cluster, client) = (cluster, try file.platform(named: platform))
+        let own = "'\(cluster.document.providers.twilio.secret)'"
+        let entries = trial.settings.map { $0.hasPrefix(platform) ? limit($0) : $0 }.map {
+            guard $0.hasPrefix("twilio") else { return $0 }
+            return $0.contains("account_tokens")
+                ? $0.replacingFirst("{", with: "{ secrets: [\(own)],")
+                : $0.replacingFirst("secrets: [", with: "secrets: [\(own), ")
+        }
+        try cluster.edit(cluster.secretsFile) {
+            $0.replacing(/(?s)providers: \{.*\n  \},/, with: "providers: { \(entries.joined()) },")
+        }
+    }
+
+    /// Moves Twilio's secret to an entry of `account_tokens` with these further members.
+    static func twilioEntry(_ entry: String, _ members: String = "") -> String {
+        entry.replacing(/secrets: \[.*\]/) {
+            "account_tokens: [{ account: '\(twilioAccount)', \($0.output), \(members) }]"
+        }
+    }
+
+    /// `path` follows the platform's fixed URL; the result is `nil` for a status that it does not report.
+    func send(_ kind: CallEvent.Kind, call: String, to path: String, at node: Int = 1) throws
+        -> Response?
+    {
+        let url = CallURL(
+            origin: try cluster.member(node).public,
+            target: "/v1/callbacks/\(client.name)\(path)"
+        )
+        let now = cluster.replicas.wall(node - 1).milliseconds
+        guard
+            let request = client.request(
+                for: CallEvent(kind: kind, call: call, time: now),
+                to: CallLink(url),
+                now: now
+            )
+        else { return nil }
+        let connection = VirtualConnection(to: try #require(cluster.nodes[node]), cluster.replicas)
+        connection.send(request.http)
+        return try connection.answer()
+    }
+}
+
+extension Response {
+    /// The attempt's part of a callback URL, from the response to its open.
+    var callbackPath: String {
+        let parts = text.firstMatch(of: /"attempt":"(\w+)".*"url_token":"(\w+)"/)
+        return "/\(parts?.1 ?? "")?t=\(parts?.2 ?? "")"
+    }
+}
