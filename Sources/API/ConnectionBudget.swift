@@ -11,6 +11,8 @@ package struct ConnectionBudget {
     package let neededDescriptors: Int
     /// The connections of all carriers, checkers and webhooks together.
     package let services: (allowed: Int, configured: Int)
+    /// The most that one service gets; the largest give way first.
+    private let maxShare: Int
 
     package init(_ configuration: NodeConfiguration, descriptors: Int) {
         let limits =
@@ -21,10 +23,11 @@ package struct ConnectionBudget {
         services = (min(wanted, max(usable - connections, usable / 2, descriptors / 4)), wanted)
         clients = max(1, min(connections, max(usable - services.allowed, descriptors / 4)))
         neededDescriptors = Self.reserved + wanted + connections
+        var (left, rest) = (services.allowed, limits.sorted()[...])
+        while let least = rest.first, least * rest.count <= left { left -= rest.removeFirst() }
+        maxShare = rest.isEmpty ? .max : max(1, left / rest.count)
     }
 
     /// What one service gets of its configured connections.
-    package func share(of configured: Int) -> Int {
-        max(1, configured * services.allowed / max(1, services.configured))
-    }
+    package func share(of configured: Int) -> Int { min(configured, maxShare) }
 }

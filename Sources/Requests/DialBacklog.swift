@@ -3,7 +3,7 @@ import Verification
 
 /// The leader's dials that wait for a claim. At each carrier, flows take turns, and each flow's oldest dial goes first.
 ///
-/// No operation's cost grows with the number of dials.
+/// Only a dial that comes back costs time that grows with the number of dials.
 struct DialBacklog {
     struct Key: Hashable {
         let attempt: AttemptID
@@ -17,13 +17,14 @@ struct DialBacklog {
         /// The carriers that may take it; it waits for the first.
         let route: [Int]
         let queuedAt: Instant
+        fileprivate let askedAt: EntryIndex
         fileprivate let startBy: LogTime
     }
 
     private struct Queue {
         let flow: String
         let route: [Int]
-        /// Retries go last, so that numbers which the carrier keeps refusing hold up no others.
+        /// Retries go last in their flow, so that numbers which the carrier keeps refusing hold up no others.
         let isRetry: Bool
         var entries: ArraySlice<Entry>
     }
@@ -38,7 +39,13 @@ struct DialBacklog {
     func isEmpty(at carrier: Int) -> Bool { queues[carrier].isEmpty }
 
     mutating func append(_ dial: PendingDial, route: [Int], at now: Instant) {
-        let entry = Entry(key: Key(dial), route: route, queuedAt: now, startBy: dial.startBy)
+        let entry = Entry(
+            key: Key(dial),
+            route: route,
+            queuedAt: now,
+            askedAt: dial.askedAt,
+            startBy: dial.startBy
+        )
         let (carrier, isRetry) = (route[0], !dial.dial.detail.isEmpty)
         keys.insert(entry.key)
         let place = queues[carrier].firstIndex {
@@ -49,14 +56,19 @@ struct DialBacklog {
                 Queue(flow: dial.flow, route: route, isRetry: isRetry, entries: [entry])
             )
         }
-        queues[carrier][place].entries.append(entry)
+        let older = queues[carrier][place].entries.lastIndex { $0.askedAt <= entry.askedAt }
+        let index = older.map { $0 + 1 } ?? queues[carrier][place].entries.startIndex
+        queues[carrier][place].entries.insert(entry, at: index)
     }
 
     /// Removes the dial whose turn it is, among those whose route `isOpen`.
     mutating func popNext(at carrier: Int, isOpen: ([Int]) -> Bool) -> Entry? {
-        let place =
-            queues[carrier].firstIndex { !$0.isRetry && isOpen($0.route) }
-            ?? queues[carrier].firstIndex { isOpen($0.route) }
+        func hasFirstTry(_ flow: String) -> Bool {
+            queues[carrier].contains { $0.flow == flow && !$0.isRetry && isOpen($0.route) }
+        }
+        let place = queues[carrier].firstIndex {
+            isOpen($0.route) && !($0.isRetry && hasFirstTry($0.flow))
+        }
         guard let place else { return nil }
         var queue = queues[carrier].remove(at: place)
         let entry = queue.entries.removeFirst()

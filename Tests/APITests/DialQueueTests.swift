@@ -89,6 +89,40 @@ struct DialQueueTests {
         #expect(traffic.warnings == [])
     }
 
+    @Test("a login that meets one 429 is tried again ahead of another flow's bulk job")
+    func retryTakesItsTurn() throws {
+        let traffic = try VirtualTraffic([.carrier], callsPerSecond: 1)
+        traffic.flow = "bulk"
+        try traffic.burst(60)
+        try traffic.wait(seconds: 1)
+        traffic.flow = "played"
+        let login = try traffic.burst(1)
+        let ring = traffic[.carrier].handle
+        var refusals = 0
+        traffic[.carrier].handle = { [unowned traffic] in
+            guard traffic.call(of: $0) === login[0], refusals == 0 else { return ring($0) }
+            refusals += 1
+            $0.answer(429)
+        }
+        try traffic.wait(seconds: 15)
+        #expect(refusals == 1 && login.rung == 1)
+    }
+
+    @Test("dials whose claims a stall has outdated keep their place")
+    func stalledClaims() throws {
+        let traffic = try VirtualTraffic([.carrier], callsPerSecond: 1)
+        traffic.nodes = [1]
+        let bulk = try traffic.burst(60)
+        try traffic.wait(seconds: 2)
+        let replicas = traffic.cluster.replicas
+        for node in 0..<3 { replicas.members[node].holdsDisk = true }
+        try traffic.wait(seconds: 7)
+        for node in 0..<3 { replicas.releaseDisk(node) }
+        try traffic.wait(seconds: 30)
+        let (early, late) = (Array(bulk.prefix(9)).rung, Array(bulk.suffix(3)).rung)
+        #expect(early == 9 && late == 0)
+    }
+
     @Test(
         "in a lasting surge, the carrier's whole rate goes to calls with time left",
         arguments: [1, 3]

@@ -70,6 +70,7 @@ struct LoadTests {
         let total = budget.clients + budget.share(of: 2000) + 2 * budget.share(of: 1024)
         #expect(budget.neededDescriptors == 384 + 10_000 + 4048)
         #expect(budget.clients >= min(10_000, limit / 4))
+        #expect(budget.share(of: 32) == 32 && budget.share(of: 100) == 100)
         #expect(limit > budget.neededDescriptors ? total == 14_048 : total <= limit - 384)
     }
 }
