@@ -2408,8 +2408,8 @@ components:
       type: array
       items: { type: string }
       description: >-
-        Present if the client is limited to these flows. The page then has only their items, out of up to 10,000 that
-        were examined.
+        Present if the client is limited to these flows. The page then has only their items, and may be empty although
+        more follow.
     FeedItem:
       type: object
       required: [sequence, attempt, flow, state, index, decided_at, leaf]

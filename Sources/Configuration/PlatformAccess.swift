@@ -28,11 +28,11 @@ package struct PlatformAccess: Sendable {
         let own = entry.flowFilter()
         lists.append(("\(entry.path.appending("flows"))", own))
         let account = Account(name: name, flows: own.isLimited ? own : flows)
-        for signer in signers
-        where accounts.updateValue(account, forKey: signer)?.flows ?? account.flows != account.flows
-        {
+        let others = accounts.filter { $0.value.name == name || signers.contains($0.key) }
+        if others.values.contains(where: { $0.flows != account.flows }) {
             entry.report("flows", "must be the same in every entry of this account")
         }
+        for signer in signers { accounts[signer] = account }
     }
 
     /// Verdict's own password in a Bandwidth document does not say which account has got it.

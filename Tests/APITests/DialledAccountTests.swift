@@ -1,7 +1,9 @@
 @testable import TestSupport
 import Client
 import HTTP
+import Providers
 import Testing
+import Verification
 
 @Suite("only the account that placed a call can act as it")
 struct DialledAccountTests {
@@ -114,7 +116,7 @@ struct DialledAccountTests {
     }
 
     @Test(
-        "among several accounts that no carrier names, a dialled call needs its URL's token",
+        "at Bandwidth, whose carrier names no account, a dialled call needs its URL's token",
         arguments: [false, true]
     )
     func unnamedAccounts(hasOther: Bool) throws {
@@ -140,7 +142,7 @@ struct DialledAccountTests {
             let path = try cluster.dial("va_1").callbackPath
             try cluster.awaitDials(["placed"], [])
             #expect(try vendor.send(.first, call: "CA1", to: path)?.status == 200)
-            #expect(try vendor.send(.first, call: "CA1", to: "")?.status == (hasOther ? 403 : 200))
+            #expect(try vendor.send(.first, call: "CA1", to: "")?.status == 403)
         }
     }
 

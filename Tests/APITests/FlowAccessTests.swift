@@ -4,6 +4,7 @@ import Client
 import HTTP
 import Providers
 import Testing
+import Verification
 
 @Suite("each sender reaches only its own flows")
 struct FlowAccessTests {

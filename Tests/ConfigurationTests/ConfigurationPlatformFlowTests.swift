@@ -35,6 +35,11 @@ struct ConfigurationPlatformFlowTests {
                     + "{ username: 'a', passwords: ['bandwidth-secret-2'], flows: ['login'] }] }",
                 "accounts[1].flows: must be the same in every entry of this account"
             ),
+            (
+                "twilio: { account_tokens: [{ account: 'AC1', secrets: ['twilio-secret-0001'] }, "
+                    + "{ account: 'AC1', secrets: ['twilio-secret-0002'], flows: ['login'] }] }",
+                "account_tokens[1].flows: must be the same in every entry of this account"
+            ),
         ]
     )
     func refusals(providers: String, finding: String) {

@@ -160,8 +160,8 @@ struct AccessControl {
 
     /// The account that must have placed a dialled call.
     ///
-    /// Vonage's and Bandwidth's carriers name none. There the URL's token shows who has placed the call, so
-    /// several accounts cannot act as one at the fixed URL, which has no token.
+    /// Vonage's and Bandwidth's carriers name none. There the URL's token shows who has placed the call, and the
+    /// fixed URL has none. Only a sole Vonage account must be the carrier's, since it signs the call's callbacks.
     private func account(
         of received: NormalizedCallback,
         from provider: any Provider,
@@ -171,7 +171,8 @@ struct AccessControl {
         guard provider.traits.authentication == .credentialsAndToken else {
             return access.account(of: received.signer)
         }
-        return context.isAtFixedURL && received.failedAttempt == nil && access.hasSeveralAccounts
+        let isCarrier = provider is VonageProvider && !access.hasSeveralAccounts
+        return context.isAtFixedURL && received.failedAttempt == nil && !isCarrier
             ? received.signer : nil
     }
 

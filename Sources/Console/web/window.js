@@ -85,7 +85,9 @@ export class FeedWindow {
       page = await read(this.path, { order: "desc", ...position }, signal);
       items.push(...page.items);
     }
-    Object.assign(this, { last: items[0], cursor: items.length ? undefined : first.cursor, isCutShort: hasOlder() });
+    // A cursor of 0 may lie among forgotten items.
+    const cursor = first.flows && !items.length && first.cursor > 0 ? first.cursor : undefined;
+    Object.assign(this, { last: items[0], cursor, isCutShort: hasOlder() });
     Object.assign(this, { items: items.reverse().filter(this.keeps), origin, isLoaded: true });
   }
 
