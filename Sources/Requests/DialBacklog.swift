@@ -1,7 +1,7 @@
 import Raft
 import Verification
 
-/// The leader's dials that wait for a claim. At each carrier, flows take turns, and each flow's oldest dial goes first.
+/// The leader's dials that wait for a claim; at each carrier, flows take turns, and each flow's oldest dial goes first.
 ///
 /// Only a dial that comes back costs time that grows with the number of dials.
 struct DialBacklog {

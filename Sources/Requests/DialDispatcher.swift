@@ -74,7 +74,7 @@ package struct DialDispatcher {
     private var carriers: [Carrier]
     private let context: UInt64
     private var paces: [DialPace]
-    /// By carrier: the requests in flight and the unused claims. Lost claims count until the next scan.
+    /// By carrier: the requests in flight and the unused claims; lost claims count until the next scan.
     private var load: [Int]
     /// By name, so that it outlasts a change of the carrier's settings.
     private var health: [String: CarrierHealth] = [:]

@@ -20,7 +20,7 @@ package struct Dial: Hashable, Sendable {
         package let request: RequestID
         package let carrier: String
         package let time: LogTime
-        /// Needs an attempt of level 7. It is recorded, so that the call outlasts changes of its carrier.
+        /// Needs an attempt of level 7; it is recorded, so that the call outlasts changes of its carrier.
         package var account: Account?
     }
 
