@@ -78,12 +78,13 @@ export class FeedWindow {
   async loadNewest(signal) {
     const first = await read(this.path, { order: "desc", limit: String(pageSize) }, signal);
     const { items, origin } = first;
-    let page = first;
-    const hasOlder = () => Boolean(page.flows) && page.cursor > 0 && items.length < pageSize;
-    for (let scans = 1; scans < maxScans && hasOlder(); scans++) {
-      const position = { before: String(page.cursor), limit: String(pageSize - items.length) };
-      page = await read(this.path, { order: "desc", ...position }, signal);
+    const cursors = [first.flows ? first.cursor : 0];
+    const hasOlder = () => cursors[0] > 0 && items.length < pageSize;
+    while (cursors.length < maxScans && hasOlder()) {
+      const position = { before: String(cursors[0]), limit: String(pageSize - items.length) };
+      const page = await read(this.path, { order: "desc", ...position }, signal);
       items.push(...page.items);
+      cursors.unshift(page.cursor);
     }
     // A cursor of 0 may lie among forgotten items.
     const cursor = first.flows && !items.length && first.cursor > 0 ? first.cursor : undefined;
