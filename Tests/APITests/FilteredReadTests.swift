@@ -131,6 +131,26 @@ struct FilteredReadTests {
         }
     }
 
+    @Test("a waiting reader follows a reload that gives it another flow")
+    func widened() throws {
+        try withTeam { cluster in
+            let token = VirtualCluster.token(of: "shop")
+            let poll = try #require(
+                try cluster.startWaiting("/v1/feed?wait=60", token: token) as? VirtualConnection
+            )
+            try cluster.edit(cluster.secretsFile) {
+                $0.replacing("flows: ['app']", with: "flows: ['app', 'login']")
+            }
+            try cluster.reload(1)
+            cluster.replicas.run(for: .seconds(1))
+            #expect(poll.takeResponse() == nil)
+            try decide("-", cluster)
+            cluster.replicas.run(for: .milliseconds(200))
+            let page: Page = try cluster.decode(try #require(poll.takeResponse()))
+            #expect(page.sequences == [0])
+        }
+    }
+
     @Test("a webhook's retries end when it loses their flow")
     func retries() throws {
         try withTeam { cluster in

@@ -57,6 +57,14 @@ struct Readers {
     mutating func wake(_ context: UInt64) { waiting.wake(context) }
     mutating func wake(decided attempts: [AttemptID]) { waiting.wake(decided: attempts) }
 
+    /// Call it when the clients' flows may have changed, since these readers sleep through other flows' items.
+    mutating func wakeLimited() {
+        for reader in waiting.all where reader.exchange.flows.isLimited {
+            if case .attempt = reader.kind { continue }
+            waiting.wake(reader.exchange.context)
+        }
+    }
+
     mutating func wakeForNewItems(_ replica: borrowing ReplicaNode) {
         waiting.wake(atEndOf: .outcomes, in: replica.machine)
         waiting.wake(atEndOf: .alerts, in: replica.machine)
