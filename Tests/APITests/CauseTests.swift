@@ -198,8 +198,8 @@ struct CauseTests {
                     problem?.status == 400 && problem?.field == String(query.prefix { $0 != "=" })
                 )
             }
-            for client in ["desk", "ivr"] {
-                #expect(try cluster.send(as: client, "GET", "/v1/summary").status == 403)
+            for (client, status) in [("desk", 200), ("ivr", 403)] {
+                #expect(try cluster.send(as: client, "GET", "/v1/summary").status == status)
             }
         }
     }

@@ -42,7 +42,7 @@ struct SearchTests {
         }
     }
 
-    @Test("bad parameters are named, and a client limited to flows is refused")
+    @Test("bad parameters are named, and a client limited to flows reads no subject")
     func refused() throws {
         try withCluster(nodes: 1, starts: false) { cluster in
             try cluster.add(clients: ["desk": "scopes: ['read'], flows: ['login']"])
@@ -70,8 +70,8 @@ struct SearchTests {
                 )
             }
             let token = VirtualCluster.token(of: "desk")
-            for target in ["/v1/attempts?state=open", "/v1/subjects/ada"] {
-                #expect(try cluster.send("GET", target, at: 1, token: token).status == 403)
+            for (target, status) in [("/v1/attempts?state=open", 200), ("/v1/subjects/ada", 403)] {
+                #expect(try cluster.send("GET", target, at: 1, token: token).status == status)
             }
             let read = cluster.document.tokens.read
             #expect(

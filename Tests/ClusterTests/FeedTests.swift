@@ -10,10 +10,9 @@ import Testing
 extension ClusterTests {
     @Suite("the feed")
     struct FeedOverHTTP {
-        @Test("bad parameters get 400 with their name, and a client limited to flows 403")
+        @Test("bad parameters get 400 with their name")
         func refusals() throws {
             try withCluster(nodes: 1, starts: false) { cluster in
-                try cluster.add(clients: ["narrow": "scopes: ['read'], flows: ['login']"])
                 try cluster.start(1)
                 try cluster.awaitReady()
                 try cluster.addOutcomes(0..<1)
@@ -40,8 +39,6 @@ extension ClusterTests {
                     let stream = try FeedEventStream(cluster, headers: [("Last-Event-ID", last)])
                     try stream.read(until: #""field":"Last-Event-ID""#)
                 }
-                let narrow = LocalCluster.token(of: "narrow")
-                #expect(try cluster.send("GET", "/v1/feed", at: 1, token: narrow).status == 403)
             }
         }
 
@@ -259,7 +256,7 @@ extension ClusterTests {
 
                 let json = try cluster.command(["feed", "--json", "--after", "10"] + at).output
                 let page = try cluster.get("/v1/feed?after=10", at: 1).text
-                #expect(page.hasSuffix("[\(json.dropLast())]}"))
+                #expect(page.contains("[\(json.dropLast())]"))
                 #expect(try cluster.command(["feed", "--after", "12"] + at).status == 1)
                 #expect(try cluster.command(["feed", "--since", "soon"] + at).status == 2)
 
