@@ -17,7 +17,14 @@
  * @property {string} [dial_to] the masked number, if Verdict places the calls
  * @property {string} [dial_extension] masked
  * @property {string} [fraud_reported_at] also after a report that came too late to decide it
- * @property {{decided_at: string, index: number, reason?: string, cause?: string, verified_call?: string}} [outcome]
+ * @property {Grounds & {decided_at: string, index: number, verified_call?: string}} [outcome]
+ */
+
+/**
+ * @typedef {object} Grounds how an outcome came about
+ * @property {string} [reason]
+ * @property {string} [cause] older outcomes have only a reason
+ * @property {true} [after_restore] the cluster from before a restore may have decided differently
  */
 
 /**
@@ -61,7 +68,7 @@
  */
 
 /** @typedef {{sequence: number, attempt: string, flow: string, reason?: string}} FeedItem */
-/** @typedef {FeedItem & {state: string, decided_at: string, cause?: string}} Outcome */
+/** @typedef {FeedItem & Grounds & {state: string, decided_at: string}} Outcome */
 /** @typedef {FeedItem & {type: string, at: string}} Alert */
 /** @typedef {{reason: "fraud" | "failures", flow?: string, until?: string}} Lock */
 
@@ -106,6 +113,9 @@
  * @property {number} level
  * @property {Member[]} nodes
  * @property {Link[]} links
+ * @property {{as_of: string, sequence: number, open_attempts: number, last_expires_at?: string}} [restored]
+ * @property {number} [retention_delay_seconds]
+ * @property {string} [refused_reload] why the node that answers refused its last reload
  */
 
 /**

@@ -71,6 +71,19 @@ function lateFraudNotice({ state, fraud_reported_at: reported }) {
 }
 
 /**
+ * @param {Attempt} attempt
+ * @returns {HTMLElement | null}
+ */
+function restoreNotice({ outcome }) {
+  if (!outcome || !outcome.after_restore) return null;
+  return notice(
+    "warn",
+    html("strong", {}, "This attempt was open in restored data, so the old cluster may have decided it differently."),
+    " Keep any outcome that your backend already has. A new attempt could approve the same request twice.",
+  );
+}
+
+/**
  * Saves the attempt's evidence file.
  * @param {string} id
  * @param {AbortSignal} signal
@@ -119,6 +132,7 @@ export function showAttempt(view, signal, id) {
         {},
         isLocal && notice("warn", "This node cannot confirm with a majority that its own copy is up to date."),
         lateFraudNotice(attempt),
+        restoreNotice(attempt),
         locked && lockNotice(locked),
       ),
       html("p", { class: "sentence", role: "status" }, sentence(attempt, entries)),

@@ -9,6 +9,7 @@ const words = new Map([
   ["not_placed", "call not placed"],
   ["no_callback", "call never reported"],
   ["outage", "Verdict was unavailable"],
+  ["restored", "result may be lost"],
   ["agent", "sent to an agent"],
   ["reported", "reported by a client"],
 ]);

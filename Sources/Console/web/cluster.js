@@ -3,7 +3,7 @@ import { request } from "./api.js";
 import { carrierSection } from "./carriers.js";
 import { diagram } from "./diagram.js";
 import { html, show } from "./dom.js";
-import { count, day } from "./format.js";
+import { count, day, dayAndClock, duration } from "./format.js";
 import { findings, isLearner, lag, serviceFindings } from "./problems.js";
 import { facts, keepUpdated, notice, operation } from "./widgets.js";
 
@@ -45,6 +45,27 @@ function card(member, cluster) {
 }
 
 /**
+ * Facts that need no action.
+ * @param {Cluster} cluster
+ * @returns {HTMLElement[]}
+ */
+function notes({ restored, retention_delay_seconds: delay = 0 }) {
+  const found = [];
+  if (restored) {
+    const { as_of: time, sequence, open_attempts: open, last_expires_at: expiry } = restored;
+    found.push([
+      `This cluster was restored or recovered from data as of ${dayAndClock(time)}.`,
+      ` Its own outcomes start at feed sequence ${sequence}.`,
+      expiry && ` ${count(open, "attempt was", "attempts were")} open then, until ${dayAndClock(expiry)} at most.`,
+    ]);
+  }
+  // A night without running is not worth a note.
+  if (delay >= 86400)
+    found.push([`The date has leapt by about ${duration(delay * 1000)}, so retention waits for up to 3 h.`]);
+  return found.map((sentences) => notice("note", ...sentences));
+}
+
+/**
  * @param {HTMLElement} view
  * @param {AbortSignal} signal
  */
@@ -73,7 +94,7 @@ export function showCluster(view, signal) {
     show(
       content,
       html("p", { class: "muted" }, `${cluster.cluster} as node ${cluster.node} sees it, in term ${cluster.term}.`),
-      html("div", {}, problems, ofNodes.length ? null : fine),
+      html("div", {}, problems, ofNodes.length ? null : fine, notes(cluster)),
       html(
         "div",
         { class: "overview" },

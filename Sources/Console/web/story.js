@@ -300,6 +300,8 @@ function silentDial(entries) {
  */
 function cause({ state, outcome, erased }, entries) {
   if (erased) return "; its details were erased";
+  // The timeline lacks whatever happened after the backup, so it explains nothing.
+  if (outcome && outcome.cause === "restored") return ": its time ran out in a restored cluster";
   const deciding = entries.find(decides);
   if (outcome && outcome.reason === "not_placed") {
     const refusals = entries.filter((entry) => entry.dial && entry.status === "refused").map(dialResult);

@@ -33,7 +33,7 @@ export const outcomes = {
   kinds: [...outcomeSigns.keys()],
   kind: outcomeName,
   time: (item) => item.decided_at,
-  badges: (item) => stateBadges(item.state, item.reason, item.cause),
+  badges: (item) => stateBadges(item.state, item),
   cause: (item) => item.cause || "",
   summary: chart,
 };

@@ -36,16 +36,16 @@ export function badge(state) {
 
 /**
  * @param {string} state
- * @param {string} [reason]
- * @param {string} [cause] older outcomes have only a reason
+ * @param {import("./api.js").Grounds} grounds
  * @returns {HTMLElement}
  */
-export function stateBadges(state, reason, cause = reason) {
+export function stateBadges(state, { reason, cause = reason, after_restore: isAfterRestore }) {
   return html(
     "span",
     { class: "badges" },
     badge(state),
     reason === "fraud" && html("span", { class: "badge fraud" }, "fraud"),
+    isAfterRestore && html("span", { class: "badge warn" }, "after restore"),
     cause && cause !== "fraud" && cause !== state && html("small", {}, causeInWords(cause)),
   );
 }
@@ -55,7 +55,7 @@ export function stateBadges(state, reason, cause = reason) {
  * @returns {HTMLElement}
  */
 export function attemptBadges({ state, outcome, fraud_reported_at: reported }) {
-  return stateBadges(state, reported ? "fraud" : outcome && outcome.reason, outcome && outcome.cause);
+  return stateBadges(state, reported ? { ...outcome, reason: "fraud" } : outcome || {});
 }
 
 /**
@@ -68,7 +68,7 @@ export function attemptLink(attempt, row = attempt) {
 }
 
 /**
- * @param {"good" | "warn" | "bad"} tone
+ * @param {"good" | "note" | "warn" | "bad"} tone
  * @param {Child[]} children
  * @returns {HTMLElement}
  */
