@@ -29,7 +29,7 @@ extension RecoveredState {
                     appliedBytes = 0
                     unsettled = machine.dirtyCount
                 }
-                try RecoveredState.load(entry, store, &machine, from: &disk)
+                try store.loadRecords(for: entry, into: &machine, from: &disk)
                 ReplicaNode.replay(entry, into: &machine, &counters, &intake)
                 appliedBytes += entry.cost
                 machine.evict(keeping: configuration.state.cacheBytes)

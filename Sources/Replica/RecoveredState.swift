@@ -217,7 +217,7 @@ extension RecoveredState {
             waiting = []
         }
         for entry in waiting {
-            try load(entry, store, &machine, from: &disk)
+            try store.loadRecords(for: entry, into: &machine, from: &disk)
             ReplicaNode.replay(entry, into: &machine, &counters, &intake)
             machine.evict(keeping: configuration.state.cacheBytes)
         }
@@ -310,21 +310,6 @@ extension RecoveredState {
         var places: [RecordPlace] = []
         machine.unloaded(forCommand: entry.payload, into: &places)
         return places.isEmpty
-    }
-
-    static func load(
-        _ entry: Entry,
-        _ store: StateStore,
-        _ machine: inout StateMachine,
-        from disk: inout some Disk
-    ) throws(JournalError) {
-        guard entry.kind == .command else { return }
-        var places: [RecordPlace] = []
-        repeat {
-            places.removeAll()
-            machine.unloaded(forCommand: entry.payload, into: &places)
-            for place in places { try store.load(place, on: &disk, into: &machine) }
-        } while !places.isEmpty
     }
 }
 

@@ -1,5 +1,6 @@
 internal import Journal
 package import Raft
+internal import Store
 package import Verification
 
 extension ReplicaNode {
@@ -164,13 +165,6 @@ extension StateMachine {
             applyUndecodable(at: index, time: time)
             throw error
         }
-    }
-
-    /// Applies an entry that carries no command.
-    package mutating func applyControl(_ entry: Entry, at index: EntryIndex, time: LogTime) {
-        if entry.kind == .configuration { membership = entry.payload }
-        guard let level = entry.activatedLevel else { return applyNothing(at: index, time: time) }
-        activate(level, at: index, time: time)
     }
 }
 

@@ -71,10 +71,3 @@ struct Activation {
         waiters.removeAll { isActive || $0.deadline <= now }
     }
 }
-
-extension Entry {
-    /// The level that this entry activates, if it is an activation.
-    var activatedLevel: FeatureLevel? {
-        kind == .activation ? FeatureLevel(payload.first ?? .max) : nil
-    }
-}

@@ -1,5 +1,6 @@
 internal import Journal
 package import Raft
+internal import Store
 internal import Verification
 
 /// A member that keeps the cluster from activating a level.

@@ -1,5 +1,5 @@
 internal import Raft
-internal import Replica
+internal import Store
 internal import Verification
 
 /// What the committed log makes of a state, applied as far as somebody has asked: one machine, which no checkpoint,
