@@ -156,6 +156,9 @@ def read_payment(payment: str) -> dict[str, Any]:
 def cancel_payment(payment: str) -> ResponseReturnValue:
     """The customer may have been faster, so the response has the outcome that holds."""
     row = find(payment_attempt(payment)) or abort(404)
+    # A restore can reopen the attempt of a payment that was made.
+    if row["state"] not in ("open", "refused"):
+        return {"payment": payment, "state": row["state"]}
     try:
         result = verdict.send("POST", f"/v1/attempts/{row['id']}/callbacks", {"event": "cancel"})
     except Refused as refusal:
@@ -247,6 +250,9 @@ def check_proof(flow: str) -> Any:
     expected = {"state": "verified", "flow": flow, "call": request.form["CallSid"], "binding": binding}
     if any(claims[name] != value for name, value in expected.items()):
         abort(403)
+    # A restored cluster can verify what the old one rejected.
+    if row["state"] not in ("open", "verified"):
+        abort(403)
     return row
 
 
@@ -261,11 +267,21 @@ def add_details(reader: Verdict, item: dict[str, Any]) -> None:
 
 
 def record_outcome(db: sqlite3.Connection, item: dict[str, Any]) -> None:
-    """Only an open request takes an outcome, so reading the feed again changes nothing."""
-    attempt, state = item["attempt"], item["state"]
-    row = db.execute("SELECT * FROM attempts WHERE id = ? AND state = 'open'", (attempt,)).fetchone()
+    """A request keeps its first outcome, so neither reading the feed again nor a restore pays twice."""
+    attempt = item["attempt"]
+    # The payer may have approved in the lost history, so this must not look like a failure to retry.
+    state = "in_doubt" if item.get("cause") == "restored" else item["state"]
+    row = db.execute("SELECT * FROM attempts WHERE id = ? AND state != 'refused'", (attempt,)).fetchone()
     if not row:
         return
+    if row["state"] != "open":
+        is_conflict = row["state"] not in (state, item["state"], "mismatched")
+        if is_conflict and record_alert(db, {"attempt": attempt, "type": "conflict"}):
+            app.logger.error("conflict: %s stays %s, but Verdict now says %s", attempt, row["state"], item["state"])
+        return
+    # An approval still counts, but an earlier outcome may have been lost unread, even a fraud report.
+    if item.get("after_restore"):
+        record_alert(db, {"attempt": attempt, "type": "after_restore"})
     flow = "transfer" if attempt.startswith("pay-") else "pin"
     wanted = {"flow": flow, "subject": row["subject"], "variables": json.loads(row["variables"])}
     # Another client may have opened this ID for something else.
@@ -277,20 +293,33 @@ def record_outcome(db: sqlite3.Connection, item: dict[str, Any]) -> None:
         db.execute("INSERT INTO ledger VALUES (?, ?, ?)", (attempt, row["subject"], row["variables"]))
 
 
-def record_alert(db: sqlite3.Connection, item: dict[str, Any]) -> None:
-    """A fraud report can come after the approval, so only this stream has them all."""
-    db.execute("INSERT OR IGNORE INTO reviews VALUES (:attempt, :type)", item)
+def record_alert(db: sqlite3.Connection, item: dict[str, Any]) -> bool:
+    """Returns whether it is new. A fraud report can come after the approval, so only the alerts have them all."""
+    return db.execute("INSERT OR IGNORE INTO reviews VALUES (:attempt, :type)", item).rowcount == 1
 
 
-def consume(stream: str, record: Callable[[sqlite3.Connection, dict[str, Any]], None]) -> None:
+def next_page(reader: Verdict, stream: str, cursor: sqlite3.Row | None) -> Any:
+    """A restored cluster reuses sequence numbers under a new origin, so its stream is read from the start."""
+    after = f"&origin={cursor['origin']}&after={cursor['sequence']}" if cursor else ""
+    try:
+        return reader.send("GET", f"/v1/{stream}?wait=5{after}", within=30, per_try=8)
+    except Refused as refusal:
+        if refusal.field != "origin":
+            raise
+    page = next_page(reader, stream, None)
+    if "cursor" in page:
+        app.logger.warning("reading %s again, from the new origin %s", stream, page["origin"])
+    return page
+
+
+def consume(stream: str, record: Callable[[sqlite3.Connection, dict[str, Any]], object]) -> None:
     reader = Verdict(NODES, OWN_TOKEN or os.environ["VERDICT_READ_TOKEN"])
     select = "SELECT origin, sequence FROM cursors WHERE stream = ?"
     while True:
         try:
             with transaction() as db:
                 cursor = db.execute(select, (stream,)).fetchone()
-            after = f"&origin={cursor['origin']}&after={cursor['sequence']}" if cursor else ""
-            page = reader.send("GET", f"/v1/{stream}?wait=5{after}", within=30, per_try=8)
+            page = next_page(reader, stream, cursor)
             for item in page["items"]:
                 add_details(reader, item)
             # The effects and the cursor are committed together, so a crash repeats both or neither.
@@ -307,7 +336,7 @@ def consume(stream: str, record: Callable[[sqlite3.Connection, dict[str, Any]], 
                 # A node that is cut off from the others has nothing new either.
                 reader.node = reader.after(reader.node)
         except Exception as error:  # Nothing would restart this thread.
-            # Alert on this line: after a restore or with a forgotten cursor, it repeats until you reconcile.
+            # Alert on this line: with a forgotten cursor, it repeats until you reconcile.
             app.logger.error("cannot consume %s: %r", stream, error)
             reader.node = reader.after(reader.node)
             time.sleep(1)

@@ -18,13 +18,13 @@ def attempt_id(prefix: str, key: str, source: str) -> str:
 
 
 class Refused(Exception):
-    """A 4xx response other than 408. `name` is the problem's, such as `subject-locked`.
+    """A 4xx response other than 408. `name` is the problem's, such as `subject-locked`, and `field` its input.
 
     `may_have_applied` says that an earlier try got no clear response, and so may have taken effect.
     """
 
     def __init__(self, status: int, problem: dict[str, Any], may_have_applied: bool = False) -> None:
-        self.may_have_applied = may_have_applied
+        self.may_have_applied, self.field = may_have_applied, problem.get("field")
         self.status, self.name = status, str(problem.get("type", "")).replace(":", "/").rsplit("/", 1)[-1]
         super().__init__(f"{self.name}: {problem.get('detail')}")
 

@@ -104,7 +104,7 @@ class Trial:
         return send(self.backend, "POST", target, urlencode(form), headers)
 
     def rows(self, query: str) -> list[Any]:
-        with contextlib.closing(sqlite3.connect(self.environment["BACKEND_DATABASE"], timeout=30)) as db:
+        with contextlib.closing(sqlite3.connect(self.environment["BACKEND_DATABASE"], timeout=30)) as db, db:
             return db.execute(query).fetchall()
 
 
@@ -234,6 +234,11 @@ def proofs(trial: Trial, pin_call: str) -> None:
     changes["attempt"] = trial.attempt_of("p1")
     for name, value in changes.items():
         assert present("approved", jwt.encode(claims | {name: value}, key, "EdDSA", header), pay_call)[0] == 403, name
+
+    # A restored cluster can prove an approval of a payment that the backend knows as rejected.
+    for state, status in (("rejected", 403), ("verified", 200)):
+        trial.rows(f"UPDATE attempts SET state = '{state}' WHERE id = '{trial.attempt_of('p2')}'")
+        assert present("approved", pay, pay_call)[0] == status
 
 
 def okta(trial: Trial) -> None:

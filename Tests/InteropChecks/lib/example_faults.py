@@ -105,7 +105,16 @@ def bookings() -> None:
     consumed()
     rows("DELETE FROM cursors")
     consumed()
-    assert rows("SELECT attempt FROM ledger") == [(live,)] and len(rows("SELECT * FROM reviews")) == 4
+    assert rows("SELECT attempt FROM ledger") == [(live,)] and len(rows("SELECT * FROM reviews")) == 5
+
+
+def second_outcomes() -> None:
+    for name, changes in {"live": {"after_restore": True}, "flow": {}, "cancelled": {"state": "expired"}}.items():
+        streams["/v1/feed"].append({"attempt": backend.payment_attempt(name), "state": "verified"} | changes)
+    consumed()
+    assert rows("SELECT attempt FROM reviews WHERE type = 'conflict'") == [(backend.payment_attempt("cancelled"),)]
+    documents[f"/v1/attempts/{backend.payment_attempt('live')}/callbacks"] = {"state": "cancelled"}
+    assert request("DELETE", "live")["state"] == "verified"
 
 
 def error_pages() -> None:
@@ -133,5 +142,5 @@ with tempfile.TemporaryDirectory(prefix="verdict-interop-", ignore_cleanup_error
     settings = "VERDICT_CLUSTER VERDICT_OPEN_TOKEN VERDICT_READ_TOKEN TWILIO_AUTH_TOKEN BACKEND_TOKEN"
     os.environ.update(dict.fromkeys(settings.split(), "trial"), OKTA_HOOK_SECRET="hook", ATTEMPT_ID_KEY="key")
     backend = importlib.import_module("backend")
-    for case in (empty_secrets, refusals, older_ids, bookings, error_pages, removed_key):
+    for case in (empty_secrets, refusals, older_ids, bookings, second_outcomes, error_pages, removed_key):
         case()
