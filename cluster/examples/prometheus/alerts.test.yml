@@ -179,12 +179,13 @@ tests:
         expr: *firing
         exp_samples: [{labels: '{instance="a"}', value: 1}, {labels: '{instance="b"}', value: 1}]
 
-  - name: "VerdictLogTimeWrong: a lead or a leap lasts"
+  - name: "VerdictLogTimeWrong: a lead or a leap lasts, but d was only off for a long weekend"
     interval: 1m
     input_series:
       - {series: 'verdict_log_time_lead_seconds{job="verdict",instance="a"}', values: 0 3600x5}
       - {series: 'verdict_retention_delay_seconds{job="verdict",instance="b"}', values: 0 900000x5}
       - {series: 'verdict_log_time_lead_seconds{job="verdict",instance="c"}', values: 0 3600 0x5}
+      - {series: 'verdict_retention_delay_seconds{job="verdict",instance="d"}', values: 0 400000x5}
     promql_expr_test:
       - eval_time: 1m
         expr: &firing 'count by (instance) (ALERTS{alertname="VerdictLogTimeWrong", alertstate="firing"})'

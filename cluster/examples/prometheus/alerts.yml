@@ -332,12 +332,13 @@ groups:
           summary: "No majority of the nodes agrees on the state."
           runbook_url: docs/operate/troubleshoot-nodes.md#a-node-has-diverged
 
+      # Retention also waits after a few days without running. A longer leap may be a wrong date, which deletes data.
       - alert: VerdictLogTimeWrong
-        expr: verdict_log_time_lead_seconds > 0 or verdict_retention_delay_seconds > 86400
+        expr: verdict_log_time_lead_seconds > 0 or verdict_retention_delay_seconds > 7 * 86400
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Log time and the clocks differ at {{ $labels.instance }}. Check the clocks, then run verdict clock confirm."
+          summary: "Log time and the clocks differ at {{ $labels.instance }}. Check the clocks, then verdict status."
           runbook_url: docs/operate/troubleshoot-nodes.md#clocks
 
       - alert: VerdictClockSkew
