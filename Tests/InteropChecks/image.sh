@@ -108,6 +108,11 @@ try_example() {
 
     if [ "$1" = compose ]; then
         for n in 1 2 3; do eventually healthy "$n"; done
+        # As `docker compose exec` does, this joins the node's namespaces.
+        local reload join=(--setuid "$user" --setgid "$user")
+        if [ "$(id -u)" -ne 0 ]; then join=(--user --preserve-credentials); fi
+        read -ra reload <<<"$(grep -o 'verdict reload .*' "$repository/docs/operate/containers.md")"
+        nsenter --target "$(node_of $!)" --pid --mount --root --wd "${join[@]}" "${reload[@]}"
         # With an empty volume, node 3 is excluded while the cluster has a leader.
         kill "$(node_of $!)" && wait $!
         find root-3/var/lib/verdict -mindepth 1 -delete

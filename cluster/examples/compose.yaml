@@ -1,4 +1,4 @@
-# Three nodes on one machine. docs/operate/containers.md creates ./prod and ./.env. This file has not run on a real engine.
+# Three nodes on one machine. docs/operate/containers.md creates ./prod and ./.env.
 name: verdict
 
 x-node: &node

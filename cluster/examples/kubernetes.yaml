@@ -1,5 +1,5 @@
 # Three nodes for Kubernetes 1.31 or later. docs/operate/containers.md creates the namespace and the Secrets.
-# This file has not run on a real engine.
+# No pod has run from this file.
 apiVersion: v1
 kind: Service
 metadata: {name: verdict, namespace: verdict}
@@ -57,8 +57,14 @@ spec:
           resources: {requests: {cpu: 250m, memory: 2Gi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:
-            # Each container sees only its own node's keys.
-            - {name: files, mountPath: /etc/verdict, subPathExpr: $(POD), readOnly: true}
+            # Each container sees only its own node's keys. Each file has its own mount, because the kubelet would
+            # empty a mounted directory as soon as any of the Secrets changes.
+            - {name: files, mountPath: /etc/verdict/verdict.json5, subPathExpr: $(POD)/verdict.json5, readOnly: true}
+            - {name: files, mountPath: /etc/verdict/secrets.json5, subPathExpr: $(POD)/secrets.json5, readOnly: true}
+            - {name: files, mountPath: /etc/verdict/cluster.json, subPathExpr: $(POD)/cluster.json, readOnly: true}
+            - {name: files, mountPath: /etc/verdict/ca.pem, subPathExpr: $(POD)/ca.pem, readOnly: true}
+            - {name: files, mountPath: /etc/verdict/node.pem, subPathExpr: $(POD)/node.pem, readOnly: true}
+            - {name: files, mountPath: /etc/verdict/node.key, subPathExpr: $(POD)/node.key, readOnly: true}
             - {name: data, mountPath: /var/lib/verdict}
           # Allows a day: recovery takes time in proportion to the data, and a restart only starts it over.
           startupProbe:

@@ -35,7 +35,10 @@ else:
     pod = spec["template"]["spec"]
     (container,) = pod["containers"]
     assert container["image"].endswith(tag), container["image"]
-    assert [mount["mountPath"] for mount in container["volumeMounts"]] == [image["WorkingDir"], data]
+    mounts = {mount["mountPath"]: mount.get("subPathExpr") for mount in container["volumeMounts"]}
+    # A mounted file survives the replacement of a Secret, but a mounted directory does not.
+    names = [file.name for file in Path("prod/node-1").iterdir()]
+    assert mounts == {data: None} | {f"{image['WorkingDir']}/{name}": f"$(POD)/{name}" for name in names}, mounts
     assert {f"{port['containerPort']}/tcp" for port in container["ports"]} == set(image["ExposedPorts"])
     assert spec["serviceName"] == service["metadata"]["name"]
     # Only evictions respect the budget, and the budget counts ready pods.
