@@ -4,10 +4,11 @@ source Tests/InteropChecks/common.bash
 need python3
 need_server prometheus
 
-examples=cluster/examples/prometheus
-promtool check rules --lint-fatal "$examples/alerts.yml"
-promtool test rules "$examples/alerts.test.yml"
-sed -n 's/^ *- alert: //p' "$examples/alerts.yml" | while read -r alert; do
-    grep -qF "alertname=\"$alert\"" "$examples/alerts.test.yml" || { echo "$alert has no test" && exit 1; }
+for rules in cluster/examples/prometheus/{alerts,backup-alerts}; do
+    promtool check rules --lint-fatal "$rules.yml"
+    promtool test rules "$rules.test.yml"
+    sed -n 's/^ *- alert: //p' "$rules.yml" | while read -r alert; do
+        grep -qF "alertname=\"$alert\"" "$rules.test.yml" || { echo "$alert has no test" && exit 1; }
+    done
 done
 exec python3 Tests/InteropChecks/lib/scrape.py
