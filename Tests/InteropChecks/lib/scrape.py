@@ -71,7 +71,8 @@ def main() -> None:
             wait_until(f"{expression} has {count} series", lambda: len(query(cluster.port, expression)) == count)
 
         returns(3, "min_over_time(verdict_ready[3s]) == 1 and count_over_time(verdict_ready[1m]) > 2")
-        returns(0, "ALERTS")
+        # Any other program that writes to this disk makes its forecast fall.
+        returns(0, 'ALERTS{alertname!="VerdictDiskFilling"}')
         call = [cluster.binary, "call", "--cluster", cluster.directory / "cluster.json"]
         subprocess.run(call, check=True)
         subprocess.run([*call, "--provider", "vonage", "--flow", "payment", "--keys", "9"], check=False)
