@@ -1,0 +1,209 @@
+#!/usr/bin/env bash
+# Runs every sh block of recover.md and certificates.md on three packaged hosts, as an operator who has sudo.
+source Tests/InteropChecks/common.bash
+set -E
+trap 'echo "line $LINENO failed: $BASH_COMMAND" >&2' ERR
+
+if [[ $$ -ne 1 || $# -eq 0 ]]; then
+    need age binutils ca-certificates curl iproute2 sudo systemd
+    # The manual's ports are free in these namespaces, and no process outlives them.
+    isolate=(unshare --mount --net --pid --kill-child --mount-proc)
+    if ! "${isolate[@]}" true; then
+        echo "Skipped: installing the package needs the right to create namespaces."
+        exit 0
+    fi
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    cluster/package --output "$work"
+    "${isolate[@]}" "$0" "$work"/*.deb
+    exit
+fi
+
+package=$1
+export PATH=/usr/local/bin:/usr/bin:/usr/sbin:/bin:/sbin
+ip link set lo up
+# Overlays take every change.
+mount -t tmpfs -o mode=755 tmpfs /run
+for top in etc usr var; do
+    mkdir -p /run/layers/$top{,.work}
+    mount -t overlay -o "lowerdir=/$top,upperdir=/run/layers/$top,workdir=/run/layers/$top.work" overlay /$top
+done
+dpkg --install "$package"
+install Tests/InteropChecks/lib/systemctl /usr/bin/
+useradd runbook
+printf '%s\n' 'Defaults !fqdn' 'runbook ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers
+mkdir /run/host
+for host in /run/hosts/{admin,1,2,3}; do
+    mkdir -p "$host"/lib/{verdict,prometheus/node-exporter}
+    install -d -m 700 -o runbook "$host/home"
+    cp -a /etc/verdict "$host/etc"
+    cp -a /var/lib/verdict "$host/disk"
+    mkdir -m 700 "$host/disk/lost+found"
+done
+cd /run/hosts
+trap '[ $? -eq 0 ] || tail -n 12 ./?/log' EXIT
+
+# on HOST COMMANDS: runs them as the operator. Each host has its data on a disk of its own.
+on() {
+    unshare --mount sh -ec "
+        mount --bind $1 /run/host; mount --bind $1/etc /etc/verdict
+        mount --bind $1/lib /var/lib; mount --bind $1/disk /var/lib/verdict
+        cd $1/home
+        exec setpriv --reuid runbook --regid runbook --clear-groups env -i PATH=$PATH bash -ec \"\$0\"" "$2"
+}
+send() { (cd admin/home && cp -a "${@:2}" "../../$1/home"); }
+fails() { ! "$@"; }
+
+manual=/usr/share/doc/verdict/docs/operate
+# block PAGE HEADING [NUMBER]: prints a code block of that section, or a command that fails.
+block() {
+    echo "$1 $2 ${3-1}" >>used
+    awk -v heading="$2" -v number="${3-1}" '
+        /^```/ { inside = here && /^```./ && ++count == number; next }
+        sub(/^##+ /, "") { here = $0 == heading }
+        inside { sub(/^\$ /, ""); print }' "$manual/$1.md" | grep . || echo false
+}
+
+cluster=prod
+cli() { verdict "$@" --cluster "admin/home/$cluster/cluster.json"; }
+get() { curl -fs --cacert "admin/home/$cluster/ca.pem" "https://127.0.0.$(($1 + 1)):8443$2"; }
+ready() { for n in "$@"; do eventually get "$n" /readyz >/dev/null; done; }
+status_says() { cli status | grep "$1"; }
+stop_old_cluster() {
+    rm -rf ./?/lib/verdict-old
+    for n in "$@"; do on "$n" "$(block recover 'Stop the old cluster')"; done
+}
+is_restored() {
+    ready "$@"
+    eventually status_says 'restored or recovered.*the last expires'
+    cli attempt timeline va_1 | grep verified
+    eventually status_says 'bank.*paused'
+    cli webhook resume bank
+}
+
+echo "== Deploy"
+on admin "$(block deploy "2. Create the cluster's files")" >/dev/null
+sed -i 's/drain_ms: 12000 },/drain_ms: 0 }, journal: { segment_mib: 1 },/' admin/home/prod/node-?/verdict.json5
+for n in 1 2 3; do
+    send $n prod/node-$n
+    on $n "$(block deploy '3. Start all nodes' | sed "s/node-1/node-$n/")"
+done
+ready 1 2 3
+on admin "$(block deploy '4. Verify a call')"
+cli attempt open va_open --flow login --digits 482913
+
+echo "== Renew a certificate"
+on admin "$(block certificates 'Renew a certificate')"
+send 1 prod/node-1
+on 1 'sudo cp -p node-1/node.{pem,key} /etc/verdict/'
+fails on 1 "$(block certificates 'Renew a certificate' 2 | grep check-config)"
+fails on 1 'sudo systemctl reload verdict'
+status_says 'refused its last reload'
+on 1 "$(block certificates 'Renew a certificate' 2)"
+fails status_says 'refused its last reload'
+same "$(openssl s_client -connect 127.0.0.2:8443 </dev/null 2>/dev/null | openssl x509)" \
+    "$(openssl x509 -in admin/home/prod/node-1/node.pem)"
+
+echo "== The advice for readable secrets works"
+chmod 644 1/etc/secrets.json5
+advice=$(fails on 1 'sudo -u verdict verdict check-config /etc/verdict/verdict.json5' 2>&1 | grep -o 'chmod g-w,o=')
+on 1 "sudo $advice /etc/verdict/secrets.json5 && sudo systemctl reload verdict"
+
+echo "== A backup job that never succeeded says so"
+backups=1/lib/verdict-backup
+back_up() { on 1 'sudo systemctl start verdict-backup'; }
+last_success() { on 1 'cat /var/lib/prometheus/node-exporter/*.prom' | sed -n 's/^verdict_backup_last_success\S* //p'; }
+# imitate PROGRAM COMMANDS: the job finds this program before the real one.
+imitate() { printf '#!/bin/bash\n%s\n' "$2" >"/usr/local/bin/$1" && chmod 755 "/usr/local/bin/$1"; }
+on admin "$(block recover 'Encrypt a backup')"
+send 1 backup.pub prod/{ca.pem,cluster.json}
+imitate age false
+fails on 1 "$(block recover 'Schedule backups')"
+same "$(last_success)" 0
+rm /usr/local/bin/age
+on 1 "$(block recover 'Schedule backups')"
+test "$(last_success)" -gt 0
+
+echo "== A failed run changes nothing, and leaves no plain copy"
+first=$(echo $backups/*.age)
+touch -d '8 days ago' "$first"
+before=$(ls -l --full-time $backups)
+imitate age 'head -c 100 | /usr/bin/age "$@"; false'
+fails back_up
+same "$(ls -l --full-time $backups)" "$before"
+
+echo "== Neither a killed run nor one without a majority displaces a backup, but the next good one does"
+imitate age "kill -KILL \$PPID"
+fails back_up
+flock $backups/.lock rm /usr/local/bin/age
+# A node that really lacks its majority would wait for 30 s.
+imitate verdict '/usr/bin/verdict "$@" | sed "s/\"current\":true/\"current\":false/"'
+fails back_up 2>&1 | grep 'may lack outcomes'
+test -e "$first"
+rm /usr/local/bin/verdict
+back_up
+test ! -e "$first"
+test ! -e $backups/unfinished
+archives=("$backups"/*.age)
+same "$(stat -c %a "${archives[@]}" | xargs)" "600 600"
+
+echo "== Decrypt"
+head -c -1 "${archives[1]}" >admin/home/backup.tar.age
+fails on admin "$(block recover 'Decrypt a backup')"
+rm -r admin/home/backup
+cp "${archives[1]}" admin/home/backup.tar.age
+on admin "$(block recover 'Decrypt a backup')"
+for n in 1 2 3; do send $n backup; done
+
+echo "== The drill runs beside production, and shares only the digest key"
+on admin "$(block recover 'Rehearse a restore')
+    cp drill/node-1/secrets.json5 drill-secrets
+    $(block recover 'Rehearse a restore' 2)" | grep verified
+same "$(grep -oE '[0-9a-f]{32,}' admin/home/drill-secrets | grep -Ff - 1/etc/secrets.json5 | awk '{ print $1 }')" \
+    digest_key:
+fails status_says 'restored or recovered'
+
+echo "== Return to file copies, with a webhook that the old data lacks"
+cli attempt open va_late --flow login --digits 482913
+stop_old_cluster 1 2 3
+sed -i 's|allowed_targets:|webhooks: { bank: { url: "http://127.0.0.1:8000/" } }, &|' \
+    {admin/home/prod/node-?,?/etc}/verdict.json5
+sed -i "s|providers:|webhooks: { bank: { secrets: ['whsec_$(openssl rand -base64 32)'] } }, &|" \
+    {admin/home/prod/node-?,?/etc}/secrets.json5
+for n in 1 2 3; do
+    cp -R $n/lib/verdict-old $n/home/copy
+    on $n "$(block recover 'Return to file copies or snapshots')"
+done
+is_restored 1 2 3
+
+echo "== Recover"
+stop_old_cluster 1 2 3
+cluster=second
+on admin "$(block recover 'Create the new files')"
+# The command asks for the new name on a terminal.
+on 3 "script -qec '$(block recover 'Recover from a lost majority')' /dev/null" <<<second | grep '^open '
+on admin "$(block recover 'Recover from a lost majority' 2)"
+send 3 second/node-3
+on 3 "$(block recover 'Recover from a lost majority' 3)"
+is_restored 3
+on admin "$(block recover 'Switch the traffic')"
+cli attempt timeline va_late
+
+echo "== Restore"
+stop_old_cluster 3
+rm -r admin/home/second
+on admin "$(block recover 'Create the new files')"
+for n in 1 2 3; do
+    send $n second/node-$n
+    on $n "$(block recover 'Restore each node' | sed "s/^n=1/n=$n/")" | grep '^open '
+done
+is_restored 1 2 3
+on admin "$(block recover 'Switch the traffic')"
+fails cli attempt timeline va_late
+send 1 second/ca.pem
+on 1 "$(block recover 'Schedule backups')"
+
+echo "== No block was left out"
+for page in recover certificates; do
+    same "$(sort -u used | grep -c "^$page ")" "$(grep -c '```sh' $manual/$page.md)"
+done
