@@ -55,7 +55,7 @@ function notes({ restored, retention_delay_seconds: delay = 0 }) {
     const { as_of: time, sequence, open_attempts: open, last_expires_at: expiry } = restored;
     found.push([
       `This cluster was restored or recovered from data as of ${dayAndClock(time)}.`,
-      ` Its own outcomes start at feed sequence ${sequence}.`,
+      ` From feed sequence ${sequence} on, the outcomes are its own.`,
       expiry && ` ${count(open, "attempt was", "attempts were")} open then, until ${dayAndClock(expiry)} at most.`,
     ]);
   }

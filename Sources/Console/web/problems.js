@@ -6,7 +6,6 @@ import { count, day, duration } from "./format.js";
 /** @typedef {{tone: "warn" | "bad", text: string, remedy: string, command?: string}} Finding */
 
 const restart = "sudo systemctl restart verdict";
-const reload = "sudo systemctl reload verdict";
 const readLog = "journalctl -u verdict -n 100";
 const certificateWarningDays = 30;
 const laggingEntries = 10000;
@@ -164,8 +163,8 @@ function findingsOf(member, cluster) {
   }
   if (skew) add("warn", `has a clock that is ${duration(Math.abs(skew))} off.`, "Check it with", "timedatectl");
   if (node === cluster.node && cluster.refused_reload) {
-    const remedy = "It keeps its old settings, but its next start may fail. Correct that, then run";
-    add("warn", `refused its last reload: ${cluster.refused_reload.replace(/\.$/, "")}.`, remedy, reload);
+    const remedy = "Correct the files, and reload again. For the details, read";
+    add("warn", `refused its last reload: ${cluster.refused_reload}.`, remedy, readLog);
   }
   if (missing) add("warn", `lacks ${count(missing, "log entry", "log entries")}.`, "Start any stopped nodes.");
   for (const { use, expires_at: end } of member.certificates || []) {

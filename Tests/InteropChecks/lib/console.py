@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import shutil
 import signal
 import socket
 import subprocess
@@ -442,6 +443,19 @@ class Check:
         self.go("outcomes/" + urllib.parse.quote("since=2020-01-01T00:00:00.000Z&cause=wrong_code"))
         page.sees("va_2", "va_rare", within="tbody")
 
+    def refused_reload(self) -> None:
+        page, path = self.page, self.cluster.directory / "node-1.json5"
+        valid = path.read_text()
+        page.press("Cluster")
+        path.write_text(substitute(valid, {"allowed_targets:": "misspelt: 1, allowed_targets:"}))
+        self.cluster.processes["node-1"].send_signal(signal.SIGHUP)
+        page.sees("Node 1 (us-east) refused its last reload", "file is invalid", within=".notice.warn")
+        assert "All nodes are healthy" not in page.text()
+        page.look("cluster-refused-reload")
+        path.write_text(valid)
+        self.cluster.processes["node-1"].send_signal(signal.SIGHUP)
+        page.sees("All nodes are healthy")
+
     def failures(self):
         page = self.page
         page.press("Cluster")
@@ -458,6 +472,8 @@ class Check:
         page.sees("Node 3 (ap-south) cannot be reached", "cluster/start 3 --data DIR", "broken")
         page.sees(f"★ {wait_until('another node leads', lambda: self.leader() % 3)}, leader")
         page.look("cluster-degraded")
+        # For the next step, which finds it open.
+        self.api("PUT", "attempts/va_reopened", {"flow": "app", "expires_in": 10})
         self.cluster.stop(2, signal.SIGKILL)
         page.sees("This node has no majority", "Node 2 (eu-west) cannot be reached")
         page.look("cluster-no-majority")
@@ -468,6 +484,32 @@ class Check:
         page.press("Sign out")
         page.sees("Sign in")
         assert page.run("return sessionStorage.length") == 0
+
+    def restored(self) -> None:
+        page = self.page
+        for node in NODES:
+            data = self.cluster.directory / f"node-{node}"
+            shutil.copytree(data.rename(data.with_suffix(".old")), data)
+        self.cluster.start(*NODES)
+        page.submit("input[type=password]", self.tokens["read"])
+        page.sees("Verified at")
+        assert "restore" not in page.text()
+        page.press("Cluster")
+        page.sees("restored or recovered", "feed sequence", "were open then", within=".notice.note")
+        # The clocks of this cluster are right, so the page gets an edited response.
+        page.run("""const parse = JSON.parse;
+            JSON.parse = (text) => parse(text.replace('"links":', '"retention_delay_seconds":259200,"links":'));""")
+        page.sees("3 days, so retention waits", within=".notice.note")
+        page.sees("All nodes are healthy")
+        page.look("cluster-restored")
+        page.press("Outcomes")
+        page.sees("va_reopened", "after restore", "result may be lost", within="tbody")
+        page.look("outcomes-restored")
+        page.press("va_reopened")
+        page.sees("Keep any outcome that your backend already has", within=".notice")
+        page.sees("after restore", within=".facts")
+        page.sees("Expired (result may be lost)", within=".sentence")
+        page.look("attempt-restored")
 
 
 def main():
@@ -496,7 +538,7 @@ def main():
             )
             steps = ("sign_in", "timeline", "evidence", "hostile_subject", "outcomes", "late_fraud", "late_digits")
             steps += ("alerts", "webhooks", "other_kinds", "agent", "dials", "checks", "drawn_digits")
-            steps += ("summary", "long_timeline", "paging", "erasure", "failures")
+            steps += ("summary", "long_timeline", "paging", "erasure", "refused_reload", "failures", "restored")
             for step in steps:
                 getattr(check, step)()
                 assert not (errors := browser.errors()), errors
