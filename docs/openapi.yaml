@@ -1056,6 +1056,10 @@ paths:
           required: true
           description: The time on the client's clock. It must be within a minute of the cluster's.
           schema: { type: string, format: date-time }
+        - name: Verdict-Keep-Newest
+          in: header
+          description: With `true`, a date that would delete even the newest details from before a leap gets 400.
+          schema: { type: string }
       responses:
         "200":
           description: The confirmation is committed.
@@ -1934,6 +1938,7 @@ components:
             decided_at: { $ref: "#/components/schemas/Time" }
             reason: { $ref: "#/components/schemas/Reason" }
             cause: { $ref: "#/components/schemas/Cause" }
+            after_restore: { $ref: "#/components/schemas/AfterRestore" }
             channel: { type: string }
             call: { type: string }
             client:
@@ -1966,9 +1971,15 @@ components:
     Cause:
       type: string
       description: >-
-        Why the attempt was not verified; absent if it was opened below feature level 5.
+        Why the attempt was not verified; absent if it was opened below feature level 5, unless it is restored.
         Later releases may add values.
-      examples: [wrong_code, locked, check_failed, hung_up, no_input, busy, no_answer, machine]
+      examples: [wrong_code, locked, check_failed, hung_up, no_input, busy, no_answer, machine, restored]
+    AfterRestore:
+      type: boolean
+      const: true
+      description: >-
+        The attempt was open in restored, recovered or copied data, so the old cluster may have decided it differently.
+        Keep any outcome that you already have.
     MaskedNumber: { type: string, description: Only the last four digits are shown., examples: ["+*******0006"] }
     Dial:
       type: object
@@ -2271,7 +2282,19 @@ components:
           description: How far the dates of new outcomes are ahead of most clocks; absent within 2 s.
         retention_delay_seconds:
           type: integer
-          description: How far retention is behind while it waits for a confirmed date; absent otherwise.
+          description: How far retention is behind while it waits after a leap of the date; absent otherwise.
+        refused_reload:
+          type: string
+          description: Why this node refused its last reload; absent once one succeeds.
+        restored:
+          type: object
+          description: The newest restore, recovery or start from copied directories; absent if there was none.
+          required: [as_of, sequence, open_attempts]
+          properties:
+            as_of: { $ref: "#/components/schemas/Time", description: When the old data ends. }
+            sequence: { type: integer, description: The first feed sequence of the new history. }
+            open_attempts: { type: integer, description: How many attempts were open in the old data. }
+            last_expires_at: { $ref: "#/components/schemas/Time", description: Their last expiry; absent without any. }
         running_out:
           type: array
           description: What is about to run out at this node, in words; absent if nothing is.
@@ -2420,6 +2443,7 @@ components:
         state: { $ref: "#/components/schemas/State" }
         reason: { $ref: "#/components/schemas/Reason" }
         cause: { $ref: "#/components/schemas/Cause" }
+        after_restore: { $ref: "#/components/schemas/AfterRestore" }
         index: { type: integer, description: The log entry that decided the attempt. }
         decided_at: { $ref: "#/components/schemas/Time" }
         leaf: { type: string, contentEncoding: base64, description: The item as a Merkle leaf. }
@@ -2637,6 +2661,9 @@ components:
           type: integer
           description: The first log entry, or the one after entry if the log is empty. Present once ready.
         compared: { type: boolean, description: Whether a majority confirmed the state hash. Present once ready. }
+        current:
+          type: boolean
+          description: False if the node was without a majority, so that outcomes may be missing. Present once ready.
         files:
           description: Present once ready.
           type: array
