@@ -36,7 +36,7 @@ package struct ConfigurationFile: Sendable {
         if isSecret, status.st_mode & 0o026 != 0 {
             let mode = String(status.st_mode & 0o7777, radix: 8)
             throw failure(
-                "holds secrets but other users can access it (mode 0\(mode)); run: chmod 600 \(path)"
+                "holds secrets but other users can access it (mode 0\(mode)); run: chmod g-w,o= \(path)"
                     + ", or mount it with mode 0440"
             )
         }

@@ -217,7 +217,7 @@ struct ConfigurationSecretsTests {
         #expect(
             findings
                 == "\(file.path): holds secrets but other users can access it (mode 0"
-                + "\(String(mode, radix: 8))); run: chmod 600 \(file.path), or mount it with mode 0440"
+                + "\(String(mode, radix: 8))); run: chmod g-w,o= \(file.path), or mount it with mode 0440"
         )
         for good in [mode_t(0o600), 0o400, 0o440, 0o640] {
             try file.setMode(good)
