@@ -129,7 +129,11 @@ package final class FrontEnd {
                 try verifySignature(request, level: replica.machine.level, exchange, &replica)
                 try serveAttempt(attempt, request, exchange, &replica)
             case .queries:
-                query(try queries.firstStep(of: request, exchange, at: clocks), exchange, &replica)
+                query(
+                    try queries.firstStep(of: request, exchange, replica, at: clocks),
+                    exchange,
+                    &replica
+                )
             case .proofKeys: respond(exchange, renderer.proofKeys)
             default: fatalError("invariant broken: \(exchange.route.kind) is not the front end's")
             }

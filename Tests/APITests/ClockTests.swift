@@ -48,10 +48,15 @@ private final class Bank {
         try cluster.awaitReady()
     }
 
-    func confirm(claiming time: Int) throws -> Int {
+    func confirm(claiming time: Int, keepsNewest: Bool = false) throws -> Int {
         let target = "/v1/cluster/clock?now=" + RFC3339.string(milliseconds: UInt64(time) * 1000)
-        return try cluster.send("POST", target, at: 1, token: cluster.document.tokens.operate)
-            .status
+        return try cluster.send(
+            "POST",
+            target,
+            at: 1,
+            token: cluster.document.tokens.operate,
+            headers: keepsNewest ? [("Verdict-Keep-Newest", "true")] : []
+        ).status
     }
 
     /// Lets days pass truly, with an operator who says so.
@@ -92,6 +97,20 @@ private final class Bank {
 
 @Suite("a wrong clock does no lasting harm")
 struct ClockTests {
+    @Test(
+        "only a leap beyond the retention period needs the operator's date",
+        arguments: [0, 3, 29, 31, 1000]
+    )
+    func longLeap(days: Int) throws {
+        let bank = try Bank()
+        let responses = try bank.verify("today")
+        try bank.skip(days: 0)
+        try bank.restart(off: days * day)
+        let status = try bank.confirm(claiming: bank.now + days * day, keepsNewest: true)
+        #expect(status == (days > 30 ? 400 : 200))
+        #expect(try bank.verify("today") == responses)
+    }
+
     @Test(
         "after clocks were ahead, old responses keep their bytes and new proofs have the true time",
         arguments: [(3, 10, false), (3, hour, false), (3, 100 * day, true), (1, 1000 * day, true)]

@@ -22,6 +22,24 @@ enum ClockBody {
         return LogTime(milliseconds: ours)
     }
 
+    /// A client on the node's own host has compared a wrong clock only with itself.
+    static func checkLeap(to date: LogTime, _ request: Request, _ machine: borrowing StateMachine)
+        throws(Problem)
+    {
+        let kept = machine.retention.settings.retentionSeconds
+        guard request.headers.first("verdict-keep-newest") == "true", machine.openedCount > 0,
+            machine.calendar.hasLeapt(to: date, byMoreThan: kept)
+        else { return }
+        throw .invalid(
+            field: "now",
+            """
+            the clocks show \(RFC3339.string(milliseconds: date.milliseconds).prefix(10)), which would delete even the \
+            newest details from before their leap; nothing was deleted; correct the wrong clocks, or if a calendar has \
+            that date, run verdict clock confirm --date YYYY-MM-DD
+            """
+        )
+    }
+
     static func bytes(confirmed date: LogTime) -> [UInt8] {
         var json = JSONText()
         json.beginObject()

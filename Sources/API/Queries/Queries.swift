@@ -30,7 +30,12 @@ struct Queries {
         erasures = Erasures(requestID: requestID, audit: audit)
     }
 
-    func firstStep(of request: Request, _ exchange: Exchange, at clocks: Clocks) throws(Problem)
+    func firstStep(
+        of request: Request,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode,
+        at clocks: Clocks
+    ) throws(Problem)
         -> QueryStep
     {
         func evidence(_ query: EvidenceQuery) -> QueryStep {
@@ -70,6 +75,7 @@ struct Queries {
         case .eraseSubject: return erasures.firstStep(subject: try Subject.text(inPath: route.name))
         case .confirmClock:
             let date = try ClockBody.read(request, at: clocks.cluster)
+            try ClockBody.checkLeap(to: date, request, replica.machine)
             return .commit(.clock(.confirm(date, request: requestID)), for: .clock(date))
         case .eraseAttempt: return erasures.firstStep(attempt: route.attempt)
         default: fatalError("invariant broken: \(route.kind) is no query")

@@ -15,11 +15,14 @@ struct ClockTrouble: Encodable, Sendable {
     }
 
     var line: String {
+        guard log_time_lead_ms > 0 else {
+            return
+                "note: retention waits for up to 3 h after a gap of more than \(Self.span(retention_delay_seconds)); "
+                + "if the cluster was not stopped for that long, correct its clocks now"
+        }
         let steps = needs_upgrade ? "verdict upgrade finish and " : ""
         let fault =
-            log_time_lead_ms > 0
-            ? "log time is \(Self.span(log_time_lead_ms / 1000)) ahead of the clocks, so targets may refuse proofs"
-            : "log time has leapt by more than \(Self.span(retention_delay_seconds)), so retention waits for up to 3 h"
+            "log time is \(Self.span(log_time_lead_ms / 1000)) ahead of the clocks, so targets may refuse proofs"
         return
             "\(fault); correct the clocks, or if they are right, run \(steps)verdict clock confirm"
     }

@@ -175,8 +175,11 @@ extension Endpoint {
         Self(.post, "/v1/cluster/rebuild", as: .operate).with(["node": node])
     }
 
-    package static func confirmClock(now: String) -> Self where Body == ConfirmedClock {
+    package static func confirmClock(now: String, keepsNewest: Bool = false) -> Self
+    where Body == ConfirmedClock {
+        // A header, because older nodes refuse an unknown parameter.
         Self(.post, "/v1/cluster/clock?now=\(APIPath.escaped(now))", as: .operate)
+            .adding("Verdict-Keep-Newest", "\(keepsNewest)")
     }
 
     package static func finishUpgrade() -> Self where Body == FinishedUpgrade {

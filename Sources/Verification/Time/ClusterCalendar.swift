@@ -55,6 +55,12 @@ package struct ClusterCalendar: Hashable, Sendable {
         time.back(byMilliseconds: lead).milliseconds(since: trustedDate(at: time)) / 1000
     }
 
+    /// Whether retention waits for a date that is so far beyond the last one before the leap.
+    package func hasLeapt(to date: LogTime, byMoreThan seconds: UInt64) -> Bool {
+        retentionDelay(at: date.advanced(byMilliseconds: lead)) > 0
+            && date.back(bySeconds: seconds) > earliest
+    }
+
     /// Moves the start of a period past the leaps that corrections after the first `known` have taken back.
     func skippingLeaps(after start: LogTime, known: Int) -> LogTime {
         corrections.indices.dropFirst(known).reduce(start) { start, at in

@@ -4,6 +4,7 @@ Usage: wrong_clocks.py SECONDS…, the length of each incident
 """
 
 import json
+import re
 import struct
 import subprocess
 import sys
@@ -81,6 +82,7 @@ def check(trial, incidents):
     for number, seconds in enumerate(incidents, 1):
         set_clocks(trial, 1000 * DAY)
         await_status(trial, "retention waits")
+        assert "clock confirm" not in verdict(trial, "status")
         wait_until("every node uses the wrong time", lambda: clocks_agree(trial))
         assert "correct the wrong clocks first" in verdict(trial, "clock", "confirm", status=1)
         time.sleep(seconds)
@@ -105,6 +107,19 @@ def check(trial, incidents):
     # The local cluster's certificates last for ten years.
     set_clocks(trial, 3649 * DAY)
     await_status(trial, "node 3: certificate")
+    confirm_on_wrong_host(trial, timelines)
+
+
+def confirm_on_wrong_host(trial, timelines):
+    """The command shares the nodes' wrong clock, so only the operator's date can stop it."""
+    wait_until("every node uses the wrong time", lambda: clocks_agree(trial))
+    clock = [f"LD_PRELOAD={trial.directory / 'faults.so'}", f"VERDICT_FAULTS={trial.directory / 'faults'}"]
+    confirm = ["env", *clock, VERDICT, "clock", "confirm", "--cluster", trial.file]
+    shown = re.search(r"the clocks show ([-\d]+), which would delete", trial.run(*confirm, status=1))[1]
+    assert "nothing was confirmed" in trial.run(*confirm, "--date", time.strftime("%F"), status=1)
+    assert "must be a date" in trial.run(*confirm, "--date", "today", status=2)
+    assert all(timeline(trial, name) == text for name, text in timelines.items())
+    assert "confirmed that" in trial.run(*confirm, "--date", shown)
 
 
 if __name__ == "__main__":
