@@ -59,6 +59,9 @@ package struct Health {
         if replica.isActivating(at: clocks.now) {
             return Problem.notAdmitted("the new cluster is activating its feature level").response
         }
+        if replica.awaitsNewFeedOrigin {
+            return Problem.notAdmitted("the restored cluster is drawing its feed origin").response
+        }
         // It says what it knows, but may not learn what the others decide.
         if replica.isDiskStalled { return Problem.diskStalled(retryAfter: 2).response }
         let room = replica.clusterRoom(at: clocks.now)

@@ -36,6 +36,7 @@ extension RaftNode {
             invariant(
                 append.previous.index > commitIndex,
                 "\(sender) has \(append.previous) where \(committedName(append.previous.index)) is committed"
+                    + founding.adviceOnConflict
             )
             let hint = log.lastID(
                 atOrBefore: append.previous.index,
@@ -110,6 +111,7 @@ extension RaftNode {
             invariant(
                 first.index > commitIndex,
                 "\(sender) has \(first.id) where \(committedName(first.index)) is committed"
+                    + founding.adviceOnConflict
             )
             invariant(
                 first.index > matched,

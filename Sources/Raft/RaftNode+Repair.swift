@@ -56,7 +56,8 @@ extension RaftNode {
     /// Where every voter is needed, one in repair has not: only whoever is whole campaigns, and what is not on a whole
     /// disk was never committed, though the log here may end in it.
     func isUpToDate(_ request: VoteRequest) -> Bool {
-        votesInRepair || request.lastEntry >= log.lastID
+        guard founding.admitsCandidate(endingWith: request.lastEntry) else { return false }
+        return votesInRepair || request.lastEntry >= log.lastID
     }
 
     /// May stand for election.

@@ -57,6 +57,7 @@ package struct RaftNode: ~Copyable {
     var repair: Repair
 
     // Elections.
+    package var founding = Founding()
     package internal(set) var timing: ElectionTiming
     var electionDeadline: Instant
     /// Once per term without a commit, since the rival may be unable to hear.
@@ -189,6 +190,7 @@ package struct RaftNode: ~Copyable {
     /// The last entry in memory, durable or not.
     @inline(__always)
     package var lastIndex: LogIndex { log.lastIndex }
+    package var lastEntry: EntryID { log.lastID }
     /// The own log is known to be durable through here.
     @inline(__always)
     package var durableIndex: LogIndex { writes.durableIndex }

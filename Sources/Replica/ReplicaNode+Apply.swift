@@ -76,7 +76,10 @@ extension ReplicaNode {
         let command: Command
         var result: Applied
         do {
-            guard let applied = try machine.apply(entry, &counters) else { return }
+            guard let applied = try machine.apply(entry, &counters) else {
+                if entry.isRestore { noteRestore(at: entry.index) }
+                return
+            }
             (command, result) = applied
         } catch {
             return output.notices.append(.undecodableEntry(entry.index, "\(error)"))
@@ -116,6 +119,13 @@ extension ReplicaNode {
         // A state that is not to be trusted answers nobody: who waits is answered by its deadline.
         guard isServing, let id = command.request else { return }
         if let done = proposer.complete(id, with: result) { output.completions.append(done) }
+    }
+
+    private mutating func noteRestore(at index: LogIndex) {
+        let open = machine.counters.attempts(in: .open)
+        output.notices.append(.identity(.restored(at: index, openAttempts: open)))
+        // So that a rollback does not make an older release replay the entry.
+        checkpointer.request()
     }
 
     /// Applies an entry found on disk at start.

@@ -141,12 +141,14 @@ package struct ReplicaNode: ~Copyable {
                 configuration,
                 identity,
                 seeds: seeds,
-                hasLog: log.lastIndex > .zero || log.hardState.currentTerm > .zero,
+                log: log,
                 isSoleVoter: configuration.isSoleVoter(with: log.tail),
                 level: max(start.machine.level, ReplicaNode.highestActivation(in: log.tail) ?? .one)
             )
             registry = opened.registry
-            for admitted in start.machine.readmissions { registry?.admit(MemberTag(admitted)) }
+            for admitted in start.machine.readmissions {
+                registry?.admit(logged: MemberTag(admitted))
+            }
             let applied = LogIndex(start.machine.appliedIndex.number)
             _ = registry?.follow(log.tail.lazy.filter { $0.index > applied }, after: nil)
             output.notices += opened.notices
@@ -192,6 +194,7 @@ package struct ReplicaNode: ~Copyable {
         self.comparison = StateComparison(configuration, at: now)
         self.backups = Backups(comparesStates: configuration.digestInterval != nil)
         self.registry?.adopt(raft.committedMembership)
+        raft.founding.entry = registry?.identity.foundedAfter
         noteMismatch(isFromLogAlone: start.isFromLogAlone, at: now)
         let skipped = start.stateFault == nil ? nil : store.manifest?.entry.index
         raft.applied(through: max(appliedIndex, skipped ?? .zero))

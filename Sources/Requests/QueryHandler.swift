@@ -59,7 +59,7 @@ package struct QueryHandler {
         case .evidence(.checkpoint) where mayRead && !replica.isWithoutQuorum(at: now):
             return read(&replica, now)
         case .feed, .evidence:
-            guard replica.machine.feed.origin != nil else {
+            guard replica.feedOrigin != nil else {
                 return mayRead ? read(&replica, now) : .unavailable(.undecided)
             }
         case .attemptOfCall: break

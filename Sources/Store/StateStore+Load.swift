@@ -4,6 +4,11 @@ package import Raft
 package import Verification
 
 extension StateStore {
+    /// A store that only reads the records of a checkpoint.
+    package init(reading manifest: Manifest?) {
+        self.init(cluster: "", node: NodeID(0), manifest: manifest, kept: nil, pieceSize: nil)
+    }
+
     /// Finds the newest checkpoint, and removes what neither that needs, nor the state that is kept as evidence, nor a fetch
     /// that goes on.
     ///

@@ -87,6 +87,9 @@ package struct Counters: Hashable, Sendable {
 
     package init() {}
 
+    /// The length of the last row; every release skips further numbers there.
+    static let lastRowLength = 5
+
     /// The counts as one row, the newest kinds last in each part.
     func rows(at level: FeatureLevel) -> [[UInt64]] {
         let firstNewer: RefusalKind? =

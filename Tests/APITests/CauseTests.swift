@@ -127,7 +127,9 @@ struct CauseTests {
             for item in items {
                 #expect(item.cause ?? "verified" == item.attempt.prefix { $0 != "." }, "\(item)")
             }
-            #expect(Set(items.compactMap(\.cause)) == Set(OutcomeCause.allCases.map(\.name)))
+            // RestoreTests plays that one.
+            let causes = OutcomeCause.allCases.filter { $0 != .restored }
+            #expect(Set(items.compactMap(\.cause)) == Set(causes.map(\.name)))
             for (attempt, member) in [
                 ("check_failed", #""detail":"status 500""#), ("no_input", #""silence":true"#),
                 ("fraud", "paying 5 euros to Shop"),

@@ -10,7 +10,7 @@ struct RestoredFeedTests {
             $0.release = .current
             $0.limits.feedPage = 3
             $0.state.feedOrigin = origin
-            $0.state.webhooks = ["crm"]
+            $0.state.webhooks = origin == 1 ? ["crm"] : ["crm", "added"]
         }
     }
 
@@ -45,7 +45,9 @@ struct RestoredFeedTests {
         #expect(items(new) == before)
         #expect(new.replica.machine.feed.origin == 2)
         #expect(new.replica.machine.webhook("crm")?.isPaused == true)
+        #expect(new.replica.machine.webhook("added")?.isPaused == true)
         try new.verify("va_open")
         #expect(items(new).last?.sequence == 7)
+        #expect(items(new).last?.isAfterRestore == true)
     }
 }

@@ -106,6 +106,19 @@ struct MembershipTests {
         #expect(cluster.digest(1) == cluster.digest(2))
     }
 
+    @Test("copies of a cluster whose members have changed form nothing, and name verdict recover")
+    func copies() throws {
+        let cluster = try Cluster.founded(by: 2)
+        try cluster.make(.add(3), .promote(3))
+        cluster.run(for: .seconds(1))
+        for node in 0..<5 {
+            cluster.crash(node)
+            cluster.members[node].place += 10
+        }
+        for node in 0..<3 { try cluster.restart(node) }
+        for node in 0..<3 { cluster.expectExcluded(node, "verdict recover") }
+    }
+
     @Test("a node that was down follows a leader that it has never met")
     func lagging() throws {
         let cluster = try Cluster.founded(by: 3)

@@ -109,6 +109,27 @@ struct RestoredClusterTests {
 
     // MARK: Life
 
+    @Test("copies found a cluster that the old one's readmissions do not disturb", arguments: 0..<3)
+    func copies(lost: Int) throws {
+        let cluster = try Cluster(hasDirectories: true)
+        try cluster.awaitLeader()
+        try cluster.open("a", at: 2)
+        let older = cluster.members[2].disk
+        for node in 0..<2 { try replaceDirectory(of: node, cluster) }
+        for isCopy in [true, false] {
+            for node in 0..<3 { cluster.crash(node) }
+            if isCopy { cluster.members[2].disk = older }
+            for node in 0..<3 {
+                if isCopy { cluster.members[node].place += 10 }
+                try cluster.start(node)
+            }
+            expectHealth(cluster)
+        }
+        try replaceDirectory(of: lost, cluster)
+        try cluster.perform(.callback(Example.callback("a", .cancel)), at: lost)
+        #expect(cluster.view("a", at: lost)?.outcome?.isAfterRestore == true)
+    }
+
     @Test(
         "replaces directories and checkpoints of its own, whatever the old one did",
         arguments: 0..<3

@@ -271,7 +271,7 @@ struct OperationReader {
                 "the call's callbacks would be refused, because the flows of providers.\(platform) lack this one"
             )
         }
-        if let origin = replica.machine.feed.origin {
+        if let origin = replica.feedOrigin {
             return settings.terms(feedOrigin: origin, carrier: carrier)
         }
         if mustCatchUp(.noFeedOrigin, exchange, replica, clocks) { return nil }

@@ -92,6 +92,7 @@ package enum AttemptBody {
         if outcome.isFraud { json.member("reason", DigitsCheck.fraud.name) }
         if let failure = outcome.dialFailure { json.member("reason", failure.name) }
         if let cause = outcome.cause { json.member("cause", cause.name) }
+        if outcome.isAfterRestore { json.member("after_restore", true) }
         if let channel = outcome.channel { json.member("channel", channel) }
         if let call = outcome.call { json.member("call", call) }
         if let client = outcome.client { json.member("client", client) }

@@ -14,6 +14,7 @@ extension FeedItem {
         if isFraud { json.member("reason", DigitsCheck.fraud.name) }
         if let dialFailure { json.member("reason", dialFailure.name) }
         if let cause { json.member("cause", cause.name) }
+        if isAfterRestore { json.member("after_restore", true) }
         if alert == nil {
             json.member("index", index.number)
             json.member("decided_at", milliseconds: date.milliseconds)

@@ -14,7 +14,8 @@ package struct MemberRecord: Hashable, Sendable {
     package var run: UInt64 = 0
     /// What it is known to have promised: the newest term, and an entry that it keeps.
     ///
-    /// A directory that has reached less is an older copy.
+    /// A directory that has reached less is an older copy. Until the cluster is formed, the entry is the end of the log
+    /// that the directory came with.
     package var promisedTerm: Term = .zero
     package var promisedEntry: EntryID = .zero
     /// The entry was promised in an earlier term: it may have been replaced since, unless it is committed.
@@ -61,6 +62,8 @@ package struct DirectoryIdentity: Hashable, Sendable {
     /// It forms one with none but directories whose logs end there too: what the state stands for is
     /// committed, and the others have to have it.
     package var restoredThrough: EntryID?
+    /// The end of the newest founder's log, if this directory founded its cluster from old data.
+    package var foundedAfter: EntryID?
     /// The feature level that a release must support to open this directory; stored as the file's format version.
     package var level: UInt8 = 1
     /// All members, sorted by number, as far as they have been met.
@@ -109,6 +112,14 @@ extension DirectoryIdentity {
     /// would not know.
     package var hasSettledMembers: Bool {
         isFormed || wasFormed || members.count > 1 && members.allSatisfy(\.isMet)
+    }
+
+    /// Takes part in a cluster from now on; `last` is the newest entry that its founders came with.
+    package mutating func form(after last: EntryID) {
+        isFormed = true
+        restoredThrough = nil
+        foundedAfter = last == .zero ? nil : last
+        for at in members.indices { members[at].promisedEntry = .zero }
     }
 
     /// Makes the list that of these nodes, in order of their numbers.

@@ -14,6 +14,7 @@ package struct IdentityFile: Sendable {
     static let slotSize = 4096
     static let size = 2 * slotSize
     private static let membersAt = 256
+    private static let foundedAt = slotSize - 20
     private static let restoredAt = 240
     private static let memberSize = 72
     /// More than any cluster has.
@@ -126,9 +127,7 @@ package struct IdentityFile: Sendable {
         bytes.append(littleEndian: UInt32(identity.members.count))
         bytes.append(littleEndian: UInt32(identity.cluster.utf8.count))
         bytes.append(contentsOf: identity.cluster.utf8)
-        bytes.append(zeroes: Self.restoredAt - bytes.count)
-        bytes.append(littleEndian: identity.restoredThrough?.term.number ?? 0)
-        bytes.append(littleEndian: identity.restoredThrough?.index.number ?? 0)
+        bytes.append(identity.restoredThrough, at: Self.restoredAt)
         for member in identity.members {
             bytes.append(littleEndian: member.node.number)
             bytes.append(littleEndian: UInt32(member.isPromiseOfEarlierTerm ? 1 : 0))
@@ -144,7 +143,7 @@ package struct IdentityFile: Sendable {
             bytes.append(littleEndian: UInt32(membership.count))
             bytes.append(contentsOf: membership)
         }
-        bytes.append(zeroes: Self.slotSize - 4 - bytes.count)
+        bytes.append(identity.foundedAfter, at: Self.foundedAt)
         bytes.append(littleEndian: CRC32C.checksum(of: bytes, in: 0..<bytes.count))
         return bytes
     }
@@ -182,11 +181,8 @@ package struct IdentityFile: Sendable {
         identity.isFormed = flags & 1 != 0
         identity.repairingThrough = flags & 2 == 0 ? nil : LogIndex(bytes.uint64(at: 80))
         identity.wasFormed = flags & 4 != 0
-        let restored = EntryID(
-            term: Term(bytes.uint64(at: Self.restoredAt)),
-            index: LogIndex(bytes.uint64(at: Self.restoredAt + 8))
-        )
-        identity.restoredThrough = restored == .zero ? nil : restored
+        identity.foundedAfter = bytes.entry(at: Self.foundedAt)
+        identity.restoredThrough = bytes.entry(at: Self.restoredAt)
         identity.wasRestored = flags & 8 != 0
         identity.isSecondCluster = flags & 16 != 0
         identity.members = []
@@ -219,6 +215,17 @@ extension [UInt8] {
     fileprivate mutating func append(_ directory: DirectoryID) {
         append(littleEndian: directory.high)
         append(littleEndian: directory.low)
+    }
+
+    fileprivate mutating func append(_ entry: EntryID?, at offset: Int) {
+        append(zeroes: offset - count)
+        append(littleEndian: entry?.term.number ?? 0)
+        append(littleEndian: entry?.index.number ?? 0)
+    }
+
+    fileprivate func entry(at offset: Int) -> EntryID? {
+        let entry = EntryID(term: Term(uint64(at: offset)), index: LogIndex(uint64(at: offset + 8)))
+        return entry == .zero ? nil : entry
     }
 
     fileprivate func directory(at offset: Int) -> DirectoryID {
@@ -275,6 +282,7 @@ extension IdentityFile {
         place: UInt64,
         run: UInt64,
         hasLog: Bool,
+        lastEntry: EntryID = .zero,
         level: UInt8 = 1,
         membership: Membership? = nil,
         isSoleVoter: Bool? = nil
@@ -318,9 +326,8 @@ extension IdentityFile {
         if isSoleVoter ?? (members == [configuration.node]), isVouchedFor,
             !file.identity.isSecondCluster
         {
-            file.identity.isFormed = true
+            if !file.identity.isFormed { file.identity.form(after: lastEntry) }
             file.identity.repairingThrough = nil
-            file.identity.restoredThrough = nil
         }
         let isThere = try isThere(&disk)
         do {

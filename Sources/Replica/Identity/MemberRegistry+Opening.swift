@@ -33,12 +33,13 @@ extension MemberRegistry {
         _ configuration: ReplicaConfiguration,
         _ directory: IdentityConfiguration,
         seeds: [NodeID],
-        hasLog: Bool,
+        log: RecoveredLog,
         isSoleVoter: Bool,
         level: FeatureLevel
     ) throws(JournalError) -> (registry: MemberRegistry, notices: [Notice]) {
         let membership = configuration.raft.membership
         let isChanged = membership.index > .zero && membership[configuration.raft.node] != nil
+        let hasLog = log.lastIndex > .zero || log.hardState.currentTerm > .zero
         let opened = try IdentityFile.open(
             on: &disk,
             configuration: configuration.journal,
@@ -47,6 +48,7 @@ extension MemberRegistry {
             place: directory.place,
             run: configuration.incarnation,
             hasLog: hasLog,
+            lastEntry: EntryID(term: log.terms.last?.term ?? .zero, index: log.lastIndex),
             level: level.number,
             membership: isChanged ? membership : nil,
             isSoleVoter: isSoleVoter
@@ -73,6 +75,8 @@ extension MemberRegistry {
             registry.exclude(.secondCluster(identity.node))
         } else if isSoleVoter, !identity.isFormed {
             registry.exclude(.onlyVoterLostData(identity.node))
+        } else if isChanged, identity.wasFormed, !identity.isFormed {
+            registry.exclude(.cannotFound(identity.node))
         } else if isSoleVoter, configuration.foundingDelay > .zero {
             registry.delaysFounding =
                 !hasLog || opened.origin != .known || identity.members.count > 1

@@ -65,6 +65,14 @@ final class MemberRegistry {
         return identity.repairingThrough.map { .repairing(through: $0) } ?? .full
     }
 
+    /// Whether this directory was a member at an entry.
+    ///
+    /// Earlier entries may be those of a lost cluster, with other directories and another feed origin.
+    func wasMember(at index: LogIndex) -> Bool {
+        file.identity.isFormed && index >= member(node)?.admittedAt ?? .zero
+            && file.identity.foundedAfter.map { index > $0.index } != false
+    }
+
     func takeReplaced() -> [NodeID] {
         defer { replaced = [] }
         return replaced
@@ -85,7 +93,8 @@ final class MemberRegistry {
         from peer: NodeID,
         run: UInt64,
         isRunning: Bool,
-        isCommitted: Bool
+        isCommitted: Bool,
+        ownLastEntry: EntryID
     ) -> IdentityRefusal? {
         let others = greeting.members.map(\.node)
         let (own, theirs) = (
@@ -110,6 +119,8 @@ final class MemberRegistry {
                     directory: greeting.directory,
                     admittedAt: .zero
                 )
+                record.promisedEntry = greeting.lastEntry
+                noteOwnLog(endingWith: ownLastEntry)
                 meet(&record, greeting, run)
                 return nil
             }
@@ -133,7 +144,7 @@ final class MemberRegistry {
         let isFromBefore =
             identity.isFormed && !greeting.isFormed && record.promisedTerm > .zero
         if greeting.isRepairing, !isFromBefore {
-            record.promisedEntry = .zero
+            if identity.isFormed { record.promisedEntry = .zero }
         } else if isFromBefore || greeting.term < record.promisedTerm
             || greeting.lastEntry < record.promisedEntry
                 && (record.isBound(in: greeting.term) || isCommitted)
@@ -194,6 +205,7 @@ final class MemberRegistry {
         file.identity.directory = directory
         if identity.isFormed { file.identity.wasFormed = true }
         file.identity.isFormed = false
+        file.identity.foundedAfter = nil
         file.identity.repairingThrough = nil
         let members = members
         file.identity.members = [
@@ -269,9 +281,8 @@ final class MemberRegistry {
                 return
             }
             exclusion = nil
+            form(with: own.admittedAt == .zero ? tags : [])
             for tag in tags { take(tag) }
-            file.identity.isFormed = true
-            file.identity.restoredThrough = nil
             if own.admittedAt > .zero { file.identity.repairingThrough = own.admittedAt }
             needsWrite = true
             return
@@ -306,6 +317,9 @@ final class MemberRegistry {
         needsWrite = true
     }
 
+    /// The table that this directory got when it became a member already reflects earlier entries.
+    func admit(logged tag: MemberTag) { if wasMember(at: tag.admittedAt) { admit(tag) } }
+
     /// An entry of the log lets a directory stand for a member.
     func admit(_ tag: MemberTag) {
         guard identity.isFormed, let known = identity[member: tag.node],
@@ -333,7 +347,7 @@ final class MemberRegistry {
     /// the entry is committed by a majority without that one; and a node that has the entry, but has not heard that it is
     /// committed, elects no leader with its help, who would lack what the successor has acknowledged since.
     private func successor(of record: MemberRecord) -> DirectoryID? {
-        coming.last { $0.replaces(record) }?.tag.directory
+        coming.last { $0.replaces(record) && wasMember(at: $0.tag.admittedAt) }?.tag.directory
     }
 
     /// Entries are appended to the log, of which the end may be cut before.
@@ -349,7 +363,7 @@ final class MemberRegistry {
             coming.append(admission)
             isNews = true
             guard let record = identity[member: admission.tag.node], record.node != node,
-                admission.replaces(record)
+                admission.replaces(record), wasMember(at: entry.index)
             else { continue }
             replaced.append(record.node)
         }
@@ -375,10 +389,22 @@ final class MemberRegistry {
         }
         let tags = tags
         guard members.allSatisfy({ $0 == node || heard[$0] == tags }) else { return }
-        file.identity.isFormed = true
-        file.identity.restoredThrough = nil
+        form(with: tags)
         needsWrite = true
         heard = [:]
+    }
+
+    /// Each founder has stored where every log ended before any of them forms, so all find the same newest entry.
+    private func form(with founders: [MemberTag]) {
+        let ends = identity.members.filter { founders.contains(MemberTag($0)) }.map(\.promisedEntry)
+        file.identity.form(after: ends.max() ?? .zero)
+    }
+
+    /// Only before the first meeting is the log sure to have no entry of the new cluster.
+    private func noteOwnLog(endingWith last: EntryID) {
+        guard identity.members.count(where: \.isMet) == 1, var own = member(node) else { return }
+        own.promisedEntry = last
+        file.identity.set(own)
     }
 
     // MARK: Promises
@@ -394,7 +420,9 @@ final class MemberRegistry {
         entry: EntryID,
         isCommitted: Bool
     ) {
-        guard let before = member(peer), term >= before.promisedTerm else { return }
+        guard file.identity.isFormed, let before = member(peer), term >= before.promisedTerm else {
+            return
+        }
         var record = before
         record.promisedTerm = term
         if term > before.promisedTerm { record.isPromiseOfEarlierTerm = true }

@@ -101,6 +101,8 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
     case onlyVoterLostData(NodeID)
     /// It founded a cluster on an emptied directory, while the real one went on.
     case secondCluster(NodeID)
+    /// A copy cannot tell whether the members that it knows are the last ones.
+    case cannotFound(NodeID)
     /// This node is not let in itself.
     case excluded(String)
     /// Its configuration names other members.
@@ -171,12 +173,18 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
             there does not count; stop it, set that directory aside, list all members in peers, and start it on an empty one; \
             then readmit it
             """
+        case .cannotFound(let node):
+            """
+            the data directory of node \(node.number) is a copy or was replaced, and founds no cluster because the members \
+            have changed; if the cluster still runs, let it in with: verdict readmit \(node.number); otherwise run \
+            verdict recover on the newest copy
+            """
         case .excluded(let reason): reason
         case .otherRestore(let node, let found, let restored):
             """
             node \(node.number) comes with a log that ends with \(found), but another node of this new \
             cluster was restored from a backup that ends with \(restored): restore the directories of all \
-            nodes from one backup (verdict restore)
+            nodes from one backup (verdict restore), or run verdict recover on the newest directory
             """
         case .noIdentity(let node): "node \(node.number) says nothing of its data directory"
         case .otherDigestKey(let node):
@@ -194,7 +202,7 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
         case .otherDirectory, .otherRestore: .notMember
         case .removed: .removed
         case .beingReplaced, .secondProcess, .replaced, .excluded, .noIdentity, .otherDigestKey,
-            .otherMembers, .notAMember, .secondCluster:
+            .otherMembers, .notAMember, .secondCluster, .cannotFound:
             .other
         }
     }

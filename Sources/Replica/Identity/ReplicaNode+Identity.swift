@@ -25,6 +25,8 @@ package enum IdentityNotice: Hashable, Sendable {
     case damaged(String)
     /// All members have met, once and for all.
     case formed
+    /// From this entry on, the log continues old data under a new feed origin.
+    case restored(at: LogIndex, openAttempts: UInt64)
     /// The cluster does not count on this directory.
     case excluded(String)
     /// This node catches up before it counts again.
@@ -91,12 +93,11 @@ extension ReplicaNode {
     /// What this node says of its directory when it greets a peer; `nil` where nobody asks.
     package var greeting: PeerIdentity? {
         guard let registry else { return nil }
-        let last = raft.lastIndex
         var greeting = PeerIdentity(
             directory: registry.identity.directory,
             starts: registry.identity.starts,
             term: raft.currentTerm,
-            lastEntry: EntryID(term: raft.term(at: last) ?? .zero, index: last),
+            lastEntry: raft.lastEntry,
             isFormed: registry.durable.isFormed && registry.identity.isFormed,
             isRepairing: raft.participation != .full && !registry.delaysFounding,
             members: registry.tags,
@@ -152,7 +153,8 @@ extension ReplicaNode {
                     from: peer,
                     run: run,
                     isRunning: isRunning,
-                    isCommitted: isPromiseCommitted(of: peer)
+                    isCommitted: isPromiseCommitted(of: peer),
+                    ownLastEntry: raft.lastEntry
                 ) : .otherDigestKey(peer)
         } else {
             refusal = .noIdentity(peer)
@@ -239,6 +241,11 @@ extension ReplicaNode {
         let before = raft.participation
         // A repair of a damaged log ends by itself.
         if wanted == .full, before != .barred { return }
+        if wanted == .full, let entry = registry?.identity.foundedAfter,
+            entry != raft.founding.entry
+        {
+            raft.found(after: entry)
+        }
         raft.participate(wanted, at: now, into: &actions)
         switch wanted {
         case .full where before == .barred: output.notices.append(.identity(.formed))
@@ -261,7 +268,7 @@ extension ReplicaNode {
         if isAdmitted {
             let tag = MemberTag(readmission, at: index)
             output.notices.append(.identity(.readmitted(tag.node, tag.directory, at: index)))
-            registry?.admit(tag)
+            registry?.admit(logged: tag)
         }
         membersChanged(at: now)
     }

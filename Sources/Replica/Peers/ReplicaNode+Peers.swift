@@ -123,6 +123,9 @@ extension ReplicaNode {
             if Release(announcedIn: report).level < configuration.release.level {
                 activation.leaveToOperator()
             }
+            raft.founding.writesRestoreEntry = peers.all.allSatisfy {
+                $0.release?.level.rules.knowsRestores != false
+            }
         case .activationWanted(let level):
             if level == configuration.release.level, raft.role == .leader {
                 activation.peerRequested()

@@ -9,13 +9,6 @@ extension ReplicaNode {
             machine.clusterRules.hasFeed, isServing
         else { return }
         var commands: [Command] = []
-        if machine.feed.origin == nil {
-            // Endpoints without an origin come from a backup, and their receivers may have seen a later history.
-            commands =
-                machine.webhooks.map { .webhook(WebhookCommand(.pause, name: $0.name)) } + [
-                    .feedOrigin(origin)
-                ]
-        }
         if machine.webhooks.count < WebhookState.maxEndpoints {
             for name in configuration.state.webhooks
             where machine.webhook(name) == nil
@@ -24,8 +17,27 @@ extension ReplicaNode {
                 commands.append(.webhook(WebhookCommand(.register, name: name)))
             }
         }
+        if machine.feed.origin == nil {
+            // After a restore, receivers may have seen a later history, also those that the old data does not name.
+            let known = machine.webhooks.map(\.name)
+            let added = machine.restores.hasLostFeed ? configuration.state.webhooks : []
+            for name in known + added.filter({ !known.contains($0) }) {
+                commands.append(.webhook(WebhookCommand(.pause, name: name)))
+            }
+            commands.append(.feedOrigin(origin))
+        }
         guard !commands.isEmpty, isTimeKnown else { return }
         proposer.propose(settings: commands, raft, applied: appliedIndex)
+    }
+
+    /// The origin that clients may be told; `nil` while the state may still have that of a lost history.
+    package var feedOrigin: UInt64? {
+        registry?.wasMember(at: appliedIndex) == false ? nil : machine.feed.origin
+    }
+
+    /// A restored cluster can neither serve its feed nor take dials yet.
+    package var awaitsNewFeedOrigin: Bool {
+        raft.founding.entry != nil && machine.clusterRules.hasFeed && feedOrigin == nil
     }
 
     /// The feed is about to get its origin.

@@ -45,7 +45,8 @@ extension ReplicaNode {
     /// Proposes the activation, or asks the leader to, if it is wanted and every member supports it.
     mutating func driveActivation(at now: Instant) {
         guard !isFullyUpgraded else { return }
-        // A replaced directory starts empty too.
+        // A replaced directory starts empty too, and so may one beside copies.
+        if registry?.identity.foundedAfter != nil { activation.leaveToOperator() }
         if let own = registry?.member(node), own.admittedAt > .zero { activation.leaveToOperator() }
         guard activation.takeDemand(), let leader = raft.leader, upgradeBlockers(at: now).isEmpty
         else { return }

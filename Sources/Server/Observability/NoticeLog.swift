@@ -273,6 +273,12 @@ struct NoticeLog {
         case .stopForRemoval: break
         case .formed:
             log.info("identity", "the cluster has formed with this node as a member")
+        case .restored(let index, let open):
+            log.warning(
+                "identity",
+                "the cluster was restored or recovered at this entry, which changes the feed origin and pauses webhooks; see verdict status",
+                ["index": .count(index.number), "open_attempts": .count(open)]
+            )
         case .excluded(let reason):
             log.error(
                 "identity",
@@ -327,7 +333,7 @@ struct NoticeLog {
         case .copied:
             log.warning(
                 "identity",
-                "the data directory was copied from another place and has a new identity; run verdict readmit",
+                "the data directory was copied from another place and has a new identity; run verdict readmit, unless all nodes start from copies and so found a restored cluster",
                 [
                     "directory": .text("\(directory)"),
                     "copy_of": .text(copiedFrom?.description ?? ""),

@@ -175,6 +175,12 @@ extension World {
                 "n\(host.number + 1) lets \(node) in at \(index), which was in already",
                 at: now
             )
+        case .restored:
+            checker.fail(
+                "one history per origin",
+                "n\(host.number + 1) reports a restore, but there was none",
+                at: now
+            )
         case .excluded, .repairing, .damaged, .membership, .stopForRemoval: break
         }
     }

@@ -54,6 +54,7 @@ extension World {
 
     /// Compares whole states now and then; after the healing began, looks whether all is well.
     func inspect() {
+        takeFileBackups()
         for host in hosts {
             guard let process = host.process else { continue }
             // In the calm it is looked at every second, and seldom anything has moved.
@@ -101,11 +102,11 @@ extension World {
         }.joined()
     }
 
-    private static func standing(_ replica: borrowing ReplicaNode) -> String {
+    static func standing(_ replica: borrowing ReplicaNode) -> String {
         " is \(replica.condition), serves: \(replica.isServing), applied \(replica.appliedIndex), "
     }
 
-    private static func standing(_ raft: borrowing RaftNode) -> String {
+    static func standing(_ raft: borrowing RaftNode) -> String {
         "\(raft.role) in term \(raft.currentTerm), \(raft.participation), may campaign: "
             + "\(raft.mayCampaign), log through \(raft.lastIndex), committed \(raft.commitIndex), "
             + "disk stuck: \(raft.isDiskStuck)"
@@ -236,6 +237,7 @@ extension World {
         checkLogs()
         checkErasedBytes()
         checkDirectories()
+        returnToCopies()
         trace.note(now, "END")
         isDone = true
     }

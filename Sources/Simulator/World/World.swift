@@ -20,6 +20,7 @@ package final class World {
     var pins: PINCallers
     var erasures: ErasureOperator
     var memberOperator: MemberOperator
+    var fileBackups: FileBackups
     var trace: Trace
     var statistics = RunStatistics()
     var isHealing = false
@@ -92,6 +93,7 @@ package final class World {
         erasures = ErasureOperator(seed: options.seed)
         oracle = DomainOracle(attempts: plan.attempts.count)
         memberOperator = MemberOperator(seed: options.seed)
+        fileBackups = FileBackups(plan, seed: options.seed)
         trace = Trace(since: since, print: print)
         platforms = plan.attempts.map { SeededRandom(seed: $0.seed, stream: "platform") }
         checker.comparesAfresh = options.seed % 16 == 0

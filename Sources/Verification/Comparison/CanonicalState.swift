@@ -197,7 +197,9 @@ extension StateMachine {
             bytes.append(contentsOf: mismatch.agreed.digest)
             bytes.append(contentsOf: mismatch.own)
         }
-        let rows = counters.rows(at: level)
+        var rows = counters.rows(at: level)
+        // Here, so that a cluster which was restored at an older level can still roll back.
+        rows[rows.count - 1] += restores.numbers
         bytes.append(varint: UInt64(rows.count))
         for row in rows {
             bytes.append(varint: UInt64(row.count))
@@ -289,6 +291,7 @@ extension StateMachine {
             rows.append(row)
         }
         counters.restore(rows)
+        restores = try RestoreLedger(numbers: rows.last?.dropFirst(Counters.lastRowLength) ?? [])
         guard reader.remaining == 0 else { throw .trailingBytes(reader.remaining) }
     }
 

@@ -60,7 +60,8 @@ extension StateMachine {
                 flow: $0.flow.definition.name,
                 state: $0.state,
                 sequence: $0.feedSequence,
-                timeline: $0.isCompact || $0.feedSequence == nil ? [] : $0.committedBytes(calendar)
+                timeline: $0.isCompact || $0.feedSequence == nil
+                    ? [] : $0.committedBytes(calendar, restores)
             )
         }
     }

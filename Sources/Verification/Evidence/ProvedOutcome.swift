@@ -101,6 +101,10 @@ package struct ProvedTimeline: Hashable, Sendable {
         }
     }
 
+    /// A variable that no open can name, so that released verifiers accept and show it.
+    static let restoreMark = Variable(name: "verdict:after_restore", value: "true")
+
+    package var isAfterRestore: Bool
     package var subject: String
     package var variables: [Variable]
     /// `nil` for an attempt of level 2.
@@ -115,7 +119,8 @@ package struct ProvedTimeline: Hashable, Sendable {
         subject = try reader.text("subject")
         var variables = try reader.variables()
         wording = ProvedWording(takingFrom: &variables)
-        self.variables = variables
+        isAfterRestore = variables.last?.name == Self.restoreMark.name
+        self.variables = isAfterRestore ? variables.dropLast() : variables
         verifiedCall = try reader.optionalText("verified call")
         opened = try Stamp(from: &reader)
         for _ in 0..<(try reader.count(ofAtLeast: 20)) {

@@ -36,7 +36,6 @@ extension StateMachine {
             alert: alert,
             isFraud: isFraud,
             at: moment,
-            calendar,
             into: &entry
         )
         append(entry, to: .alerts, at: moment.time)

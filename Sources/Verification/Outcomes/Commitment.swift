@@ -24,17 +24,17 @@ package struct Salt: Hashable, Sendable {
 
 extension AttemptRecord {
     /// Binds a feed item to the subject, the variables and the timeline up to the decision.
-    func commitment(_ calendar: ClusterCalendar) -> [UInt8] {
+    func commitment(_ calendar: ClusterCalendar, _ restores: RestoreLedger) -> [UInt8] {
         // Without a salt the hash would reveal the subject.
         guard level > .one else { return [UInt8](repeating: 0, count: SHA256.byteCount) }
-        return SHA256.hash(of: committedBytes(calendar))
+        return SHA256.hash(of: committedBytes(calendar, restores))
     }
 
     /// What the commitment hashes; `ProvedTimeline` decodes it.
     ///
     /// Published leaves depend on this encoding, so it must never change. It leaves out repeat counts, which change
     /// later, and everything derived from digits.
-    func committedBytes(_ calendar: ClusterCalendar) -> [UInt8] {
+    func committedBytes(_ calendar: ClusterCalendar, _ restores: RestoreLedger) -> [UInt8] {
         // A deadline passes before its entry's callback is recorded.
         let count =
             verdict?.callback.map { $0 + 1 }
@@ -43,6 +43,8 @@ extension AttemptRecord {
         bytes.reserveCapacity(384 + 192 * callbacks.count)
         salt.encode(into: &bytes)
         bytes.append(text: subject)
+        let variables =
+            restores.marksEvidence(of: self) ? variables + [ProvedTimeline.restoreMark] : variables
         if level >= .three {
             wording(lines: count).encode(after: variables, into: &bytes)
         } else {

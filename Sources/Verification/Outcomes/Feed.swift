@@ -14,9 +14,10 @@ package struct FeedItem: Hashable, Sendable {
     package var date: LogTime
     /// A fraud report caused the outcome or the lock; no part of the leaf.
     package var isFraud = false
-    /// These two are no part of the leaf either.
+    /// These three are no part of the leaf either.
     package var dialFailure: DialFailure?
     package var cause: OutcomeCause?
+    package var isAfterRestore = false
     /// `nil` for an outcome.
     package var alert: AlertType?
     /// The item as a Merkle leaf; docs/internals/formats.md has its bytes.
@@ -135,7 +136,7 @@ struct FeedEntry {
     let isFraud: Bool
     let dialFailure: DialFailure?
     let alert: AlertType?
-    private(set) var cause: OutcomeCause?
+    var cause: OutcomeCause?
     /// Empty and 0 unless Verdict has placed the call.
     private(set) var carrier: ArraySlice<UInt8> = []
     private(set) var callingCode: UInt16 = 0
@@ -151,7 +152,7 @@ struct FeedEntry {
         alert: AlertType? = nil,
         isFraud: Bool,
         at moment: Moment,
-        _ calendar: ClusterCalendar,
+        commitment: [UInt8] = [],
         into bytes: inout [UInt8]
     ) {
         bytes.append(varint: moment.index.number)
@@ -166,7 +167,7 @@ struct FeedEntry {
         bytes.append(record.state.rawValue | type << 4 | reason)
         bytes.append(varint: UInt64(record.flow.number))
         bytes.append(text: record.id.text)
-        bytes.append(counted: alert == nil ? record.commitment(calendar) : [])
+        bytes.append(counted: commitment)
         guard isExplained else { return }
         bytes.append(orZero: record.verdict?.cause)
         bytes.append(text: record.dialing?.carrier ?? "")
@@ -223,7 +224,11 @@ extension StateMachine {
         entry.reserveCapacity(128)
         let isFraud = attempts[position].isFraud && clusterRules.acknowledgesFraud
         attempts.read(position) {
-            FeedEntry.encode($0, isFraud: isFraud, at: moment, calendar, into: &entry)
+            let commitment = $0.commitment(calendar, restores)
+            FeedEntry.encode($0, isFraud: isFraud, at: moment, commitment: commitment, into: &entry)
+        }
+        if attempts.read(position, { restores.marks($0) }) {
+            restores.markItem(feed.count, of: attempts[position])
         }
         if attempts[position].attemptRules.hasFeed { attempts[position].feedSequence = feed.count }
         append(entry, to: .outcomes, at: moment.time)
@@ -315,15 +320,18 @@ extension StateMachine {
                 guard entry.flow < flowList.count,
                     let id = AttemptID(String(decoding: entry.attempt, as: UTF8.self))
                 else { throw .invalid(field: "feed") }
-                items.append(
-                    FeedItem(
-                        entry,
-                        sequence: sequence,
-                        id,
-                        flowList[entry.flow].definition,
-                        date: calendar.date(of: entry.moment.time)
-                    )
+                var item = FeedItem(
+                    entry,
+                    sequence: sequence,
+                    id,
+                    flowList[entry.flow].definition,
+                    date: calendar.date(of: entry.moment.time)
                 )
+                if stream == .outcomes, restores.marks(item: sequence) {
+                    item.isAfterRestore = true
+                    item.cause = restores.cause(ofItem: sequence, stored: entry.cause)
+                }
+                items.append(item)
             }
             return items
         } ?? []

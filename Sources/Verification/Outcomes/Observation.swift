@@ -21,7 +21,7 @@ extension StateMachine {
             index: deadlinesPassedFor ?? appliedIndex,
             flow: attempts[position].flow.definition.name,
             event: attempts.read(position, event),
-            cause: attempts[position].verdict?.cause
+            cause: attempts.read(position, restores.cause(of:))
         )
         observations?.append(observation)
     }

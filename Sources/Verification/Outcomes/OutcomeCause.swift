@@ -5,7 +5,7 @@ package enum OutcomeCause: UInt8, Hashable, Sendable, CaseIterable {
     case wrongCode = 1
     case locked, fraud, checkFailed, hungUp, noInput, busy, noAnswer, callFailed, machine,
         notPlaced, noCallback, noCall, agent, reported, cancelled, codeNotEntered, notConfirmed,
-        unconfirmedFraud, outage
+        unconfirmedFraud, outage, restored
 
     package var name: String {
         switch self {
@@ -29,6 +29,7 @@ package enum OutcomeCause: UInt8, Hashable, Sendable, CaseIterable {
         case .notConfirmed: "not_confirmed"
         case .unconfirmedFraud: "unconfirmed_fraud"
         case .outage: "outage"
+        case .restored: "restored"
         }
     }
 

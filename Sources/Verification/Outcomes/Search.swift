@@ -32,7 +32,7 @@ extension StateMachine {
 
     /// An attempt, if it still has this call; its ID may have been forgotten and used again.
     package func hit(_ id: AttemptID, call: String) -> SearchHit? {
-        look(id) { $0.names(call: call) ? $0.hit : nil } ?? nil
+        look(id) { $0.names(call: call) ? $0.hit(restores) : nil } ?? nil
     }
 
     /// An attempt, if it still has this subject, or with `nil` any; or an erased one that leads to older ones.
@@ -42,7 +42,7 @@ extension StateMachine {
                 record.isCompact
                 ? record.previousOfSubject != nil
                 : subject?.utf8.elementsEqual(record.subject.utf8) ?? true
-            return isInChain ? record.hit : nil
+            return isInChain ? record.hit(restores) : nil
         } ?? nil
     }
 
@@ -68,7 +68,7 @@ extension StateMachine {
             if newest.count > 2 * limit { trim() }
         }
         trim()
-        return newest.map { attempts[$0.position].hit }
+        return newest.map { attempts[$0.position].hit(restores) }
     }
 
     /// Whether an open would take the fixed URL from an open attempt of a flow that its client may not use.
@@ -98,8 +98,12 @@ extension StateMachine {
 }
 
 extension AttemptRecord {
-    fileprivate var hit: SearchHit {
-        SearchHit(view: view, ordinal: ordinal, previousOfSubject: previousOfSubject)
+    fileprivate func hit(_ restores: RestoreLedger) -> SearchHit {
+        SearchHit(
+            view: restores.view(of: self),
+            ordinal: ordinal,
+            previousOfSubject: previousOfSubject
+        )
     }
 
     func names(call: String) -> Bool { namedCall == call || callbacks.contains { $0.call == call } }

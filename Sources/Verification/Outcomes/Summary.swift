@@ -51,10 +51,12 @@ package struct Summary: Sendable {
     package mutating func count(page: UInt64, of machine: borrowing StateMachine) -> Bool {
         let (calendar, times) = (machine.calendar, times(machine.calendar))
         let first = max(times.lowerBound, machine.retention.forgetMark)
-        let flows = machine.flowList
+        let (flows, restores) = (machine.flowList, machine.restores)
+        let sequences = machine.feed.sequences(ofPage: page)
         return machine.readFeedPage(page) { _, reader throws(CommandDecodeError) in
-            while reader.remaining > 0 {
-                let entry = try FeedEntry(from: &reader)
+            for sequence in sequences {
+                var entry = try FeedEntry(from: &reader)
+                entry.cause = restores.cause(ofItem: sequence, stored: entry.cause)
                 guard entry.flow < flows.count else { throw .invalid(field: "feed") }
                 let time = entry.moment.time
                 guard time < times.upperBound else { return false }

@@ -176,6 +176,8 @@ package struct Outcome: Hashable, Sendable {
     package var isFraud = false
     package var dialFailure: DialFailure?
     package var cause: OutcomeCause?
+    /// The attempt was open in restored data, so the old cluster may have decided it differently.
+    package var isAfterRestore = false
     package init(
         state: AttemptState,
         index: EntryIndex,

@@ -157,6 +157,8 @@ package struct Rules: Sendable {
     package var bindsCallsToAccounts: Bool { level >= .seven }
     /// An outcome names the client or key of its deciding callback.
     package var namesDecidingClient: Bool { level >= .seven }
+    /// Every node applies restore entries, so evidence can say that its outcome follows one.
+    package var knowsRestores: Bool { level >= .seven }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }

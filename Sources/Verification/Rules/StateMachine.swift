@@ -39,6 +39,7 @@ package struct StateMachine: ~Copyable {
     package internal(set) var dialLedger = DialLedger()
     package internal(set) var dialChanges = DialChanges()
     package internal(set) var dialQueue = DialQueue()
+    package internal(set) var restores = RestoreLedger()
     /// The payload of the newest configuration entry, for checkpoints to carry; no part of the digest.
     package var membership: [UInt8] = []
     /// Collects the attempts that entries decide, unless it is `nil`; no part of the replicated state.
@@ -571,7 +572,7 @@ package struct StateMachine: ~Copyable {
     }
 
     package func attempt(_ id: AttemptID) -> AttemptView? {
-        look(id) { $0.view }
+        look(id) { [restores] in restores.view(of: $0) }
     }
 
     /// Everything recorded for an attempt, in log order.

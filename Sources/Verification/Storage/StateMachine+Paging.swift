@@ -121,7 +121,7 @@ extension StateMachine {
             id,
             indexed,
             { place in decoded(at: place, version, read, &known).value },
-            { $0.view }
+            restores.view
         )
     }
 

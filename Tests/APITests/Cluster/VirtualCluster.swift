@@ -43,7 +43,7 @@ final class VirtualCluster: TestCluster {
                     .map { Member($0, isVoter: isFounder($0)) }
             )
             (replica.release, replica.state.feedOrigin, replica.requestHold) = (
-                .current, 77, node.timers.requestHold
+                .current, 76 + replica.incarnation, node.timers.requestHold
             )
             replica.release.level = started.level
             replica.limits.feedPage = 4

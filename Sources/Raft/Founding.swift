@@ -1,0 +1,39 @@
+/// How a cluster continues the logs of an earlier one.
+///
+/// Its founders' logs may differ in age, and a majority of older ones would not have all that the others have applied. So
+/// only the newest log can win the first election. The winner's first entry is a *restore entry*.
+package struct Founding: Hashable, Sendable {
+    /// The end of the newest founder's log; `nil` if all were empty, or if this node came later.
+    package var entry: EntryID?
+    /// False beside an older release, which would take a restore entry for a plain no-op.
+    package var writesRestoreEntry = true
+
+    func admitsCandidate(endingWith last: EntryID) -> Bool { last >= entry ?? .zero }
+
+    /// Founders compare only the ends of their logs, so a node finds this out from its first leader, and stops.
+    var adviceOnConflict: String {
+        entry == nil
+            ? ""
+            : "; the cluster may have been founded from copies of different histories; stop all nodes, and run verdict recover on the newest copy"
+    }
+
+    /// A longer log already has the restore entry, so exactly one is committed.
+    func noopPayload(after last: EntryID) -> [UInt8] {
+        last == entry && writesRestoreEntry ? [1] : []
+    }
+}
+
+extension Entry {
+    /// A no-op, because every feature level accepts that with any payload.
+    @inlinable package var isRestore: Bool { kind == .noop && !payload.isEmpty }
+}
+
+extension RaftNode {
+    /// Makes a barred node a founder; what it promised to the earlier cluster needs no repair.
+    package mutating func found(after entry: EntryID) {
+        founding.entry = entry
+        guard isRepairing else { return }
+        isRepairing = false
+        writes.changeHardState()
+    }
+}
