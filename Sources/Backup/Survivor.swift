@@ -1,6 +1,7 @@
 package import Journal
 package import Raft
 import Store
+package import Verification
 
 /// The data directory of a stopped node, verified for a recovery after the loss of a majority.
 package struct Survivor: Sendable {
@@ -12,6 +13,13 @@ package struct Survivor: Sendable {
         case repairing
         case diverged
         case rebuilding
+    }
+
+    /// What the new cluster will start with.
+    package struct Preview: Sendable {
+        package let point: RestorePoint
+        /// Decided after `commitIndex`, so the old cluster may have decided them differently.
+        package let uncommittedOutcomes: [(attempt: AttemptID, state: AttemptState)]
     }
 
     package let identity: DirectoryIdentity
@@ -92,6 +100,20 @@ package struct Survivor: Sendable {
         digestKeyMark = try DigestKeyMark.read(from: &disk) ?? 0
     }
 
+    /// Replays the log in memory.
+    package func preview(on disk: inout some Disk) throws(JournalError) -> Preview {
+        var entries: [Entry] = []
+        let checkpoint = state.manifest?.entry.index ?? .zero
+        try forEachEntry(on: &disk) { if $0.index > checkpoint { entries.append($0) } }
+        var replay = try OfflineState(state.manifest, on: &disk)
+        var outcomes: [(attempt: AttemptID, state: AttemptState)] = []
+        for entry in entries {
+            let decided = try replay.apply(entry, on: &disk)
+            if entry.index > commitIndex { outcomes += decided }
+        }
+        return Preview(point: replay.point, uncommittedOutcomes: outcomes)
+    }
+
     /// Writes the directory of this node in a new cluster, in which every entry is committed.
     ///
     /// - Precondition: the target has the survivor's node number, by which the node recognises its queued callbacks.
@@ -115,13 +137,22 @@ package struct Survivor: Sendable {
         )
         try Restoration(contents, target).run(from: &source, to: &disk) {
             (source, body) throws(JournalError) in
-            var next = firstIndex
-            try log.forEachEntry(on: &source) { entry throws(JournalError) in
-                guard entry.index == next, entry.isInLog(through: last, terms) else { return }
+            try forEachEntry(on: &source) { entry throws(JournalError) in
                 try body(entry)
-                progress(next)
-                next = next.next
+                progress(entry.index)
             }
+        }
+    }
+
+    private func forEachEntry(
+        on disk: inout some Disk,
+        _ body: (Entry) throws(JournalError) -> Void
+    ) throws(JournalError) {
+        var next = firstIndex
+        try log.forEachEntry(on: &disk) { entry throws(JournalError) in
+            guard entry.index == next, entry.isInLog(through: last, terms) else { return }
+            try body(entry)
+            next = next.next
         }
     }
 }

@@ -117,6 +117,10 @@ struct SurvivorTests {
         (survivor, disk) = try recovered(&source)
         #expect(survivor.last.term == Term(9) && survivor.intake.count == 2)
         #expect(survivor.last.index.distance(from: survivor.commitIndex) == 2)
+        let writes = source.performed
+        let preview = try survivor.preview(on: &source)
+        #expect(preview.uncommittedOutcomes.map(\.attempt.text) == ["va_uncommitted"])
+        #expect(preview.point.openAttempts == 3 && source.performed == writes)
         let log = try LogInspection(&disk, entries: 1...9999)
         #expect(UInt64(log.places.count) == survivor.last.index.number)
         #expect(!log.places.contains { $0.entry.kind == .configuration })

@@ -17,6 +17,54 @@ extension ClusterTests {
             }
         }
 
+        @Test("a copied directory of each release starts as a restored cluster", arguments: 1...6)
+        func copyOfRelease(level: Int) throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                let old = OldRelease(level: level)
+                try old.adopt(cluster)
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacing(" may_move: true,", with: "")
+                }
+                try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
+                // The fixtures were recorded with may_move, so the first start only notes the place.
+                try cluster.start(1)
+                try cluster.awaitReady()
+                #expect(try !cluster.get("/v1/cluster", at: 1).text.contains("restored"))
+                cluster.kill(1)
+                let data = cluster.dataDirectory(of: 1)
+                try FileManager.default.moveItem(atPath: data, toPath: data + "-original")
+                try FileManager.default.copyItem(atPath: data + "-original", toPath: data)
+                try cluster.start(1)
+                try cluster.awaitReady()
+                try old.expectRecordedResponses(cluster, containing: "/timeline")
+                let status = try cluster.command("status", "--cluster", cluster.clusterFile)
+                #expect(status.status == 0 && status.output.contains("restored or recovered"))
+                #expect(try cluster.view(of: 1).level == level)
+            }
+        }
+
+        @Test("a backup refuses what is no directory, and says when outcomes may be missing")
+        func backupWarnings() throws {
+            try withCluster { cluster in
+                let backup = ["backup", "--cluster", cluster.clusterFile, "--node", "1", "--to"]
+                for place in ["-", "s3://bucket/x"] {
+                    let run = try cluster.command(backup + [place])
+                    #expect(run.status == 2 && run.errors.contains("local directory"), "\(run)")
+                }
+                let whole = try cluster.command(backup + [cluster.directory + "/whole"])
+                #expect(whole.status == 0 && !whole.errors.contains("missing"), "\(whole)")
+                for node in [2, 3] { cluster.kill(node) }
+                try eventually("node 1 has no majority") {
+                    try cluster.get("/readyz", at: 1, token: nil).status == 503
+                }
+                let alone = try cluster.command(backup + [cluster.directory + "/alone"])
+                #expect(
+                    alone.status == 0 && alone.errors.contains("outcomes may be missing"),
+                    "\(alone)"
+                )
+            }
+        }
+
         @Test("a survivor founds a new cluster with its outcomes and its queued callbacks")
         func survivor() throws {
             try withCluster(starts: false) { cluster in

@@ -256,6 +256,8 @@ extension ClusterTests {
                     let check = try cluster.command("check-config", cluster.configuration(of: 1))
                     #expect(check.status == 2 && check.errors.contains(cause), "\(check.errors)")
                     try reload(cluster, 1, until: cause)
+                    let status = try cluster.command("status", "--cluster", cluster.clusterFile)
+                    #expect(status.output.contains("node 1 refused its last reload"), "\(status)")
                     let text = try metrics()
                     #expect(
                         text.contains(sample) && text.contains("verdict_last_reload_successful 0\n")

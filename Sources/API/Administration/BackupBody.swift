@@ -25,6 +25,7 @@ package enum BackupBody {
         cluster: String,
         directory: String?,
         digestKeyMark: UInt64,
+        isCurrent: Bool,
         _ view: BackupView
     ) -> [UInt8] {
         var json = JSONText()
@@ -35,6 +36,7 @@ package enum BackupBody {
         json.key("directory")
         if let directory { json.string(directory) } else { json.null() }
         json.member("digest_key_mark", name(digestKeyMark))
+        json.member("current", isCurrent)
         switch view {
         case .preparing, .logIncomplete: json.member("state", "preparing")
         case .ready(let contents):

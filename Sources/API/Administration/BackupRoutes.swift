@@ -107,6 +107,7 @@ struct BackupRoutes {
             cluster: cluster,
             directory: replica.directoryIdentity?.directory.description,
             digestKeyMark: digestKeyMark,
+            isCurrent: replica.canCommit && replica.lag(at: now) != .behind,
             view
         )
     }

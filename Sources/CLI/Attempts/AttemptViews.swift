@@ -23,6 +23,7 @@ extension Attempt {
                 ("reason", outcome.reason.map { $0 == "no_callback" ? "\($0): \(noCallback)" : $0 })
             )
             rows.append(("cause", outcome.cause))
+            if outcome.after_restore == true { rows.append(RestoreText.mark) }
             if !origin.isEmpty { rows.append(("from", origin.joined(separator: ", "))) }
             rows.append(("sent by", outcome.client))
             rows.append(("received in", outcome.region))

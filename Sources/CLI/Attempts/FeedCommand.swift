@@ -153,7 +153,7 @@ extension FeedPage.Item {
         let what = state?.padded(to: 9) ?? type
         return [
             "\(sequence)", decided_at ?? at, what, flow, attempt, reason,
-            cause == reason ? nil : cause,
+            cause == reason ? nil : cause, after_restore == true ? "after_restore" : nil,
         ].compactMap(\.self)
             .joined(separator: "  ")
     }
@@ -169,6 +169,7 @@ extension FeedPage.Item {
             "type": type, "attempt": attempt, "flow": flow, "state": state, "reason": reason,
             "cause": cause,
         ])
+        if let after_restore { json.member("after_restore", after_restore) }
         if let index { json.member("index", index) }
         add(["decided_at": decided_at, "leaf": leaf, "at": at])
         json.endObject()

@@ -33,9 +33,14 @@ package enum BackupCommand {
         ] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
         let directory = try arguments.required("--to")
+        guard directory != "-", !directory.contains("://") else {
+            throw arguments.failure(
+                "--to must be a local directory; write the backup there, then pack it with tar and upload it"
+            )
+        }
         let client = try ClusterClient(arguments)
         var disk = try open(directory)
-        let transfer = try BackupTransfer(client, allowsGap: arguments.has("--allow-gap"))
+        var transfer = try BackupTransfer(client, allowsGap: arguments.has("--allow-gap"))
         let (found, isCompared): (BackupInspection, Bool?)
         do throws(CommandFailure) {
             (found, isCompared) = try transfer.copy(to: &disk, in: directory)
@@ -44,6 +49,14 @@ package enum BackupCommand {
             throw CommandFailure(
                 error.status,
                 "\(error.message)\n\(directory) is an incomplete backup; remove it and try again"
+            )
+        }
+        if transfer.isCurrent == false {
+            Terminal.error(
+                """
+                warning: the node had no majority or was behind, so outcomes may be missing from this backup; \
+                take another once verdict status shows a leader
+                """
             )
         }
         if isCompared == false {
@@ -56,7 +69,12 @@ package enum BackupCommand {
         }
         Terminal.print(
             arguments.has("--json")
-                ? BackupReport.document(found, directory: directory, isCompared: isCompared)
+                ? BackupReport.document(
+                    found,
+                    directory: directory,
+                    isCompared: isCompared,
+                    isCurrent: transfer.isCurrent
+                )
                 : BackupReport.text(found, directory: directory)
         )
         return .done
@@ -83,6 +101,8 @@ package enum BackupCommand {
 private struct BackupTransfer {
     private let client: ClusterClient
     private let name: String
+    /// The node had a majority at the start and when its checkpoint was ready; older nodes do not say.
+    private(set) var isCurrent: Bool?
     private let source: ClusterFile.Node
     private var node: Int { source.node }
     /// How long a node may take for its checkpoint.
@@ -104,6 +124,7 @@ private struct BackupTransfer {
                         client = all
                         source = node
                         name = begun.backup
+                        isCurrent = begun.current
                         return
                     }
                     status = .no
@@ -163,7 +184,7 @@ private struct BackupTransfer {
         }
     }
 
-    func copy(
+    mutating func copy(
         to disk: inout FileDisk,
         in directory: String
     ) throws(CommandFailure) -> (BackupInspection, isCompared: Bool?) {
@@ -191,7 +212,7 @@ private struct BackupTransfer {
     }
 
     /// Waits for the node's checkpoint, and until that is compared.
-    private func plan() throws(CommandFailure) -> (BackupWriter.Plan, isCompared: Bool?) {
+    private mutating func plan() throws(CommandFailure) -> (BackupWriter.Plan, isCompared: Bool?) {
         let deadline = ContinuousClock.now + Self.patience
         while true {
             guard let reply = try get(.backup(name)).value else {
@@ -204,6 +225,7 @@ private struct BackupTransfer {
                         "node \(node) returned no valid file list for the backup"
                     )
                 }
+                if reply.current == false { isCurrent = false }
                 return (plan, reply.compared)
             }
             guard ContinuousClock.now < deadline else {

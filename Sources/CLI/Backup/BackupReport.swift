@@ -4,6 +4,7 @@ import Digest
 import HTTP
 import Journal
 import Raft
+import Verification
 
 /// What is said of a backup, for people and for scripts.
 package enum BackupReport {
@@ -12,7 +13,7 @@ package enum BackupReport {
         var lines = [
             "backup     \(directory), of node \(manifest.node.number) of cluster \(manifest.cluster)",
             "made at    \(RFC3339.string(milliseconds: manifest.madeAt))",
-            stateLine(manifest),
+            stateLine(backup),
             "log        "
                 + (backup.entries == 0
                     ? "none" : "\(backup.entries) entries from \(manifest.firstIndex) on"),
@@ -28,13 +29,15 @@ package enum BackupReport {
         _ backup: BackupInspection,
         data: String,
         node: Int,
-        cluster: String
+        cluster: String,
+        point: RestorePoint
     ) -> String {
         let manifest = backup.manifest
         var lines = [
             "\(data) is the data directory of node \(node) of cluster \(cluster)",
-            stateLine(manifest),
+            stateLine(backup),
             "log        \(backup.entries) entries through \(manifest.entry.index)",
+            "open       \(RestoreText.openAttempts(at: point))",
         ]
         if cluster == manifest.cluster {
             lines.append(
@@ -44,9 +47,10 @@ package enum BackupReport {
         return lines.joined(separator: "\n")
     }
 
-    private static func stateLine(_ manifest: BackupManifest) -> String {
-        "state      as of entry \(manifest.entry), "
-            + "\(RFC3339.string(milliseconds: manifest.time.milliseconds)): "
+    private static func stateLine(_ backup: BackupInspection) -> String {
+        let manifest = backup.manifest
+        return "state      as of entry \(manifest.entry), "
+            + "\(RFC3339.string(milliseconds: backup.date.milliseconds)): "
             + "\(manifest.attempts) attempts, sum \(Hex.string(manifest.state))"
     }
 
@@ -58,7 +62,8 @@ package enum BackupReport {
         _ backup: BackupInspection,
         directory: String,
         isCompared: Bool? = nil,
-        restored: (data: String, node: Int, cluster: String)? = nil
+        isCurrent: Bool? = nil,
+        restored: (data: String, node: Int, cluster: String, point: RestorePoint)? = nil
     ) -> String {
         let manifest = backup.manifest
         var json = JSONText()
@@ -70,10 +75,11 @@ package enum BackupReport {
         json.member("made_at", milliseconds: manifest.madeAt)
         json.member("term", manifest.entry.term.number)
         json.member("index", manifest.entry.index.number)
-        json.member("time", milliseconds: manifest.time.milliseconds)
+        json.member("time", milliseconds: backup.date.milliseconds)
         json.member("attempts", manifest.attempts)
         json.member("state", Hex.string(manifest.state))
         if let isCompared { json.member("compared", isCompared) }
+        if let isCurrent { json.member("current", isCurrent) }
         json.member("log_from", manifest.firstIndex.number)
         json.member("entries", backup.entries)
         json.key("files")
@@ -92,6 +98,10 @@ package enum BackupReport {
             json.member("data", restored.data)
             json.member("node", restored.node)
             json.member("cluster", restored.cluster)
+            json.member("open_attempts", restored.point.openAttempts)
+            if let last = restored.point.lastExpiry {
+                json.member("last_expires_at", milliseconds: last.milliseconds)
+            }
             json.endObject()
         }
         json.member("damage", backup.damage)

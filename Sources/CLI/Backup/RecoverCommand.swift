@@ -17,6 +17,7 @@ package enum RecoverCommand {
             Verifies the data directory DIR of a stopped node, reports its last entry and what may be lost, and
             asks for confirmation. It then copies the state, the whole log and the intake to DIR2, for the same
             node in a new single-node cluster. DIR stays unchanged. DIR2 must be empty or not exist.
+            Run as root, it gives the files to the owner of DIR2, or of its parent if DIR2 is new.
 
             Among several survivors, choose the one whose last entry has the highest term, and then the highest
             index. To compare them, run this command on each and do not confirm.
@@ -58,9 +59,10 @@ package enum RecoverCommand {
             }
             Terminal.error("Verifying \(source)…")
             let survivor = try Survivor.read(&from)
-            Terminal.print(report(survivor))
+            Terminal.print(report(survivor, try survivor.preview(on: &from)))
             if !arguments.has("--yes") { try confirm(cluster) }
 
+            let owner = DestinationOwner(of: data)
             let directory = try DataDirectory(data)
             var to = try directory.disk()
             let total = survivor.last.index.next.distance(from: survivor.firstIndex)
@@ -77,6 +79,7 @@ package enum RecoverCommand {
                     Terminal.error("Copied \(done) of \(total) log entries")
                 }
             }
+            try owner.take(try to.list())
             withExtendedLifetime(directory) {}
             Terminal.print(nextSteps(survivor, data: data, cluster: cluster))
         } catch let refusal as Survivor.Refusal {
@@ -140,7 +143,10 @@ package enum RecoverCommand {
         }
     }
 
-    private static func report(_ survivor: Survivor) -> String {
+    private static func report(_ survivor: Survivor, _ preview: Survivor.Preview) -> String {
+        let tail = preview.uncommittedOutcomes.map { "\n  \($0.attempt.text)  \($0.state.name)" }
+        let heading =
+            "\n\nThese outcomes are not known to be committed. They will stand, so compare them with your backend's:"
         let (identity, last) = (survivor.identity, survivor.last)
         let losses =
             survivor.intakeLosses == 0
@@ -148,16 +154,17 @@ package enum RecoverCommand {
         return """
             survivor    node \(identity.node.number) of cluster \(identity.cluster.escapingControls())
             last entry  term \(last.term), index \(last.index), \
-            \(RFC3339.string(milliseconds: survivor.time.milliseconds))
+            \(RFC3339.string(milliseconds: preview.point.date.milliseconds))
             log         from index \(survivor.firstIndex), known to be committed through \(survivor.commitIndex); \
             all of it is kept
             intake      \(survivor.intake.count) queued callback\(survivor.intake.count == 1 ? "" : "s")\(losses)
+            open        \(RestoreText.openAttempts(at: preview.point))
 
             These may be lost:
               - Attempts and outcomes that the other nodes committed without this one, usually after the time above.
                 Callers may have been told such an outcome, and a retried callback can decide the attempt differently.
               - Callbacks in the intakes of the other nodes.
-            """
+            """ + (tail.isEmpty ? "" : heading + tail.joined())
     }
 
     private static func nextSteps(_ survivor: Survivor, data: String, cluster: String) -> String {
@@ -169,7 +176,7 @@ package enum RecoverCommand {
 
             \(data) is the data directory of node \(node) of cluster \(cluster).
 
-            Next steps:
+            Next steps (docs/operate/recover.md has the commands for a packaged host):
               1. Keep every node of \(survivor.identity.cluster.escapingControls()) stopped.
               2. With peer_tls, create a certificate for the new name, and install it with the new ca.pem:
                    verdict certificate ca --dir NEW --cluster \(cluster)

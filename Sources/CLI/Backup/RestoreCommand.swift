@@ -17,6 +17,9 @@ package enum RestoreCommand {
             start the nodes. They serve once all have connected. The state, responses, timelines and log
             come from the backup; identity, term and votes are new.
 
+            It reports the open attempts, which the old cluster may have decided, and when the last one expires.
+            Run as root, it gives the files to the owner of DIR2, or of its parent if DIR2 is new.
+
             Give the new cluster a new name, so that its nodes and the original's refuse each other. The two
             clusters must never connect. Reuse the old name only if every old node is permanently gone.
             """,
@@ -41,11 +44,12 @@ package enum RestoreCommand {
             throw arguments.failure("--cluster-name must be 1–64 characters of A-Z a-z 0-9 . _ : -")
         }
         let mebibytes = try arguments.integer("--segment-mib", 1...1024) ?? 64
-        let backup: BackupInspection
+        let (backup, point): (BackupInspection, RestorePoint)
         do {
             var from = try FileDisk(directory: source, opensAnew: true)
             // Before anything is made.
             _ = try BackupManifest.read(from: &from)
+            let owner = DestinationOwner(of: data)
             let directory = try DataDirectory(data)
             var to = try directory.disk()
             // Before all of the backup is read; what a restore has left is told apart there.
@@ -60,6 +64,8 @@ package enum RestoreCommand {
                 to: &to,
                 as: .init(cluster: cluster, node: NodeID(UInt32(node)), mebibytes: mebibytes)
             )
+            try owner.take(try to.list())
+            point = try backup.restorePoint(on: &from)
         } catch let JournalError.missing(file) where file == BackupManifest.name {
             throw CommandFailure(
                 .no,
@@ -75,9 +81,15 @@ package enum RestoreCommand {
                 ? BackupReport.document(
                     backup,
                     directory: source,
-                    restored: (data, node, cluster)
+                    restored: (data, node, cluster, point)
                 )
-                : BackupReport.restored(backup, data: data, node: node, cluster: cluster)
+                : BackupReport.restored(
+                    backup,
+                    data: data,
+                    node: node,
+                    cluster: cluster,
+                    point: point
+                )
         )
         return .done
     }

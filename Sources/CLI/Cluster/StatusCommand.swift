@@ -15,6 +15,7 @@ package enum StatusCommand {
             intake, clock skew, log gaps, settings that differ between nodes, refused signatures, failing carriers,
             dead letters, paused webhooks, and regions whose loss would stop decisions. They also say if log time
             differs from the clocks, and if disk space, a certificate, a client or a limit is about to run out.
+            A refused reload is reported until one succeeds, and a restore or recovery for ever.
             Exits 0 if there is a leader, 1 if there is none or the token is refused, 3 if no node responds.
             """,
         options: [
@@ -66,6 +67,7 @@ package struct ClusterSummary: Encodable, Sendable {
         var caught_up: Bool?
         var avoids_leading: [String]?
         var running_out: [String]?
+        var refused_reload: String?
         /// What it says of itself: `healthy`, or what keeps it from doing all that it is there for.
         var condition: String?
         /// The data directory that stands for it, as it says itself or else as the leader does.
@@ -96,6 +98,7 @@ package struct ClusterSummary: Encodable, Sendable {
     var decision_ms: Double?
     var best_decision_ms: Double?
     var retention: ClusterView.Retention?
+    var restored: ClusterView.Restored?
     /// The node of a membership change in progress.
     var changing: Int?
     /// The cluster's members, if the cluster file lists others.
@@ -136,6 +139,7 @@ package struct ClusterSummary: Encodable, Sendable {
                 row.slow_sync_ms = own?.slow_sync_ms
                 row.avoids_leading = own?.avoids_leading
                 row.running_out = answer.view.running_out
+                row.refused_reload = answer.view.refused_reload
                 row.caught_up = own?.caught_up
                 row.condition = own?.condition
                 row.directory = own?.directory
@@ -171,6 +175,7 @@ package struct ClusterSummary: Encodable, Sendable {
             nodes.append(row)
         }
         retention = judge?.view.retention
+        restored = judge?.view.restored
         clock_trouble = judge.flatMap { ClockTrouble($0.view) }
         if let listed = judge?.view.nodes.map(\.node), Set(listed) != Set(members.map(\.node)) {
             self.members = listed
@@ -263,6 +268,7 @@ package struct ClusterSummary: Encodable, Sendable {
             )
             text += "\ndecided attempts: \(kept)"
         }
+        if let restored { text += "\n\(RestoreText.note(restored))" }
         if let changing { text += "\na change of members is in progress for node \(changing)" }
         if let members {
             text += "\nthe members are nodes \(members.map(String.init).joined(separator: ", ")); "
@@ -273,6 +279,10 @@ package struct ClusterSummary: Encodable, Sendable {
         if let clock_trouble { text += "\n\(clock_trouble.line)" }
         for node in nodes {
             for warning in node.running_out ?? [] { text += "\nnode \(node.node): \(warning)" }
+            if let reason = node.refused_reload {
+                text += "\nnode \(node.node) refused its last reload (\(reason)); "
+                text += "correct what its log names before you restart it"
+            }
             if let problem = node.problem { text += "\nnode \(node.node): \(problem)" }
             if let condition = node.condition, condition != "healthy" {
                 text += "\nnode \(node.node) is \(condition)"

@@ -47,6 +47,7 @@ struct EvidenceReport: Encodable {
     var nodes: Int
     // The rest needs a timeline.
     var reason: String?
+    var after_restore: Bool?
     var subject: String?
     var variables: [String: String]?
     // These five need an attempt of level 3.
@@ -78,6 +79,7 @@ struct EvidenceReport: Encodable {
         variables = Dictionary(details.variables.map { ($0.name, $0.value) }) { first, _ in first }
         deciding_callback = outcome.decidingCallback.map { Entry($0) }
         if outcome.decidingCallback?.check == .fraud { reason = DigitsCheck.fraud.name }
+        if details.isAfterRestore { after_restore = true }
         if let wording = details.wording {
             (flow, language, prompt) = (wording.flow, wording.language, wording.prompt)
             (spoken_variables, prompted_calls) = (wording.spokenVariables, wording.promptedCalls)
@@ -92,6 +94,7 @@ struct EvidenceReport: Encodable {
             ("reason", reason), ("flow", flow),
             ("subject", subject.flatMap { $0.isEmpty ? nil : $0 }),
         ]
+        if after_restore == true { rows.insert(RestoreText.mark, at: 0) }
         for (name, value) in (variables ?? [:]).sorted(by: <) {
             let isSilent = spoken_variables?.contains(name) == false
             rows.append(("{\(name)}\(isSilent ? " unspoken" : "")", value))

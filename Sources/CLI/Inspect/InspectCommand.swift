@@ -244,7 +244,7 @@ package enum InspectCommand {
     /// What an entry is, without anything that was keyed in or agreed on as a secret.
     private static func describe(_ entry: Entry) -> String {
         switch entry.kind {
-        case .noop: return "noop"
+        case .noop: return entry.isRestore ? "restore" : "noop"
         case .configuration: return "configuration"
         case .activation: return "activate level \(entry.payload.first ?? 0)"
         case .command: break

@@ -62,6 +62,7 @@ package struct Attempt: Decodable, Sendable {
         package var verified_call: String?
         package var reason: String?
         package var cause: String?
+        package var after_restore: Bool?
     }
     package struct Counts: Decodable, Sendable {
         package var callbacks: UInt64

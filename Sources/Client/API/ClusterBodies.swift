@@ -39,6 +39,12 @@ package struct ClusterView: Decodable, Sendable {
         package var details_seconds: UInt64
         package var forget_after_seconds: UInt64?
     }
+    /// Where the old data of the newest restore or recovery ends.
+    package struct Restored: Codable, Sendable {
+        package var as_of: String
+        package var sequence, open_attempts: UInt64
+        package var last_expires_at: String?
+    }
     package var leader: Int?
     package var term: UInt64
     package var nodes: [Node]
@@ -48,6 +54,8 @@ package struct ClusterView: Decodable, Sendable {
     package var level: Int?
     package var log_time_lead_ms, retention_delay_seconds: UInt64?
     package var running_out: [String]?
+    package var restored: Restored?
+    package var refused_reload: String?
     /// Fingerprints of its settings, by name.
     package var configuration: [String: String]?
     /// The node that would lead best, and the mean of a decision with this leader and that one.
@@ -123,6 +131,6 @@ package struct BackupState: Decodable {
     package var entry: Entry?
     package var log_from: UInt64?
     /// Older nodes do not say.
-    package var compared: Bool?
+    package var compared, current: Bool?
     package var files: [File]?
 }

@@ -6,6 +6,7 @@ package struct FeedPage: Decodable {
         package var attempt, flow: String
         package var type, state, reason, cause, decided_at, leaf, at: String?
         package var index: UInt64?
+        package var after_restore: Bool?
     }
     package var origin: String
     package var items: [Item]

@@ -1,4 +1,5 @@
 internal import HTTP
+internal import Verification
 
 /// The body of `GET /v1/cluster`: the cluster as one node sees it.
 package struct ClusterBody: Hashable, Sendable {
@@ -131,10 +132,12 @@ package struct ClusterBody: Hashable, Sendable {
     ///
     /// Another one than the leader only where the gain is worth a move.
     package var bestLeader: UInt32?
-    /// These three are left out while there is nothing to report.
+    /// These five are left out while there is nothing to report.
     var dateLeadMilliseconds: UInt64 = 0
     var retentionDelaySeconds: UInt64 = 0
     var runningOut: [String] = []
+    var restored: RestorePoint?
+    var refusedReload: String?
     /// The mean of a decision over all regions, in milliseconds of round trips: with the leader there
     /// is, and with the best one.
     package var decisionMilliseconds: Double?
@@ -246,12 +249,26 @@ package struct ClusterBody: Hashable, Sendable {
             for warning in runningOut { json.string(warning) }
             json.endArray()
         }
+        if let restored { json.restored(restored) }
+        if let refusedReload { json.member("refused_reload", refusedReload) }
         json.endObject()
         return json.bytes
     }
 }
 
 extension JSONText {
+    fileprivate mutating func restored(_ point: RestorePoint) {
+        key("restored")
+        beginObject()
+        member("as_of", milliseconds: point.date.milliseconds)
+        member("sequence", point.sequence)
+        member("open_attempts", point.openAttempts)
+        if let last = point.lastExpiry {
+            member("last_expires_at", milliseconds: last.milliseconds)
+        }
+        endObject()
+    }
+
     fileprivate mutating func certificates(_ certificates: [ClusterBody.Certificate]?) {
         key("certificates")
         guard let certificates else { return null() }

@@ -7,6 +7,14 @@ import Replica
 
 /// Replaces flows, targets, carriers, checkers, secrets and certificates while the node runs.
 extension NodeLoop {
+    private static let certificateFailure: StaticString =
+        "certificates not reloaded; the old ones stay in use"
+
+    /// Any reader may see it, so the details stay in the log.
+    var refusedReload: String? {
+        metrics.history.refusedReload ?? (tls.watch.hasFailed ? "\(Self.certificateFailure)" : nil)
+    }
+
     /// `SIGHUP`: everything is replaced, or nothing.
     func reload() {
         let sender = ReloadChannel.toSender()
@@ -16,16 +24,16 @@ extension NodeLoop {
             let newer = try NodeConfiguration.load(configuration.source)
             failure = "secrets not reloaded; the old ones stay in use"
             let fresh = try secrets.reloaded(for: newer, running: configuration)
-            failure = "certificates not reloaded; the old ones stay in use"
+            failure = Self.certificateFailure
             // Last of the steps that can fail, because it takes effect at once.
             let kept = try reloadCertificates(for: newer)
             use(configuration.applying(newer), fresh)
-            metrics.history.lastReloadSucceeded = true
+            metrics.history.refusedReload = nil
             let warnings = warn(about: newer, kept: kept)
             sender?.report(succeeded: true, warnings.joined(separator: "\n"))
         } catch {
             log.error("node", failure, ["error": .text("\(error)"), "changed": .text("nothing")])
-            metrics.history.lastReloadSucceeded = false
+            metrics.history.refusedReload = "\(failure)"
             sender?.report(succeeded: false, "\(error)")
         }
     }
@@ -38,11 +46,7 @@ extension NodeLoop {
         do { use(try tls.read(tls.settings)) } catch { errors.append(error) }
         tls.watch.hasFailed = !errors.isEmpty
         for error in errors {
-            log.error(
-                "node",
-                "certificates not reloaded; the old ones stay in use",
-                ["error": .text("\(error)")]
-            )
+            log.error("node", Self.certificateFailure, ["error": .text("\(error)")])
         }
     }
 

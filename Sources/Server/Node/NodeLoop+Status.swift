@@ -83,6 +83,8 @@ extension NodeLoop {
         body.runningOut =
             tls.warnings.map { "certificate \($0)" }
             + Headroom.warnings(configuration, secrets, replica, at: clusterTime)
+        body.restored = replica.machine.restores.newest
+        body.refusedReload = refusedReload
         body.cluster = configuration.cluster
         body.links = clusterLinks()
         body.level = replica.machine.level.number

@@ -7,7 +7,8 @@ import Reactor
 package struct MetricsHistory: Sendable {
     /// The last value of each cumulative series, by name and labels.
     var totals: [[UInt8]: UInt64] = [:]
-    var lastReloadSucceeded = true
+    /// Why the last `SIGHUP` changed nothing.
+    var refusedReload: String?
     let startMilliseconds = Clock.wallMilliseconds()
     private let start = Clock.monotonic()
 

@@ -459,7 +459,7 @@ struct MetricsPage {
         text.gauge(
             "verdict_last_reload_successful",
             "0 if the last reload left old settings, secrets or certificates in use.",
-            metrics.history.lastReloadSucceeded && !node.tls.watch.hasFailed
+            node.refusedReload == nil
         )
     }
 
