@@ -5,7 +5,7 @@ import uuid
 from collections.abc import Iterator
 from pathlib import Path
 
-from caller import Caller, block
+from caller import DIALPLAN, Caller
 from dialplan import settings
 
 from cluster import Cluster, wait_until
@@ -31,7 +31,7 @@ def start(cluster: Cluster, prefix: Path) -> None:
         "modules": "[modules]\n" + "".join(f"load={name}.so\n" for name in MODULES.split()),
         "manager": f"[general]\nenabled=yes\nbindaddr=127.0.0.1\nport={cluster.port}\n"
         "[test]\nsecret=test\nread=dialplan\nwrite=all\n",
-        "extensions": block("ini") + ENTRY,
+        "extensions": DIALPLAN.read_text() + ENTRY,
         "stasis": "",
     }
     for name, text in files.items():

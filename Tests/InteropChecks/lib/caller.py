@@ -11,12 +11,12 @@ from cluster import Cluster
 TOKEN = "token-of-the-recipes-ivr"
 # For the dialplan that opens its attempt.
 OPENER_TOKEN = "token-of-the-recipes-pbx"
+DIALPLAN = Path("cluster/examples/asterisk/json-api.conf")
 
 
 def block(language: str) -> str:
     """The recipes' only code block in this language."""
-    _, asterisk = Path("docs/connect/asterisk.md").read_text().split("## Asterisk on the JSON API")
-    recipes = Path("docs/connect/your-own-ivr.md").read_text() + asterisk
+    recipes = Path("docs/connect/your-own-ivr.md").read_text()
     (code,) = re.findall(rf"```{language}\n(.*?)\n```", recipes, re.DOTALL)
     return code
 

@@ -6,7 +6,7 @@ import time
 import uuid
 from urllib.parse import quote
 
-from caller import OPENER_TOKEN, TOKEN, Caller, block, curl, origins
+from caller import DIALPLAN, OPENER_TOKEN, TOKEN, Caller, curl, origins
 
 from cluster import Cluster
 
@@ -30,7 +30,7 @@ class Channel:
         self.variables = settings(cluster, caller) | {"UNIQUEID": f"pbx-{uuid.uuid4()}"}
         self.extensions: dict[str, list[tuple[str, str, str]]] = {}
         pattern = r"^(?:exten => (\w+),1| same => n(?:\((\w+)\))?),(\w+)\((.*)\)$"
-        for name, label, application, data in re.findall(pattern, block("ini"), re.MULTILINE):
+        for name, label, application, data in re.findall(pattern, DIALPLAN.read_text(), re.MULTILINE):
             if name:
                 lines = self.extensions[name] = []
             lines.append((label, application, data))
