@@ -1890,7 +1890,7 @@ components:
         dial_extension: { type: string, description: One asterisk for each character of the extension. }
         dials: { type: array, items: { $ref: "#/components/schemas/Dial" }, description: With dial; always one pending dial. }
         url_token: { type: string, description: The parameter t of a platform's first URL; absent at feature level 1. }
-        warnings: { type: array, items: { type: string }, description: What was guessed about amounts; absent if nothing. }
+        warnings: { type: array, items: { type: string }, description: What is doubtful about amounts; absent if nothing. }
     Erased:
       type: object
       required: [erased]
@@ -2247,7 +2247,11 @@ components:
         channel: { type: string }
         dial: { type: integer, description: With the event dial; its number. }
         carrier: { type: string }
-        detail: { type: string, description: "Why the dial was refused or is unknown, or why the check has failed." }
+        detail:
+          type: string
+          description: >-
+            Why the dial was refused or is unknown, or why the check has failed. From feature level 7, it starts with
+            "no code to compare" for digits of a code attempt that was opened without a challenge.
         prompt: { type: string, description: "With the event opened; the words of the request, without a code." }
         silence: { type: boolean, const: true, description: "The answer asked for keys, and a gather ended without any." }
         status: { type: string, description: "How a call ended, or a dial's current status." }
@@ -2663,7 +2667,7 @@ components:
         compared: { type: boolean, description: Whether a majority confirmed the state hash. Present once ready. }
         current:
           type: boolean
-          description: False if the node was without a majority, so that outcomes may be missing. Present once ready.
+          description: False if the node was without a majority, so that outcomes may be missing. In every state.
         files:
           description: Present once ready.
           type: array
