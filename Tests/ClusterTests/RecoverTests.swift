@@ -17,7 +17,7 @@ extension ClusterTests {
             }
         }
 
-        @Test("a copied directory of each release starts as a restored cluster", arguments: 1...6)
+        @Test("a copied directory of each release starts as a restored cluster", arguments: 1...7)
         func copyOfRelease(level: Int) throws {
             try withCluster(nodes: 1, starts: false) { cluster in
                 let old = OldRelease(level: level)
@@ -29,7 +29,10 @@ extension ClusterTests {
                 // The fixtures were recorded with may_move, so the first start only notes the place.
                 try cluster.start(1)
                 try cluster.awaitReady()
-                #expect(try !cluster.get("/v1/cluster", at: 1).text.contains("restored"))
+                // From level 7 on, they hold restores of their own.
+                let view = try cluster.get("/v1/cluster", at: 1).text
+                let earlier = view.firstMatch(of: #/"restored":[^}]*/#).map { String($0.output) }
+                #expect((earlier != nil) == (level >= 7))
                 cluster.kill(1)
                 let data = cluster.dataDirectory(of: 1)
                 try FileManager.default.moveItem(atPath: data, toPath: data + "-original")
@@ -37,6 +40,9 @@ extension ClusterTests {
                 try cluster.start(1)
                 try cluster.awaitReady()
                 try old.expectRecordedResponses(cluster, containing: "/timeline")
+                if let earlier {
+                    #expect(try !cluster.get("/v1/cluster", at: 1).text.contains(earlier))
+                }
                 let status = try cluster.command("status", "--cluster", cluster.clusterFile)
                 #expect(status.status == 0 && status.output.contains("restored or recovered"))
                 #expect(try cluster.view(of: 1).level == level)
