@@ -16,6 +16,49 @@ struct ServiceFaultTests {
         #expect(traffic.calls.late(at: .checker) == 0)
     }
 
+    @Test(
+        "a service that fails only probes is trusted again after its outage",
+        arguments: [VirtualService.Failure.status(502), .hanging]
+    )
+    func failsOnlyProbes(failure: VirtualService.Failure) throws {
+        let traffic = try VirtualTraffic([.checker, .receiver])
+        traffic.nodes = [1]
+        let services = [traffic[.checker], traffic[.receiver]]
+        for service in services {
+            (service.probeFailure, service.faults) = (failure, [.init(failure: .refused)])
+            try traffic.play(perSecond: 2, seconds: 8)
+            service.faults = []
+            #expect(traffic.warnings.contains { $0.contains("unreachable") })
+            try traffic.play(perSecond: 1, seconds: 5)
+            try traffic.wait(seconds: 60)
+            #expect(!traffic.warnings.contains { $0.contains("unreachable") })
+        }
+    }
+
+    @Test("a long outage behind a load balancer moves no leader")
+    func longOutage() throws {
+        let traffic = try VirtualTraffic([.receiver])
+        let term = traffic.term
+        traffic[.receiver].faults = [.init(failure: .status(502))]
+        try traffic.play(perSecond: 1, seconds: 90)
+        #expect(traffic.term == term)
+    }
+
+    @Test(
+        "a node that truly cannot reach the checker sends it few callers",
+        arguments: [VirtualService.Failure.status(502), .refused]
+    )
+    func lastingFault(failure: VirtualService.Failure) throws {
+        let traffic = try VirtualTraffic([.checker])
+        traffic.nodes = [1]
+        traffic[.checker].faults = [.init(failure: failure, nodes: [1])]
+        try traffic.play(perSecond: 1, seconds: 5)
+        let before = traffic[.checker].exchanges.count { $0.node == 1 }
+        try traffic.play(perSecond: 1, seconds: 150)
+        let further = traffic[.checker].exchanges.count { $0.node == 1 } - before
+        #expect(further <= (failure == .refused ? 0 : 6))
+    }
+
     @Test("a spare carrier's old failures are forgotten without another dial")
     func oldFailures() throws {
         let traffic = try VirtualTraffic([.carrier], carriers: 2)

@@ -77,7 +77,13 @@ package final class Checkers {
     /// Probes the checkers after a failed connection anywhere in the cluster, and returns the unreachable ones.
     package func watchEgress(_ replica: borrowing ReplicaNode, at now: Instant) -> [String] {
         let failures = replica.peerStates.reduce(0) { $0 + ($1.vitals?.checkers?.unreachable ?? 0) }
-        return current.compactMap(settings.firstIndex).compactMap { slot in
+        let slots = current.compactMap(settings.firstIndex)
+        let reached = slots.count { !clients[$0].reachability.isUnreachable }
+        let isWorse = replica.peerStates.contains {
+            $0.vitals?.checkers?.reached ?? 0 > reached && replica.isReachable($0, at: now)
+        }
+        return slots.compactMap { slot in
+            clients[slot].monitor.retryIfDue(peerReachesMore: isWorse, at: now)
             clients[slot].watch(settings[slot].target, failures: failures, log: host.log, at: now)
             return clients[slot].reachability.isUnreachable ? settings[slot].name : nil
         }

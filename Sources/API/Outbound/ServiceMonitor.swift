@@ -8,6 +8,7 @@ package final class ServiceMonitor {
     fileprivate var reachability = Reachability()
     private let origin: WebOrigin
     private let mayLimitWith503: Bool
+    private var lapse = ProbeLapse()
     private var lastError: String?
     private var wasLoggedUnreachable = false
 
@@ -18,16 +19,18 @@ package final class ServiceMonitor {
     }
 
     package func record(_ result: OutboundResult, isProbe: Bool, at now: Instant) {
+        if isProbe { lapse.probeEnded(result) }
         switch result {
         case .response(let response, _):
             // A proxy without a route answers so, but asks for no pause.
             guard (502...504).contains(response.status), response.headers.count("retry-after") == 0
             else {
-                lastError = nil
+                (lastError, lapse) = (nil, ProbeLapse())
                 return reachability.record(.answered, at: now)
             }
             lastError = "status \(response.status)"
             if response.status == 503, mayLimitWith503, !isProbe {
+                lapse.requestFailed(at: now)
                 return reachability.record(.maybeLimited, at: now)
             }
         case .failed(let failure):
@@ -39,7 +42,18 @@ package final class ServiceMonitor {
             }
             lastError = failure.reason
         }
+        if !isProbe { lapse.requestFailed(at: now) }
         reachability.record(isProbe ? .probeFailed : .requestFailed, at: now)
+    }
+
+    /// Lets real requests try a service again that only probes say is unreachable.
+    ///
+    /// `peerReachesMore` keeps idle nodes from seeming better than busy ones during the service's own outage. Carriers do
+    /// not use this, because a wrong guess would lose a call.
+    func retryIfDue(peerReachesMore: Bool, at now: Instant) {
+        guard lapse.isDue(isUnreachable: reachability.isUnreachable && peerReachesMore, at: now)
+        else { return }
+        reachability.record(.answered, at: now)
     }
 
     fileprivate func logChange(to log: Log) {

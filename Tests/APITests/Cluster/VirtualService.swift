@@ -72,6 +72,8 @@ final class VirtualService {
     var capacity: (perSecond: Int, status: Int)?
     /// The first that applies decides.
     var faults: [Fault] = []
+    /// Hits only probes, as at a gateway that passes nothing but `POST`.
+    var probeFailure: Failure?
     var random = SeededGenerator(seed: 1)
     /// Gets each request that does not fail; by default the test answers it later, or never.
     var handle: (Exchange) -> Void = { _ in }
@@ -89,7 +91,7 @@ final class VirtualService {
         if let failure = drawFailure(at: exchange.node) ?? overload(at: exchange.sentAt) {
             exchange.fail(failure)
         } else if isProbe {
-            exchange.answer(405)
+            if let probeFailure { exchange.fail(probeFailure) } else { exchange.answer(405) }
         } else {
             handle(exchange)
         }
