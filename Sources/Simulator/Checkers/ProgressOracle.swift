@@ -8,6 +8,11 @@ struct ProgressOracle {
     private(set) var lastDecision: UInt64
     private var lateLeaders = 0
     private var transfersForReach = 0
+    private var latePlacements = 0
+    private var isPlacing = false
+    /// By node: its moves to the best place, and when it may make the next.
+    private var placements: [Int: (count: Int, nextAt: UInt64)] = [:]
+    private var hasIgnoredBackoff = false
 
     /// A failover takes five exchanges: pre-vote, own vote, the others' votes, no-op and command.
     ///
@@ -28,7 +33,18 @@ struct ProgressOracle {
     mutating func decided(at now: UInt64) { lastDecision = now }
 
     mutating func leaderElected(at now: UInt64) {
-        if now > began + 2 * bound { lateLeaders += 1 }
+        defer { isPlacing = false }
+        guard now > began + 2 * bound else { return }
+        lateLeaders += 1
+        if isPlacing { latePlacements += 1 }
+    }
+
+    /// Starved nodes measure changing round trips, so placement promises only that each node's waits double.
+    mutating func movedToBest(from node: Int, firstBackoff: UInt64, at now: UInt64) {
+        let (count, nextAt) = placements[node] ?? (0, 0)
+        if now < nextAt { hasIgnoredBackoff = true }
+        placements[node] = (count + 1, now + firstBackoff << min(count, 4))
+        isPlacing = true
     }
 
     mutating func transferredForReach() { transfersForReach += 1 }
@@ -43,8 +59,10 @@ struct ProgressOracle {
         if transfersForReach > 1 {
             return ("leadership settles", "it moved twice to reach a node, though no link is cut")
         }
-        // One move to the best place is expected.
-        guard lateLeaders > 1 else { return nil }
+        if hasIgnoredBackoff {
+            return ("leadership settles", "a node moved it again within its backoff")
+        }
+        guard lateLeaders > max(1, latePlacements) else { return nil }
         return ("leadership settles", "it changed twice after \(2 * milliseconds) ms to settle")
     }
 }

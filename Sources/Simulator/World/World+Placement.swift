@@ -8,6 +8,9 @@ extension World {
         switch notice {
         case .movesToBest(let node):
             trace.note(now, "\(name) hands over to \(node), the best place")
+            let backoff =
+                UInt64(plan.placement?.firstBackoff.components.seconds ?? 0) * WorldPlan.second
+            progress?.movedToBest(from: host.number, firstBackoff: backoff, at: now)
             moved(host)
         case .givesWay(let node, let preference):
             trace.note(now, "\(name) gives way to \(node): \(preference)")
