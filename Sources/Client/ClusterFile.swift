@@ -98,16 +98,12 @@ package struct ClusterFile: Codable, Sendable {
 
     package static func load(_ path: String) throws(CommandFailure) -> ClusterFile {
         let source: ConfigurationFile
+        var file: ClusterFile
         do throws(ConfigurationError) {
             source = try ConfigurationFile(reading: path)
+            file = try ClusterFileDecoder.decode(source)
         } catch {
             throw CommandFailure(.usage, "\(error)")
-        }
-        var file: ClusterFile
-        do {
-            file = try JSONDecoder().decode(ClusterFile.self, from: Data(source.bytes))
-        } catch {
-            throw CommandFailure(.usage, "\(path): is not a cluster file: \(fault(error))")
         }
         guard !file.nodes.isEmpty else { throw CommandFailure(.usage, "\(path): has no nodes") }
         for node in file.nodes where WebOrigin(node.http) == nil {
@@ -133,38 +129,6 @@ package struct ClusterFile: Codable, Sendable {
         } catch {
             throw CommandFailure(.usage, "\(setting): \(error)")
         }
-    }
-
-    /// What a decoder found wrong, with its place, such as `nodes[0].http is missing`.
-    private static func fault(_ error: any Error) -> String {
-        guard let error = error as? DecodingError else { return "\(error)" }
-        switch error {
-        case .keyNotFound(let key, let context):
-            return place(context.codingPath + [key]) + " is missing"
-        case .valueNotFound(_, let context): return place(context.codingPath) + " is null"
-        case .typeMismatch(let type, let context):
-            let wanted =
-                switch type {
-                case is String.Type: "a string"
-                case is Int.Type, is Int32.Type: "a number"
-                default: "the expected object or list"
-                }
-            return place(context.codingPath) + " is not \(wanted)"
-        case .dataCorrupted(let context) where context.codingPath.isEmpty: return "it is not JSON"
-        case .dataCorrupted(let context): return place(context.codingPath) + " is not valid"
-        @unknown default: return "\(error)"
-        }
-    }
-
-    private static func place(_ path: [any CodingKey]) -> String {
-        let text = path.reduce(into: "") { text, key in
-            if let index = key.intValue {
-                text += "[\(index)]"
-            } else {
-                text += text.isEmpty ? key.stringValue : ".\(key.stringValue)"
-            }
-        }
-        return text.isEmpty ? "it" : text
     }
 
     /// The members, and the joining node if it is not among them yet.

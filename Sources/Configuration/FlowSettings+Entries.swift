@@ -103,7 +103,10 @@ extension FlowSettings {
                 "the end of a PIN that is typed too early can report fraud; set fraud_key to *"
             )
         }
-        if decimalMark == nil, variableKinds?.values.contains(.money) == true {
+        let speaksMoney =
+            variableKinds?.values.contains(.money)
+            ?? PromptTemplate.variables(of: flow).contains("amount")
+        if decimalMark == nil, speaksMoney {
             notes.append(
                 "8.850 EUR is spoken as 8850 euros; set decimal_mark to the one that your backend writes"
             )

@@ -24,6 +24,11 @@ extension OpenAttempt {
         if !rules.warnsOfAmounts {
             for index in variables.indices { variables[index].warning = nil }
         }
+        if !rules.warnsOfFractions {
+            for index in variables.indices where variables[index].warning == .noMinorUnit {
+                variables[index].warning = nil
+            }
+        }
         if !rules.limitsDialQueue { dial?.terms.queue = nil }
         if !rules.toleratesPauses { stated.remove(.fraudKeyAtEdge) }
         if !rules.letsOpensTakeCalls { isClientLimited = false }

@@ -123,18 +123,30 @@ struct LocalClusterTests {
             (#"{"nodes": [{"node": "1"}]}"#, "nodes[0].node is not a number"),
             (#"{"nodes": [], "tokens": {"ingest": 1}}"#, "tokens.ingest is not a string"),
             (#"{"nodes": 1}"#, "nodes is not the expected object or list"),
-            (#"{"nodes""#, "it is not JSON"),
+            (#"{nodes: [{node: 1.5}]}"#, "nodes[0].node is not a number"),
+            ("{} {}", "there is more after the end of the document"),
         ]
     )
     func badClusterFile(text: String, fault: String) throws {
         let directory = try TemporaryDirectory()
         let path = "\(directory.path)/cluster.json"
-        try Data(text.utf8).write(to: URL(filePath: path))
+        try Data(("// prod\n" + text).utf8).write(to: URL(filePath: path))
         #expect {
             try ClusterFile.load(path)
         } throws: { error in
-            (error as? CommandFailure)?.message == "\(path): is not a cluster file: \(fault)"
+            (error as? CommandFailure)?.message == "\(path):2: is not a cluster file: \(fault)"
         }
+    }
+
+    @Test("a cluster file may have comments and trailing commas")
+    func commentedClusterFile() throws {
+        let directory = try TemporaryDirectory()
+        let path = "\(directory.path)/cluster.json"
+        let text =
+            "{ // prod\n nodes: [{ node: 2, http: 'http://a:1', },], tokens: { read: 'r' }, }"
+        try Data(text.utf8).write(to: URL(filePath: path))
+        let file = try ClusterFile.load(path)
+        #expect(try file.node(2).http == "http://a:1" && file.tokens.read == "r")
     }
 
     @Test("a directory of somebody else's is not taken for one without damage")

@@ -15,7 +15,10 @@ package struct StrictObject {
         for index in entries.indices {
             let name = entries[index].name
             guard members.indices.contains(where: { members[$0].hasSameBytes(as: name) }) else {
-                throw .invalid(path.appending(name), "is not a known field")
+                throw .invalid(
+                    path.appending(name),
+                    "is not a known field; the fields are \(members.joined(separator: ", "))"
+                )
             }
             guard !(0..<index).contains(where: { entries[$0].name.hasSameBytes(as: name) })
             else { throw .invalid(path.appending(name), "must appear only once") }

@@ -50,6 +50,9 @@ package enum TimelineBody {
         if let check = entry.check { json.member("code", check.name) }
         if let checker = entry.checker { json.member("checker", checker) }
         if let error = entry.checkError { json.member("detail", error) }
+        if entry.hadNoCode {
+            json.member("detail", "no code to compare: the attempt was opened without a challenge")
+        }
         if let prompt = entry.prompt { json.member("prompt", prompt) }
         if entry.isFollowedBySilence { json.member("silence", true) }
         if entry.check == .fraud { json.member("reason", DigitsCheck.fraud.name) }

@@ -62,6 +62,8 @@ extension Variable {
                 "does not follow the flow's decimal_mark, so other amounts may be misread; correct one of the two"
             case .assumedDollars:
                 "has a $ that could mean pesos, and dollars were assumed; use an ISO 4217 code"
+            case .noMinorUnit:
+                "has a fraction, but its currency has no minor unit; send thousands without a separator"
             }
         return "variables.\(name) \(text)"
     }

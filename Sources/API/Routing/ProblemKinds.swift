@@ -175,7 +175,7 @@ extension Problem {
 
     package static let unknownRoute = Problem(
         .unknownRoute,
-        "no route matches the path; \(mainRoutes)"
+        "no route matches the path; \(mainRoutes); health checks use GET /readyz"
     )
     package static let unknownProvider = Problem(
         .unknownProvider,

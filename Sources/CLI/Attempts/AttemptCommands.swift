@@ -4,7 +4,7 @@ import Verification
 
 /// Open, read and reconstruct attempts.
 package enum AttemptCommands {
-    package static let all = [open, dial, show, timeline]
+    package static let all = [open, dial, cancel, show, timeline]
 
     private static let local = Command.Option(
         name: "--local",
@@ -134,6 +134,24 @@ package enum AttemptCommands {
         return try finish(reply, arguments) {
             "\(reply.status == 201 ? "asked" : "already asked") for dial \($0.dial)"
         }
+    }
+
+    private static let cancel = Command(
+        name: "attempt cancel",
+        operands: ["ID"],
+        summary: "cancel an open attempt",
+        details: """
+            Uses the ingest token, which must be the opener's or have the decide scope. It is safe to repeat.
+            Exits 1 if the attempt does not exist or has another outcome.
+            """,
+        options: [.json] + ClusterClient.options
+    ) { arguments throws(CommandFailure) in
+        let reply = try ClusterClient(arguments).send(.cancel(id(arguments)))
+        let isCancelled = reply.value?.state == AttemptState.cancelled.name
+        _ = try finish(reply, arguments) {
+            isCancelled ? "cancelled" : "not cancelled: the attempt is \($0.state)"
+        }
+        return isCancelled ? .done : .no
     }
 
     private static let show = Command(

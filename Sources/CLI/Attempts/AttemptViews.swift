@@ -124,7 +124,7 @@ extension Timeline.Entry {
             reason == "no_callback" ? noCallback : nil,
             code.map { wording[$0] ?? Self.entries[$0] ?? "\($0) code" },
             checker.map { event == "check" ? "asked checker \($0)" : "checker \($0)" },
-            checker == nil ? nil : detail,
+            asDial == nil ? detail : nil,
             silence == true ? "then no key arrived" : nil,
             transferred == true ? "transferred to an agent" : nil,
             answered_by.map { "answered by \($0)" },

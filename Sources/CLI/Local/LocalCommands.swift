@@ -151,7 +151,10 @@ package enum LocalCommands {
         case "ingest": Terminal.print(try tokens.ingest)
         case "read": Terminal.print(try tokens.read)
         case "operate": Terminal.print(try tokens.operate)
-        default: throw arguments.failure("ROLE must be ingest, read or operate")
+        default:
+            throw arguments.failure(
+                "ROLE must be ingest, read or operate; any other token is under clients in the secrets file"
+            )
         }
         return .done
     }

@@ -45,6 +45,12 @@ package struct Arguments: Sendable {
         let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
         let name = String(parts[0])
         guard let option = command.options.first(where: { $0.name == name }) else {
+            if name == "--token" {
+                throw failure(
+                    "unknown option --token; commands read their tokens from the cluster file (--cluster FILE), "
+                        + "because other users can see a command line"
+                )
+            }
             let near = command.options.map(\.name).filter(name.resembles)
             let hint = near.isEmpty ? "" : "; did you mean \(near.joined(separator: " or "))?"
             throw failure("unknown option \(name)\(hint)")

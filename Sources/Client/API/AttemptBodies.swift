@@ -187,3 +187,5 @@ package struct Erased: Decodable, Sendable {
     /// The members that may still show the data.
     package var behind: [Int]?
 }
+
+package struct CallbackResponse: Decodable, Sendable { package var state: String }

@@ -42,6 +42,11 @@ extension Endpoint {
             .adding("Idempotency-Key", key)
     }
 
+    package static func cancel(_ id: String) -> Self where Body == CallbackResponse {
+        Self(.post, APIPath.attempt(id) + "/callbacks", as: .ingest).with(["event": "cancel"])
+            .adding("Idempotency-Key", "verdict-attempt-cancel")
+    }
+
     /// Asks for another call; a repeat with the same key does not ring again.
     package static func dial(_ id: String, key: String) -> Self where Body == AskedDial {
         Self(.post, APIPath.attempt(id) + "/dials", as: .ingest).adding("Idempotency-Key", key)

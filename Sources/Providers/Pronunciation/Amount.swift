@@ -62,6 +62,13 @@ struct Amount {
                 : Self.malformed
         }
         if readings.count != 1 { warning = .unreadable }
+        // 12.000 JPY has no fraction left, and is as likely to mean thousands as 12.500 JPY.
+        let (integer, decimal) = DecimalNumber.readings(of: number)
+        if currency?.hasMinorUnit == false, let decimal, readings == [decimal],
+            integer != nil || !decimal.fraction.isEmpty
+        {
+            warning = warning ?? .noMinorUnit
+        }
         if dollarSign == .unclear, before + after == "$" { warning = warning ?? .assumedDollars }
     }
 

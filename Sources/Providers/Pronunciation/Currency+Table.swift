@@ -17,6 +17,11 @@ extension Currency {
         "XPT",
     ]
 
+    static let withoutDecimals = [
+        "BIF", "CLP", "DJF", "GNF", "ISK", "JPY", "KMF", "KRW", "PYG", "RWF", "UGX", "UYI", "VND",
+        "VUV", "XAF", "XOF", "XPF", "yen",
+    ]
+
     /// In the form of `key`.
     static let symbols: [String: String] = [
         "$": "dollar", "€": "EUR", "£": "GBP", "uk£": "GBP", "¥": "yen", "￥": "yen", "元": "yuan",

@@ -57,6 +57,7 @@ struct Currency {
     private var isShared: Bool { id.first?.isLowercase == true }
 
     var hasThirdDecimal: Bool { Self.withThreeDecimals.contains(id) }
+    var hasMinorUnit: Bool { !Self.withoutDecimals.contains(id) }
     var isEastAsian: Bool { ["CNY", "HKD", "JPY", "KRW", "TWD", "yen", "yuan"].contains(id) }
 
     /// A currency without a name in the language has its code spelled, since `EUR` can sound like "your".

@@ -345,6 +345,9 @@ extension AttemptRecord {
             line.checker = flow.definition.checker
             if !check.error.isEmpty { line.checkError = check.error }
         }
+        line.hadNoCode =
+            attemptRules.explainsMissingCode && flow.definition.kind == .code && !canJudgeDigits
+            && record.event == .digits && record.check == nil
         line.answeredBy = record.answeredBy
         line.isTurnedAway = record.reply == .turnedAway && record.disposition != .mismatched
         line.isTransferred = record.reply == .agent && record.disposition != .mismatched

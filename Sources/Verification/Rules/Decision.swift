@@ -292,6 +292,8 @@ package struct TimelineEntry: Hashable, Sendable {
     /// For `opened`, the words of the request.
     package var prompt: String?
     package var checkError: String?
+    /// Digits for a `code` attempt that was opened without a challenge.
+    package var hadNoCode = false
     package var isFollowedBySilence = false
     /// The attempt is meant or verified for another call.
     package var isTurnedAway = false

@@ -157,6 +157,10 @@ package struct Rules: Sendable {
     package var bindsCallsToAccounts: Bool { level >= .seven }
     /// An outcome names the client or key of its deciding callback.
     package var namesDecidingClient: Bool { level >= .seven }
+    /// An open warns of a fraction of a currency without minor units.
+    package var warnsOfFractions: Bool { level >= .seven }
+    /// A timeline says when digits had no code to be compared with.
+    package var explainsMissingCode: Bool { level >= .seven }
     /// Every node applies restore entries, so evidence can say that its outcome follows one.
     package var knowsRestores: Bool { level >= .seven }
 }

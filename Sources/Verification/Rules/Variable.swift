@@ -3,7 +3,7 @@ package struct Variable: Hashable, Sendable {
     /// Why the spoken amount may not be the intended one.
     package enum Warning: UInt8, Sendable {
         case assumedThousands = 1
-        case unreadable, otherNotation, assumedDollars
+        case unreadable, otherNotation, assumedDollars, noMinorUnit
     }
 
     package var name: String

@@ -1,0 +1,58 @@
+@testable import TestSupport
+import Configuration
+import HTTP
+import Testing
+import Verification
+
+@Suite("responses that name the next step")
+struct NextStepTests {
+    @Test("an unknown member gets the list, and an unknown route names the health check")
+    func unknownNames() throws {
+        try withCluster(nodes: 1) { cluster in
+            let open = try cluster.open("a", at: 1, body: #"{"flow":"login","to":"+12025550101"}"#)
+            #expect(open.status == 400 && open.text.contains(/the fields are flow, .*dial/))
+            #expect(try cluster.get("/health", at: 1).text.contains("/readyz"))
+        }
+    }
+
+    @Test("the timeline says that digits had no code to compare", arguments: [false, true])
+    func noCode(hasCode: Bool) throws {
+        try withCluster(nodes: 1) { cluster in
+            if hasCode { try cluster.begin("a") } else { try cluster.ask("a", flow: "login") }
+            try cluster.guess("123456", "a")
+            let timeline = try cluster.timelineResponse("a", at: 1).text
+            #expect(timeline.contains("no code to compare") != hasCode, "\(timeline)")
+        }
+    }
+
+    @Test(
+        "a fraction of a currency without minor units has a warning from level 7 on",
+        arguments: [FeatureLevel.six, .seven]
+    )
+    func fraction(level: FeatureLevel) throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            cluster.supportedLevel = level
+            let flow = "kind: 'approve', prompt: 'Pay {amount}?'"
+            try cluster.start(flows: "marked: { \(flow), decimal_mark: '.' }, plain: { \(flow) }")
+            let doubtful = ["12.500 JPY", "12.000 JPY", "0.5 KRW"]
+            for (number, amount) in (doubtful + ["12,500 JPY", "1250.00 JPY", "12.500 EUR"])
+                .enumerated()
+            {
+                let body = #"{"flow":"marked","variables":{"amount":"\#(amount)"}}"#
+                let open = try cluster.open("a\(number)", at: 1, body: body)
+                let warns = level == .seven && doubtful.contains(amount)
+                #expect(
+                    open.status == 201 && open.text.contains("no minor unit") == warns,
+                    "\(open.text)"
+                )
+            }
+            let notes = try cluster.settings(of: 1).flows.map(\.notes).joined().filter {
+                $0.contains("decimal_mark")
+            }
+            #expect(
+                notes.contains { $0.hasPrefix("flows.plain") }
+                    && !notes.contains { $0.hasPrefix("flows.marked") }
+            )
+        }
+    }
+}
