@@ -54,7 +54,9 @@ package struct PlatformAccess: Sendable {
 
 extension FlowFilter {
     /// A limited account can still be tested.
-    fileprivate var withCarrierTests: FlowFilter { union(FlowFilter([CarrierTestFlow.name])) }
+    fileprivate var withCarrierTests: FlowFilter {
+        isLimited ? union(FlowFilter([CarrierTestFlow.name])) : self
+    }
 
     /// Names each flow of the list at `field` that the configuration lacks.
     func warnings(at field: String, configured: [String]) -> [String] {
@@ -69,7 +71,7 @@ extension FieldReader {
     func flowFilter() -> FlowFilter {
         let names = strings("flows") { Token.isValid($0.utf8) ? nil : "must be a flow's name" }
         if count(of: "flows") == 0 {
-            report("flows", "must name at least one flow; leave it out to allow all")
+            report("flows", "must name at least one flow, or be left out")
         }
         return FlowFilter(has("flows") ? Set(names.map(\.text)) : nil)
     }

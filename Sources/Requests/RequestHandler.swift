@@ -258,7 +258,7 @@ package struct RequestHandler {
 
     /// The state machine refuses such a callback too, but this node may answer it without the log.
     private func refuseAccount(_ replica: inout ReplicaNode) -> RequestStep? {
-        guard let callback, callback.isFromPlatform, replica.isServing, replica.isAtHand(attempt),
+        guard replica.machine.hasLoadedDials(attempt), replica.isServing, let callback,
             replica.machine.isFromOtherAccount(callback)
         else { return nil }
         return .reply(.otherAccount)

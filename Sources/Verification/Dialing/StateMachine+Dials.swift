@@ -20,6 +20,11 @@ extension StateMachine {
         look(attempt) { $0.dialing?.dials.first { $0.key == key }?.number } ?? nil
     }
 
+    /// Far cheaper than a look at the record.
+    package func hasLoadedDials(_ attempt: AttemptID) -> Bool {
+        position(of: attempt).map { attempts.read($0) { $0.dialing != nil } } ?? false
+    }
+
     package func isFromOtherAccount(_ callback: Callback) -> Bool {
         look(callback.attempt) { $0.isFromOtherAccount(callback) } ?? false
     }
