@@ -126,8 +126,10 @@ struct RestoreTests {
     func olderReplay() {
         var newer = StateMachine()
         var older = StateMachine()
-        newer.applyRestore(at: EntryIndex(1), time: LogTime(milliseconds: 1))
-        older.applyNothing(at: EntryIndex(1), time: LogTime(milliseconds: 1))
+        newer.activate(.six, at: EntryIndex(1), time: LogTime(milliseconds: 1))
+        older.activate(.six, at: EntryIndex(1), time: LogTime(milliseconds: 1))
+        newer.applyRestore(at: EntryIndex(2), time: LogTime(milliseconds: 1))
+        older.applyNothing(at: EntryIndex(2), time: LogTime(milliseconds: 1))
         let hashes = [newer.digest.fingerprint, older.digest.fingerprint]
         #expect(hashes[0] != hashes[1])
     }

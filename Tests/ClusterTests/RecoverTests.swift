@@ -26,13 +26,12 @@ extension ClusterTests {
                     $0.replacing(" may_move: true,", with: "")
                 }
                 try old.unpack("directory.txt", into: cluster.dataDirectory(of: 1))
-                // The fixtures were recorded with may_move, so the first start only notes the place.
+                // Up to level 4 the fixtures were recorded with may_move, so the first start only notes the place.
                 try cluster.start(1)
                 try cluster.awaitReady()
-                // From level 7 on, they hold restores of their own.
                 let view = try cluster.get("/v1/cluster", at: 1).text
                 let earlier = view.firstMatch(of: #/"restored":[^}]*/#).map { String($0.output) }
-                #expect((earlier != nil) == (level >= 7))
+                #expect((earlier != nil) == (level >= 5))
                 cluster.kill(1)
                 let data = cluster.dataDirectory(of: 1)
                 try FileManager.default.moveItem(atPath: data, toPath: data + "-original")

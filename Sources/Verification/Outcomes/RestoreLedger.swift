@@ -172,6 +172,6 @@ extension StateMachine {
         feed.origin = nil
         readmissions = []
         // An older release that replays this entry keeps the old origin; the comparison of states must find that.
-        digest.endEntry(index)
+        if clusterRules.hasFeed { digest.endEntry(index) }
     }
 }
