@@ -11,9 +11,9 @@ struct HandshakeQueueTests {
         var (refused, wasLong, longest) = (0, false, 0)
         private var (now, last) = (Instant(nanoseconds: 0), UInt64(0))
 
-        mutating func run(iterations: Int, arrivals: Int) {
+        mutating func run(iterations: Int, arrivals: Int, milliseconds: Int = 10) {
             for _ in 0..<iterations {
-                now = now.advanced(by: .milliseconds(10))
+                now = now.advanced(by: .milliseconds(milliseconds))
                 queue.beginIteration(at: now)
                 for _ in 0..<arrivals {
                     last += 1
@@ -38,6 +38,14 @@ struct HandshakeQueueTests {
         #expect(node.queue.isLong && node.refused > 3000 && node.waiting.count <= 205)
         node.run(iterations: 160, arrivals: 0)
         #expect(!node.queue.isLong)
+    }
+
+    @Test("a starved node with a few clients refuses none")
+    func starved() {
+        var node = Node()
+        node.run(iterations: 1, arrivals: 20)
+        node.run(iterations: 100, arrivals: 1, milliseconds: 300)
+        #expect(!node.wasLong && node.refused == 0)
     }
 
     @Test("a burst of reconnections is served in full")

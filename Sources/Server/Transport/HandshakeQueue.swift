@@ -10,6 +10,9 @@ package struct HandshakeQueue {
     /// A longer iteration means that the process was stopped.
     private static let maxIteration = Duration.milliseconds(250)
 
+    /// If so few wait long, the process is starved, and refusing them would free no time.
+    private static let minBacklog = 64
+
     private var unfinished: Set<UInt64> = []
     /// Since the last iteration that had time for all handshakes.
     private var backlog = (time: Duration.zero, finished: 0)
@@ -24,7 +27,7 @@ package struct HandshakeQueue {
     package var isFull: Bool { wait > .seconds(2) }
 
     private var wait: Duration {
-        backlog.time < Self.maxBurst
+        backlog.time < Self.maxBurst || unfinished.count < Self.minBacklog
             ? .zero : backlog.time * unfinished.count / max(1, backlog.finished)
     }
 
