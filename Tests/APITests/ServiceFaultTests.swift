@@ -30,9 +30,19 @@ struct ServiceFaultTests {
             service.faults = []
             #expect(traffic.warnings.contains { $0.contains("unreachable") })
             try traffic.play(perSecond: 1, seconds: 5)
-            try traffic.wait(seconds: 60)
+            try traffic.wait(seconds: 15)
             #expect(!traffic.warnings.contains { $0.contains("unreachable") })
         }
+    }
+
+    @Test("a node whose proxy has no route to the receiver stays reported")
+    func lastingReceiverFault() throws {
+        let traffic = try VirtualTraffic([.receiver])
+        traffic[.receiver].faults = [
+            .init(failure: .status(502), nodes: [try traffic.cluster.leader()])
+        ]
+        try traffic.play(perSecond: 1, seconds: 90)
+        #expect(traffic.warnings.count { $0 == "receiver_unreachable" } == 1)
     }
 
     @Test("a long outage behind a load balancer moves no leader")

@@ -83,7 +83,7 @@ package final class Checkers {
             $0.vitals?.checkers?.reached ?? 0 > reached && replica.isReachable($0, at: now)
         }
         return slots.compactMap { slot in
-            clients[slot].monitor.retryIfDue(peerReachesMore: isWorse, at: now)
+            clients[slot].monitor.retryIfDue(peerReachesMore: isWorse, isChecker: true, at: now)
             clients[slot].watch(settings[slot].target, failures: failures, log: host.log, at: now)
             return clients[slot].reachability.isUnreachable ? settings[slot].name : nil
         }

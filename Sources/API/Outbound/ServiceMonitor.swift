@@ -30,7 +30,6 @@ package final class ServiceMonitor {
             }
             lastError = "status \(response.status)"
             if response.status == 503, mayLimitWith503, !isProbe {
-                lapse.requestFailed(at: now)
                 return reachability.record(.maybeLimited, at: now)
             }
         case .failed(let failure):
@@ -38,20 +37,20 @@ package final class ServiceMonitor {
             if failure.isStaleConnection || isProbe && failure.isTimeout { return }
             // Some firewalls close the connection for any method but POST; the handshake has proved the route.
             if isProbe, failure.mayHaveBeenSent, origin.isSecure {
+                (lastError, lapse) = (nil, ProbeLapse())
                 return reachability.record(.answered, at: now)
             }
             lastError = failure.reason
         }
-        if !isProbe { lapse.requestFailed(at: now) }
         reachability.record(isProbe ? .probeFailed : .requestFailed, at: now)
     }
 
     /// Lets real requests try a service again that only probes say is unreachable.
     ///
-    /// `peerReachesMore` keeps idle nodes from seeming better than busy ones during the service's own outage. Carriers do
-    /// not use this, because a wrong guess would lose a call.
-    func retryIfDue(peerReachesMore: Bool, at now: Instant) {
-        guard lapse.isDue(isUnreachable: reachability.isUnreachable && peerReachesMore, at: now)
+    /// Carriers do not use this, because a wrong guess would lose a call.
+    func retryIfDue(peerReachesMore: Bool, isChecker: Bool = false, at now: Instant) {
+        guard reachability.isUnreachable,
+            lapse.takeRetry(peerReachesMore: peerReachesMore, isChecker: isChecker, at: now)
         else { return }
         reachability.record(.answered, at: now)
     }
@@ -66,7 +65,9 @@ package final class ServiceMonitor {
                 ["destination": .text("\(origin)"), "error": .text(lastError ?? "timed out")]
             )
         } else {
-            log.info("egress", "connects again", ["destination": .text("\(origin)")])
+            let message: StaticString =
+                lastError == nil ? "connects again" : "trying real requests again"
+            log.info("egress", message, ["destination": .text("\(origin)")])
         }
     }
 }

@@ -21,7 +21,7 @@ enum LeaderAvoidance {
                 )
             } else {
                 lines += failing.map {
-                    "node \($0) avoids leading: it cannot reach \(service); check its egress (proxy, firewall, DNS)"
+                    "node \($0) avoids leading: it cannot reach \(service); check its egress (proxy, firewall, DNS), and that the service answers HEAD"
                 }
             }
         }
