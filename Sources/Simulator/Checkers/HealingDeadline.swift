@@ -8,7 +8,9 @@ struct HealingDeadline {
     private var smallestBacklog = Int.max
     private var deadline: UInt64 = 0
 
-    /// `backlog` is the number of callbacks in all intakes.
+    /// `backlog` counts the callbacks in all intakes, and the bytes in the data files of a node with a corrupt one.
+    ///
+    /// That file is compacted only after the expired ones before it, and a peer refuses the snapshot until then.
     mutating func hasPassed(at now: UInt64, backlog: Int) -> Bool {
         if backlog < smallestBacklog { (smallestBacklog, deadline) = (backlog, now + Self.grace) }
         return now >= deadline

@@ -83,8 +83,10 @@ extension World {
         }
         // A deadline may pass at the very end, and its entry be with one node sooner than with another.
         if lastSoundAt == now { return finish() }
-        let backlog = members.reduce(0) {
-            $0 + ($1.process?.replica.intakeDepth(wall: $1.wall(at: now)).records ?? 0)
+        let backlog = members.reduce(0) { sum, host in
+            guard let process = host.process else { return sum }
+            let files = process.replica.knownDamages.all > 0 ? process.replica.stateFiles.bytes : 0
+            return sum + files + process.replica.intakeDepth(wall: host.wall(at: now)).records
         }
         guard !healingDeadline.hasPassed(at: now, backlog: backlog) else {
             checker.fail("heals", "the cluster has not healed: \(ailment)\(standing)", at: now)
