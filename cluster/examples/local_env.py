@@ -15,6 +15,8 @@ try:
     name = re.findall(r'cluster: "(.*?)"', configuration)[0]
     backend = re.findall(r'allowed_targets: .*"(http://127\.0\.0\.1:[0-9]+)/"', configuration)[0]
     own = re.findall(r'backend: \{ tokens: \["(\w+)"', (directory / "secrets.json5").read_text())
+except ValueError:
+    sys.exit(f"{directory}/cluster.json must be plain JSON for the examples, without comments.")
 except (OSError, IndexError):
     sys.exit(f"{directory} holds no cluster from `cluster/up --backend PORT`.")
 settings = {
