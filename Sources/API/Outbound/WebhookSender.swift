@@ -47,7 +47,7 @@ package final class WebhookSender {
     /// Call it a few times a second, in any role.
     package func watchEgress(_ replica: inout ReplicaNode, at now: Instant) {
         let failures = Egress.receivers.failures(knownTo: replica)
-        let reached = replica.leaderPreference.receivers.reached
+        let reached = endpoints.count { !$0.client.reachability.isUnreachable }
         let isWorse = replica.peerStates.contains {
             $0.vitals?.preference?.receivers.reached ?? 0 > reached
                 && replica.isReachable($0, at: now)
