@@ -124,6 +124,8 @@ def check_programs(payments):
                 refused += 1
                 causes = "exponent|15 digits" + ("" if has_mark else "|two readings")
                 assert flow != "undeclared" and re.search(causes, payments.response["detail"]), (flow, text)
+            elif "no minor unit" in str(payments.response.get("warnings")):
+                assert currency == "JPY" and value_of(words, currency) == Decimal(number), (flow, text, words)
             elif "warnings" in payments.response:
                 assert not has_mark, (flow, text)
             else:
