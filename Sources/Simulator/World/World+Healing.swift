@@ -88,7 +88,8 @@ extension World {
             let files = process.replica.knownDamages.all > 0 ? process.replica.stateFiles.bytes : 0
             return sum + files + process.replica.intakeDepth(wall: host.wall(at: now)).records
         }
-        guard !healingDeadline.hasPassed(at: now, backlog: backlog) else {
+        // In a short run, the last reads are scheduled after the planned end.
+        if now >= lastQuestionsUntil, healingDeadline.hasPassed(at: now, backlog: backlog) {
             checker.fail("heals", "the cluster has not healed: \(ailment)\(standing)", at: now)
             return
         }
