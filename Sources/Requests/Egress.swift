@@ -21,6 +21,22 @@ package enum Egress: Sendable {
     package func failures(knownTo replica: borrowing ReplicaNode) -> Int {
         let all =
             replica.peerStates.compactMap { $0.vitals?.preference } + [replica.leaderPreference]
-        return all.reduce(0) { $0 + (self == .carriers ? $1.carriers : $1.receivers).unreachable }
+        return all.reduce(0) { $0 + services(in: $1).unreachable }
+    }
+
+    package func peerReachesMore(
+        than own: [Reachability],
+        _ replica: borrowing ReplicaNode,
+        at now: Instant
+    ) -> Bool {
+        let reached = own.count { !$0.isUnreachable }
+        return replica.peerStates.contains {
+            $0.vitals?.preference.map(services)?.reached ?? 0 > reached
+                && replica.isReachable($0, at: now)
+        }
+    }
+
+    private func services(in preference: LeaderPreference) -> LeaderPreference.Services {
+        self == .carriers ? preference.carriers : preference.receivers
     }
 }

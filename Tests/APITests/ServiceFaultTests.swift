@@ -35,6 +35,38 @@ struct ServiceFaultTests {
         }
     }
 
+    @Test("a carrier that fails only probes leaves no node blamed after its outage")
+    func carrierFailsOnlyProbes() throws {
+        let traffic = try VirtualTraffic([.carrier])
+        let carrier = traffic[.carrier]
+        (carrier.probeFailure, carrier.faults) = (.status(502), [.init(failure: .refused)])
+        try traffic.play(perSecond: 2, seconds: 8)
+        carrier.faults = []
+        #expect(traffic.warnings.contains { $0.contains("unreachable") })
+        try traffic.play(perSecond: 1, seconds: 5)
+        try traffic.wait(seconds: 15)
+        #expect(!traffic.warnings.contains { $0.contains("unreachable") })
+    }
+
+    @Test(
+        "a leader whose proxy has no route to the carrier stops dialling",
+        arguments: [false, true]
+    )
+    func lastingCarrierFault(afterOutage: Bool) throws {
+        let traffic = try VirtualTraffic([.carrier])
+        let (carrier, leader) = (traffic[.carrier], try traffic.cluster.leader())
+        if afterOutage {
+            carrier.faults = [.init(failure: .status(502))]
+            try traffic.play(perSecond: 1, seconds: 10)
+        }
+        carrier.faults = [.init(failure: .status(502), nodes: [leader])]
+        try traffic.play(perSecond: 1, seconds: 12)
+        let before = carrier.exchanges.count { $0.node == leader }
+        try traffic.play(perSecond: 1, seconds: 90)
+        #expect(carrier.exchanges.count { $0.node == leader } == before)
+        #expect(traffic.warnings.count { $0.contains("unreachable") } == 1)
+    }
+
     @Test("a node whose proxy has no route to the receiver stays reported")
     func lastingReceiverFault() throws {
         let traffic = try VirtualTraffic([.receiver])

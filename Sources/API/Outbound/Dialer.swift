@@ -193,9 +193,13 @@ package final class Dialer {
     /// Call it a few times a second, in any role.
     package func watchEgress(_ replica: inout ReplicaNode, at now: Instant) {
         let failures = Egress.carriers.failures(knownTo: replica)
+        let own = current.map { slots[$0].reachability }
+        let isWorse = Egress.carriers.peerReachesMore(than: own, replica, at: now)
         for slot in current.map({ slots[$0] }) {
+            slot.client.monitor.retryIfDue(peerReachesMore: isWorse, at: now)
             slot.client.watch(failures: failures, log: host.log, at: now)
             if let tokens = slot.neededTokens {
+                tokens.client.monitor.retryIfDue(peerReachesMore: isWorse, at: now)
                 tokens.client.watch(tokens.target, failures: failures, log: host.log, at: now)
             }
         }

@@ -46,8 +46,6 @@ package final class ServiceMonitor {
     }
 
     /// Lets real requests try a service again that only probes say is unreachable.
-    ///
-    /// Carriers do not use this, because a wrong guess would lose a call.
     func retryIfDue(peerReachesMore: Bool, isChecker: Bool = false, at now: Instant) {
         guard reachability.isUnreachable,
             lapse.takeRetry(peerReachesMore: peerReachesMore, isChecker: isChecker, at: now)

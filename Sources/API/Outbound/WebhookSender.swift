@@ -47,11 +47,8 @@ package final class WebhookSender {
     /// Call it a few times a second, in any role.
     package func watchEgress(_ replica: inout ReplicaNode, at now: Instant) {
         let failures = Egress.receivers.failures(knownTo: replica)
-        let reached = endpoints.count { !$0.client.reachability.isUnreachable }
-        let isWorse = replica.peerStates.contains {
-            $0.vitals?.preference?.receivers.reached ?? 0 > reached
-                && replica.isReachable($0, at: now)
-        }
+        let own = endpoints.map(\.client.reachability)
+        let isWorse = Egress.receivers.peerReachesMore(than: own, replica, at: now)
         for endpoint in endpoints {
             endpoint.client.monitor.retryIfDue(peerReachesMore: isWorse, at: now)
             endpoint.client.watch(endpoint.settings.target, failures: failures, log: log, at: now)
