@@ -169,7 +169,8 @@ extension RaftNode {
         guard !hasCommittedInTerm || now.nanoseconds(since: officeSince) >= timing.replyTimeout
         else { return }
         becomeFollower(term: term, leader: nil, at: now, into: &actions)
-        guard !isDiskStuck, !isReluctant else { return }
+        // During a transfer, the newer term is the one that this node asked for.
+        guard !isDiskStuck, !isReluctant, transfer?.sentTimeoutNow != true else { return }
         campaign(isTransfer: true, at: now, into: &actions)
     }
 }

@@ -36,6 +36,24 @@ struct TransferTests {
         #expect(solo.sent(to: n2).contains { $0.isTimeoutNow })
     }
 
+    @Test(
+        "the old leader does not compete with a target that it has asked to campaign",
+        arguments: [true, false]
+    )
+    func lateVoteRequest(hasAsked: Bool) {
+        let solo = Solo()
+        solo.becomeLeader()
+        solo.persist()
+        for _ in 0..<30 {
+            solo.waitForDeadline()
+            solo.accept(durable: 1, from: hasAsked ? n2 : n3)
+        }
+        #expect(solo.transfer(to: n2) == nil)
+        // A voter's reply from the target's term can arrive before the target's own request.
+        solo.accept(durable: 1, from: n3, term: solo.raft.currentTerm.number + 1)
+        #expect(solo.raft.role == (hasAsked ? .follower : .candidate))
+    }
+
     @Test("a transfer that does not come about ends after an election time-out")
     func abort() {
         let cluster = Cluster()
