@@ -419,10 +419,11 @@ extension World {
             && !process.replica.isDiskStalled
     }
 
-    /// A leader whose reads hang applies nothing: it does not stay where another node is well.
+    /// A leader whose reads hang applies nothing: it does not stay where another voter is well.
     private func checkBlindLeader(_ host: Host, _ process: Process) {
         guard host.areReadsHung, process.replica.isDiskStalled,
             process.replica.raft.role == .leader, network.isWell,
+            process.replica.raft.membership.voters.contains(where: { $0 != host.id }),
             hosts.allSatisfy({ $0 === host || isWell($0) })
         else {
             host.leadsBlindSince = nil
