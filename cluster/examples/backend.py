@@ -159,16 +159,18 @@ def cancel_payment(payment: str) -> ResponseReturnValue:
     # A restore can reopen the attempt of a payment that was made.
     if row["state"] not in ("open", "refused"):
         return {"payment": payment, "state": row["state"]}
+    opening = {"flow": "transfer", "subject": row["subject"], "variables": json.loads(row["variables"])}
     try:
-        result = verdict.send("POST", f"/v1/attempts/{row['id']}/callbacks", {"event": "cancel"})
+        result = verdict.cancel(row["id"], opening | {"challenge": {"generate": True}})
     except Refused as refusal:
         return {"error": str(refusal)}, 409
     except Unavailable:
         return {"error": "Verdict is unavailable; repeat this request"}, 503
     if result["state"] == "cancelled":
         # A restore could undo the cancellation before the feed reports it.
+        update = "UPDATE attempts SET state = 'cancelled', reason = NULL WHERE id = ? AND state IN ('open', 'refused')"
         with transaction() as db:
-            db.execute("UPDATE attempts SET state = 'cancelled' WHERE id = ? AND state = 'open'", (row["id"],))
+            db.execute(update, (row["id"],))
     return {"payment": payment, "state": result["state"]}
 
 

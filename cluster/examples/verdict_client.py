@@ -64,5 +64,25 @@ class Verdict:
             time.sleep(0.05)
         raise Unavailable(failure)
 
+    def cancel(self, attempt: str, opening: dict[str, Any]) -> Any:
+        """Cancels an attempt, even if its open is still on its way. `opening` is the body of that open.
+
+        The response's `state` is the outcome that holds. After an exception, the attempt may still be verified.
+        """
+        path = f"/v1/attempts/{attempt}"
+        try:
+            return self.send("POST", f"{path}/callbacks", {"event": "cancel"})
+        except Refused as refusal:
+            if refusal.name != "unknown-attempt":
+                raise
+        # The 404 recorded nothing. Once the ID is taken, a delayed open cannot ring.
+        try:
+            self.send("PUT", path, {name: value for name, value in opening.items() if name != "dial"})
+        except Refused as refusal:
+            # This one means that the delayed open came first.
+            if refusal.name != "opened-differently":
+                raise
+        return self.send("POST", f"{path}/callbacks", {"event": "cancel"})
+
     def after(self, node: str) -> str:
         return self.nodes[(self.nodes.index(node) + 1) % len(self.nodes)]

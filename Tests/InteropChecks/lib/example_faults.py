@@ -84,6 +84,9 @@ def refusals() -> None:
     assert [put("live"), put("live", 401), put("live", 408), put("live", 409)] == ["open"] * 4
     assert put("slow", 408) == put("unclear", 503, 401) == "open"
     assert [put("locked", 429), put("locked", 429), put("locked")] == ["refused", "refused", "open"]
+    assert put("dropped", 429) == "refused"
+    documents[f"/v1/attempts/{backend.payment_attempt('dropped')}/callbacks"] = {"state": "cancelled"}
+    assert request("DELETE", "dropped")["state"] == put("dropped") == "cancelled"
 
 
 def older_ids() -> None:
