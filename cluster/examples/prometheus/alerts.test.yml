@@ -630,6 +630,19 @@ tests:
       - {eval_time: 4m, expr: *firing, exp_samples: [{labels: '{flow="payment"}', value: 1}]}
       - {eval_time: 20m, expr: *firing, exp_samples: []}
 
+  - name: "VerdictOutcomeDisputed: disputes at two leaders raise one warning, and a restart raises none"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_disputed_outcomes_total{flow="app",job="verdict",instance="a"}', values: 0 0 0 1x20}
+      - {series: 'verdict_disputed_outcomes_total{flow="app",job="verdict",instance="b"}', values: 0 0 0 0 1x19}
+      - {series: 'verdict_disputed_outcomes_total{flow="otp",job="verdict",instance="c"}', values: 4 4 0x21}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: &firing 'count by (flow) (ALERTS{alertname="VerdictOutcomeDisputed", alertstate="firing", severity="warning"})'
+        exp_samples: []
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{flow="app"}', value: 1}]}
+      - {eval_time: 20m, expr: *firing, exp_samples: []}
+
   - name: "VerdictDialLimitReached: a refusal at any node counts, and the other limit does not"
     interval: 1m
     input_series:

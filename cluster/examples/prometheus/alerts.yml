@@ -150,6 +150,14 @@ groups:
           summary: "A caller reported fraud in flow {{ $labels.flow }}."
           runbook_url: docs/operate/troubleshoot-calls.md#fraud-is-reported
 
+      # Only the leader counts a dispute, so the nodes are summed.
+      - alert: VerdictOutcomeDisputed
+        expr: sum by (job, flow) (increase(verdict_disputed_outcomes_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A sender reported another outcome for a decided attempt of flow {{ $labels.flow }}."
+          runbook_url: docs/operate/troubleshoot-calls.md#an-outcome-is-disputed
+
   - name: verdict-dialing
     rules:
       # Only the node that received a request counts its refusal, so the nodes are summed.
