@@ -18,6 +18,7 @@
  * @property {string} [dial_extension] masked
  * @property {string} [fraud_reported_at] also after a report that came too late to decide it
  * @property {Grounds & {decided_at: string, index: number, verified_call?: string}} [outcome]
+ * @property {{index: number, at: string, event: string, claimed: string, client?: string}[]} [disputes] never empty
  */
 
 /**

@@ -74,6 +74,25 @@ function lateFraudNotice({ state, fraud_reported_at: reported }) {
  * @param {Attempt} attempt
  * @returns {HTMLElement | null}
  */
+function disputeNotice({ state, disputes }) {
+  if (!disputes) return null;
+  const claims = disputes.slice(0, 3).map(({ at, event, claimed, client }) => {
+    const claim = event === "digits" ? "sent the right digits" : `claimed ${claimed}`;
+    return ` ${client ? `Client ${client}` : "A sender"} ${claim} at ${dayAndClock(at)}.`;
+  });
+  return notice(
+    "warn",
+    html("strong", {}, "This outcome is disputed."),
+    ...claims,
+    disputes.length > claims.length && ` The timeline has ${disputes.length - claims.length} more.`,
+    ` The attempt stays ${state}.`,
+  );
+}
+
+/**
+ * @param {Attempt} attempt
+ * @returns {HTMLElement | null}
+ */
 function restoreNotice({ outcome }) {
   if (!outcome || !outcome.after_restore) return null;
   return notice(
@@ -132,6 +151,7 @@ export function showAttempt(view, signal, id) {
         {},
         isLocal && notice("warn", "This node cannot confirm with a majority that its own copy is up to date."),
         lateFraudNotice(attempt),
+        disputeNotice(attempt),
         restoreNotice(attempt),
         locked && lockNotice(locked),
       ),

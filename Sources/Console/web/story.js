@@ -352,8 +352,8 @@ export function sentence(attempt, entries) {
     return `Open until ${clock(attempt.expires_at || 0)}; ${progress}${turnedAway ? others : ""}.`;
   }
   const other = attempt.outcome.verified_call ? "a second call" : "a call";
-  const late = entries.filter((entry) => entry.state_before !== "open");
-  const right = attempt.state !== "verified" && late.find((entry) => entry.code === "right");
+  const { disputes = [] } = attempt;
+  const right = entries.find(({ code, index }) => code === "right" && disputes.some((each) => each.index === index));
   const judged = entries.find((entry) => decides(entry) && entry.checker && entry.code !== "locked");
   const result = attempt.outcome.reason === "fraud" ? "Rejected as fraud" : capitalized(attempt.state);
   const { cause: name } = attempt.outcome;
@@ -365,8 +365,7 @@ export function sentence(attempt, entries) {
     turnedAway && `${turnedAway > 1 ? `${turnedAway} calls were` : `${other} was`} turned away`,
     right && `${input(right).right} arrived ${right.received_in_time ? "in time, but the commit came " : ""}too late`,
     attempt.fraud_reported_at && attempt.outcome.reason !== "fraud" && "fraud was reported afterwards",
-    late.some((entry) => entry.disposition === "contradicted" && !entry.code && !isRoutine(entry)) &&
-      "a later report contradicts it",
+    disputes.some(({ event }) => event === "outcome") && "a later report contradicts it",
   ];
   return `${clauses.filter(Boolean).join("; ")}.`;
 }

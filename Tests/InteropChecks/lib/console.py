@@ -98,9 +98,10 @@ class Check:
         self.report("va_1", "cancel")
         page.sees("Call ended", "Cancel after the outcome", within=".lane")
         assert page.count(".track .routine") == 2 and page.count(".tag.late, .tag.contradicted") == 1
-        assert "contradicts" not in page.text(".sentence")
+        assert "contradicts" not in page.text(".sentence") and "disputed" not in page.text()
         self.report("va_1", "outcome", outcome="rejected", channel="app")
         page.sees("a later report contradicts it", within=".sentence")
+        page.sees("This outcome is disputed", "Client ingest claimed rejected at", "stays verified", within=".notice")
         page.sees("Verified at", "by call a84b4c…mple (client ingest); a second call was turned", within=".sentence")
         page.sees("Call CA2", "received in ap-south", "Channel app", within=".lane h3")
         kinds = ("deciding", "accepted", "stale", "late", "contradicted", "mismatched", "repeat")
@@ -241,6 +242,16 @@ class Check:
         self.go("attempts/va_6")
         self.page.sees("not compared", within=".lane")
         assert [self.page.text(".lane").count(text) for text in ("Wrong digits", "not compared")] == [3, 1]
+        assert "disputed" not in self.page.text()
+        self.open("va_right", "")
+        self.report("va_right", "cancel")
+        self.report("va_right", "digits", call="CA-right", sequence=1, digits="482913")
+        self.go("attempts/va_right")
+        self.page.sees("Client ingest sent the right digits at", "stays cancelled", within=".notice")
+        self.page.sees("the right digits arrived too late", within=".sentence")
+        for sequence in range(4):
+            self.report("va_right", "outcome", sequence=sequence, outcome="verified")
+        self.page.sees("The timeline has 2 more", within=".notice")
 
     def alerts(self):
         page = self.page
