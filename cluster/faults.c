@@ -117,7 +117,7 @@ int fsync(int file) {
     return synced(real_fsync, file);
 }
 
-// Also the lock file of a data directory is written by it, a few bytes; those pass.
+// Older releases also write the lock file of a data directory by it, a few bytes; those pass.
 enum { SMALL = 64 };
 
 ssize_t pwrite(int file, const void *bytes, size_t count, off_t offset) {

@@ -31,6 +31,8 @@ package struct DataDirectory: ~Copyable {
     package let hasNewLock: Bool
     /// Other threads may still write here: if this value goes meanwhile, the lock stays until the process has ended.
     package var hasWriters = false
+    /// Valid while the directory is locked.
+    package let stamp: LockStamp
     private let lock: Int32
 
     /// Makes the directory, with those above it, if it is not there, and locks it.
@@ -52,12 +54,8 @@ package struct DataDirectory: ~Copyable {
             }
             throw .inUse(path: path, process: DataDirectory.holder(number))
         }
-        // For people and for the message above only: nothing depends on what is written here.
-        let text = Array("\(getpid())\n".utf8)
-        _ = ftruncate(number, 0)
-        unsafe text.withUnsafeBytes { bytes in
-            unsafe _ = pwrite(number, bytes.baseAddress, bytes.count, 0)
-        }
+        stamp = LockStamp(descriptor: number)
+        stamp.renew()
         place = DataDirectory.place(of: number)
         hasNewLock = isNew
         lock = number

@@ -136,8 +136,9 @@ private func run(
     let threads = DiskThreads(
         log: try DiskThread(
             disk: try directory.disk(reserve: configuration.journalReserveBytes)
-        ) {
+        ) { [stamp = directory.stamp] in
             mailbox.post(.disk($0))
+            stamp.renewIfDue()
         },
         state: try DiskThread(
             // Only checkpoints and compactions can free a full disk.
@@ -175,6 +176,7 @@ private func run(
     (configuration, secrets) = (loop.configuration, loop.secrets)
     // Whatever the disk has is good for a start: a process that ends need not wait for the rest.
     if threads.stop(within: ending == .startsAnew ? .seconds(10) : .seconds(1)) {
+        directory.stamp.renew()
         directory.hasWriters = false
     } else {
         log.warning("journal", "the disk has stalled; exiting without waiting for it")
@@ -311,9 +313,10 @@ private func replicaConfiguration(
     replica.intake.age = configuration.limits.intakeAge
     replica.identity = IdentityConfiguration(
         fresh: DirectoryID(high: randomNumber(), low: randomNumber()),
-        place: configuration.dataMayMove ? 0 : place,
+        place: place,
         digestKeyMark: secrets.digestKeyMark
     )
+    replica.identity?.mayMove = configuration.dataMayMove
     return replica
 }
 

@@ -10,7 +10,7 @@ package struct IdentityFile: Sendable {
     package static let name = "IDENTITY"
     static let magic: UInt64 = 0x5954_4E45_4449_4456  // "VDIDENTY"
     /// The newest; all versions have one layout.
-    static let version: UInt32 = 7
+    static let version: UInt32 = 8
     static let slotSize = 4096
     static let size = 2 * slotSize
     private static let membersAt = 256
@@ -280,6 +280,7 @@ extension IdentityFile {
         members: [NodeID],
         fresh: DirectoryID,
         place: UInt64,
+        mayMove: Bool = false,
         run: UInt64,
         hasLog: Bool,
         lastEntry: EntryID = .zero,
@@ -300,11 +301,10 @@ extension IdentityFile {
         if let known = found.file {
             file = known
             try known.identity.check(configuration, members: members)
-            if place == 0 || known.identity.place == 0 || known.identity.place == place {
+            if mayMove || place == 0 || known.identity.place == 0 || known.identity.place == place {
                 origin = .known
                 file.identity.starts += 1
                 file.identity.run = run
-                // Where it may move, the next start that minds takes the place that it finds.
                 file.identity.place = place
             } else {
                 origin = .copied

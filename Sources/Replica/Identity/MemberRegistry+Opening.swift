@@ -46,6 +46,7 @@ extension MemberRegistry {
             members: seeds,
             fresh: directory.fresh,
             place: directory.place,
+            mayMove: directory.mayMove,
             run: configuration.incarnation,
             hasLog: hasLog,
             lastEntry: EntryID(term: log.terms.last?.term ?? .zero, index: log.lastIndex),

@@ -8,6 +8,8 @@ package struct IdentityConfiguration: Sendable {
     package var fresh: DirectoryID
     /// Tells the directory from a copy of it elsewhere; 0 if the shell cannot tell.
     package var place: UInt64
+    /// Another place than the stored one is a move, not a copy.
+    package var mayMove = false
     /// Tells the key that digests are made with from others; the same on all nodes.
     package var digestKeyMark: UInt64
     package init(fresh: DirectoryID, place: UInt64, digestKeyMark: UInt64 = 0) {
