@@ -127,6 +127,9 @@ package final class FrontEnd {
                     return try serveFixedURL(request, exchange, &replica)
                 }
                 try verifySignature(request, level: replica.machine.level, exchange, &replica)
+                if let failed = exchange.platform?.received.failedAttempt, failed != attempt {
+                    return query(.foundAttempt(failed), exchange, &replica)
+                }
                 try serveAttempt(attempt, request, exchange, &replica)
             case .queries:
                 query(
@@ -146,12 +149,14 @@ package final class FrontEnd {
     private func verifySignature(
         _ request: Request,
         level: FeatureLevel,
+        ignoresDigits: Bool = false,
         _ exchange: Exchange,
         _ replica: inout ReplicaNode
     ) throws(Problem) {
         let (received, provider) = try access.callback(
             in: request,
             level: level,
+            ignoresDigits: ignoresDigits,
             exchange,
             &replica,
             at: clocks
@@ -175,6 +180,17 @@ package final class FrontEnd {
             let level = replica.machine.level(of: attempt), level != readAt
         {
             try verifySignature(request, level: level, exchange, &replica)
+        }
+        if let platform = exchange.platform,
+            reader.mustAskAgain(platform, for: attempt, replica.machine, at: clocks.wall)
+        {
+            try verifySignature(
+                request,
+                level: platform.received.level,
+                ignoresDigits: true,
+                exchange,
+                &replica
+            )
         }
         if let operation = try reader.read(request, about: attempt, exchange, &replica, at: clocks)
         {

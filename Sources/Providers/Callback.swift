@@ -37,8 +37,10 @@ package struct NormalizedCallback: Sendable {
     /// Set if the platform sent the call here because a URL that is not Verdict's failed: the start of its hash.
     var failedURLHash: String?
     package var isFallback: Bool { failedURLHash != nil }
-    /// At the fixed URL: the attempt whose own URL has failed.
+    /// At a fixed or fallback URL: the attempt whose own URL has failed.
     package var failedAttempt: AttemptID?
+    /// Nothing but the call says which attempt it is meant for.
+    package var wasSentToFixedURL = false
     /// The request came to the fallback URL, so an error status would end the call.
     package var isLastResort = false
     /// It is about something else than the call's progress, such as a recording; it is only acknowledged.

@@ -84,6 +84,8 @@ package struct CallbackContext: Sendable {
     package var attempt: AttemptID?
     /// The path names no attempt.
     package var isAtFixedURL: Bool
+    /// The request is read as if it had none.
+    package var ignoresDigits = false
 
     var rules: Rules { level.rules }
 

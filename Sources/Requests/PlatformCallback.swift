@@ -46,6 +46,17 @@ package final class PlatformCallback {
         )
     }
 
+    /// Whether its digits name no attempt, and may have been entered for another one of its call.
+    package func hasAmbiguousDigits(for attempt: AttemptID, in machine: borrowing StateMachine)
+        -> Bool
+    {
+        guard received.wasSentToFixedURL, let digits = received.digits?.bytes else { return false }
+        let entry = UnaddressedEntry(digits, from: received.call) { [keys] in
+            keys.digest(digits, of: $0)
+        }
+        return entry.mayBelong(toAnotherThan: attempt, in: machine)
+    }
+
     package func dialogue(in flow: FlowDefinition, variables: [Variable]) -> Dialogue {
         Dialogue(provider, received, flow: flow, variables: variables, keys: keys)
     }

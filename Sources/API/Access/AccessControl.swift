@@ -117,6 +117,7 @@ struct AccessControl {
     mutating func callback(
         in request: Request,
         level: FeatureLevel,
+        ignoresDigits: Bool,
         _ exchange: Exchange,
         _ replica: inout ReplicaNode,
         at clocks: Clocks
@@ -124,7 +125,7 @@ struct AccessControl {
         guard let provider = providers[exchange.route.name] else {
             throw denySignature(nil, exchange, &replica, at: clocks)
         }
-        let context = CallbackContext(
+        var context = CallbackContext(
             origins: origins,
             keys: keys,
             now: clocks.cluster,
@@ -132,6 +133,7 @@ struct AccessControl {
             attempt: exchange.attempt,
             isAtFixedURL: exchange.route.kind == .inboundCallback
         )
+        context.ignoresDigits = ignoresDigits
         do {
             var received = try provider.receive(request, in: context)
             if let access = platforms[exchange.route.name] {

@@ -64,6 +64,26 @@ struct OperationReader {
         }
     }
 
+    /// Whether a platform's digits must not count, because they may be meant for another attempt.
+    func mustAskAgain(
+        _ platform: PlatformCallback,
+        for attempt: AttemptID,
+        _ machine: borrowing StateMachine,
+        at wall: WallTime
+    ) -> Bool {
+        guard platform.hasAmbiguousDigits(for: attempt, in: machine) else { return false }
+        var entry = incoming(platform, for: attempt, at: wall)
+        entry.prepare(in: machine, flow: machine.flow(of: attempt))
+        // A recorded key keeps its response, and changes nothing.
+        guard machine.knownAnswer(to: entry.command) == nil else { return false }
+        log.info(
+            "http",
+            "digits at the fixed URL may be meant for another attempt of the call, so they do not count; let your own gather post to the attempt's URL",
+            ["attempt": .text(attempt.text)]
+        )
+        return true
+    }
+
     /// The callback that a hold's URL repeats; `nil` while the call's attempt is unknown.
     func heldCallback(_ exchange: Exchange, at wall: WallTime) -> IncomingCallback? {
         guard let platform = exchange.platform, let attempt = exchange.attempt else { return nil }

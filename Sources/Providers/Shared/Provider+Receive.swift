@@ -7,7 +7,8 @@ extension Provider {
     package func receive(_ request: Request, in context: CallbackContext) throws(CallbackError)
         -> NormalizedCallback
     {
-        let report = try read(request, in: context)
+        var report = try read(request, in: context)
+        if context.ignoresDigits { report.digits = nil }
         let reader = CallbackReader(
             name: name,
             traits: traits,
@@ -20,6 +21,15 @@ extension Provider {
         callback.isAuthentic = isAuthentic
         if context.attempt == nil || context.isAtFixedURL {
             callback.failedAttempt = reader.failedAttempt
+            // A URL token is bound to its attempt.
+            callback.wasSentToFixedURL =
+                callback.failedAttempt == nil && traits.authentication != .tokenOnly
+        } else if callback.isLastResort, !StepQuery.isHandedOut(request) {
+            // An outbound call keeps the fallback URL of its first attempt.
+            if reader.isMarkedFallback, traits.authentication == .signedURL {
+                callback.failedAttempt = reader.failedAttempt
+            }
+            callback.wasSentToFixedURL = reader.hasFixedURLFailed
         }
         callback.signer = report.signer
         callback.dial = reader.dial
@@ -40,7 +50,7 @@ private struct CallbackReader {
     let context: CallbackContext
 
     /// The operator has marked the fallback URL, since not every platform says that it is using one.
-    private var isMarkedFallback: Bool {
+    var isMarkedFallback: Bool {
         let mark = "fallback=1".utf8
         guard request.queryLength >= mark.count, let query = request.query?.utf8 else {
             return false
@@ -107,6 +117,8 @@ private struct CallbackReader {
         let path = url.prefix { $0 != UInt8(ascii: "?") }
         return (path, Array(url.dropFirst(path.count + 1)))
     }
+
+    var hasFixedURLFailed: Bool { failedURL?.path.ends(with: "/v1/callbacks/\(name)") == true }
 
     /// The attempt that the failed URL names, if a request to that URL would have been authentic.
     var failedAttempt: AttemptID? {

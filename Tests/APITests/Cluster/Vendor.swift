@@ -11,12 +11,15 @@ struct Vendor {
 
     let cluster: VirtualCluster
     let client: any PlatformClient
+    /// What an IVR's own Bandwidth gather has to name.
+    private let credentials: String?
 
     /// `limit` rewrites the platform's entry under `providers`.
     init(_ platform: String, in cluster: VirtualCluster, limit: (String) -> String) throws {
         let trial = PlatformCredentials.trial()
         let file = ClusterFile(nodes: [], tokens: .init([:]), providers: trial.credentials, ca: nil)
         (self.cluster, client) = (cluster, try file.platform(named: platform))
+        credentials = trial.credentials.bandwidth.map { "\($0.username):\($0.password)" }
         let own = "'\(cluster.document.providers.twilio.secret)'"
         let entries = trial.settings.map { $0.hasPrefix(platform) ? limit($0) : $0 }.map {
             guard $0.hasPrefix("twilio") else { return $0 }
@@ -40,15 +43,29 @@ struct Vendor {
     func send(_ kind: CallEvent.Kind, call: String, to path: String, at node: Int = 1) throws
         -> Response?
     {
-        let url = CallURL(
-            origin: try cluster.member(node).public,
-            target: "/v1/callbacks/\(client.name)\(path)"
+        try send(kind, call: call, to: link(to: path, at: node), at: node)
+    }
+
+    func link(to path: String, at node: Int = 1) throws -> CallLink {
+        let origin = try cluster.member(node).public
+        return CallLink(
+            CallURL(origin: origin, target: "/v1/callbacks/\(client.name)\(path)"),
+            credentials: credentials
         )
+    }
+
+    func send(
+        _ kind: CallEvent.Kind,
+        call: String,
+        to link: CallLink,
+        at node: Int = 1,
+        after failed: CallURL? = nil
+    ) throws -> Response? {
         let now = cluster.replicas.wall(node - 1).milliseconds
         guard
             let request = client.request(
-                for: CallEvent(kind: kind, call: call, time: now),
-                to: CallLink(url),
+                for: CallEvent(kind: kind, call: call, time: now, failedURL: failed),
+                to: link,
                 now: now
             )
         else { return nil }
