@@ -21,7 +21,9 @@ package struct FeatureLevel: Hashable, Comparable, Sendable, CustomStringConvert
     package static let six = FeatureLevel(6)
     /// Release 0.7: harm stays in proportion to its cause.
     package static let seven = FeatureLevel(7)
-    package static let newest = seven
+    /// Release 0.8: nothing goes wrong in silence.
+    package static let eight = FeatureLevel(8)
+    package static let newest = eight
 
     package static func < (a: FeatureLevel, b: FeatureLevel) -> Bool { a.number < b.number }
     package var description: String { "\(number)" }

@@ -35,7 +35,7 @@ extension ClusterTests {
                     try cluster.command("upgrade", "finish", "--cluster", cluster.clusterFile)
                         .status == 0
                 )
-                #expect(try formatVersion(of: identity) == 7)
+                #expect(try formatVersion(of: identity) == 8)
                 for _ in 0..<2 {
                     try old.expectRecordedResponses(cluster)
                     #expect(try Phone(cluster, "verified_1", call: "CA8").post().passes)
@@ -46,7 +46,7 @@ extension ClusterTests {
                     try cluster.start(1)
                     try cluster.awaitReady()
                 }
-                #expect(try cluster.view(of: 1).level == 7)
+                #expect(try cluster.view(of: 1).level == 8)
             }
         }
 
@@ -86,7 +86,7 @@ extension ClusterTests {
                         "/v1/cluster/upgrade",
                         at: follower,
                         token: cluster.document.tokens.operate
-                    ).text == #"{"level":7}"#
+                    ).text == #"{"level":8}"#
                 }
                 // Another node may not have applied the activation yet.
                 try cluster.begin("va_1", #""call":"CA1","#, at: follower % 3 + 1)
@@ -108,11 +108,11 @@ extension ClusterTests {
                         cluster.clusterFile
                     ).status == 0
                 )
-                #expect(try formatVersion(of: backup + "/BACKUP") == 7)
+                #expect(try formatVersion(of: backup + "/BACKUP") == 8)
                 try withCluster(nodes: 1, starts: false) { restored in
                     try old.adopt(restored)
                     try old.restore(backup, to: restored)
-                    #expect(try restored.view(of: 1).level == 7)
+                    #expect(try restored.view(of: 1).level == 8)
                     try old.expectRecordedResponses(restored, containing: "_1")
                     #expect(try Phone(restored, "va_1", call: "CA2").post().isTurnedAway)
                 }
@@ -125,9 +125,9 @@ extension ClusterTests {
                 for node in cluster.numbers {
                     let view = try cluster.view(of: node)
                     #expect(
-                        view.level == 7
+                        view.level == 8
                             && view.nodes.allSatisfy {
-                                $0.supported_level == 7 && $0.version == "0.7.0"
+                                $0.supported_level == 8 && $0.version == "0.8.0"
                             }
                     )
                 }

@@ -119,6 +119,31 @@ struct EvidenceTests {
         return copy
     }
 
+    @Test(
+        "a declined call has a status that all verifiers know, which no late ring changes",
+        arguments: [FeatureLevel.seven, .newest],
+        [true, false]
+    )
+    func declined(level: FeatureLevel, hasRung: Bool) throws {
+        var script = Script.withEvidence()
+        script.activate(level)
+        var open = script.opening(Script.id(0), flow: Script.signedFlow)
+        open.level = level
+        script.apply(.open(open))
+        let ring = script.callback(.ringing, attempt: open.attempt, call: "CA0")
+        script.send(script.callback(.ended, attempt: open.attempt, call: "CA0", status: .declined))
+        if hasRung { script.send(ring) }
+        script.guess(Script.right, number: 0)
+        script.send(ring)
+        let status = try verify(script.evidence(0).bytes).timeline?.callbacks.first?.status
+        #expect(status == (level == .seven ? .declined : hasRung ? .busy : .failed))
+    }
+
+    @Test("a leaf has no state that a released verifier would refuse")
+    func states() {
+        #expect((0...UInt8.max).filter { AttemptState(rawValue: $0) != nil } == Array(0...6))
+    }
+
     @Test("a file proves the outcome, the deciding callback and the signers")
     func proves() throws {
         let proved = try verify(file.bytes)

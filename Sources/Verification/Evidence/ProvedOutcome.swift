@@ -98,6 +98,12 @@ package struct ProvedTimeline: Hashable, Sendable {
             outcome = try reader.flag("outcome") ? try reader.raw("outcome") : nil
             check = try reader.rawOrZero("check")
             answeredBy = try reader.rawOrZero("answered by")
+            // See `EvidenceValues` for these stand-ins.
+            if event == .poll { event = .agent }
+            if key == EvidenceValues.agentKeyMark {
+                key = nil
+                check = .agentKey
+            }
         }
     }
 

@@ -54,7 +54,16 @@ extension AttemptRecord {
         bytes.append(committed: opened, origin, calendar)
         bytes.append(varint: UInt64(count))
         let lines = callbacks.span
-        for at in 0..<count { lines.read(at) { $0.commit(into: &bytes, calendar) } }
+        let committed = callbacks[..<count]
+        for at in 0..<count {
+            lines.read(at) {
+                $0.commit(
+                    EvidenceValues($0, among: committed, attemptRules),
+                    into: &bytes,
+                    calendar
+                )
+            }
+        }
         return bytes
     }
 
@@ -86,25 +95,27 @@ extension FlowDefinition {
 }
 
 extension CallbackRecord {
-    fileprivate func commit(into bytes: inout [UInt8], _ calendar: ClusterCalendar) {
+    fileprivate func commit(
+        _ values: EvidenceValues,
+        into bytes: inout [UInt8],
+        _ calendar: ClusterCalendar
+    ) {
         bytes.append(committed: Moment(index: index, time: at), origin, calendar)
-        bytes.append(event.rawValue)
-        bytes.append(disposition.rawValue)
+        bytes.append(values.event.rawValue)
+        bytes.append(values.disposition.rawValue)
         bytes.append(text: provider)
         bytes.append(text: channel)
+        let mark =
+            check == .agentKey && values.check == .keyPress ? EvidenceValues.agentKeyMark : ""
         // The key of digits may contain a part of their digest.
-        bytes.append(text: event == .digits ? "" : key.text)
+        bytes.append(text: event == .digits ? mark : key.text)
         bytes.append(optionalText: call)
         bytes.append(committed: sequence)
         bytes.append(committed: occurredAt?.milliseconds)
-        bytes.append(committed: status.map { UInt64($0.rawValue) })
-        bytes.append(committed: outcome.map { UInt64($0.rawValue) })
-        // Released verifiers know no such values, and the digits were indeed not compared.
-        bytes.append(
-            orZero: check == .ignored || check == .unchecked
-                ? nil : check == .wrongDraw ? .wrong : check == .loneFraudKey ? .incomplete : check
-        )
-        bytes.append(orZero: answeredBy)
+        bytes.append(committed: values.status.map { UInt64($0.rawValue) })
+        bytes.append(committed: values.outcome.map { UInt64($0.rawValue) })
+        bytes.append(orZero: values.check)
+        bytes.append(orZero: values.answeredBy)
     }
 }
 

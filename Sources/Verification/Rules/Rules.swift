@@ -163,6 +163,13 @@ package struct Rules: Sendable {
     package var explainsMissingCode: Bool { level >= .seven }
     /// Every node applies restore entries, so evidence can say that its outcome follows one.
     package var knowsRestores: Bool { level >= .seven }
+
+    // MARK: Level 8
+
+    /// A JSON response says that its digits were ignored, and the refusal of a reused key has the attempt's state.
+    package var explainsUncountedCallbacks: Bool { level >= .eight }
+    /// Evidence has only values that every released verifier knows.
+    package var freezesEvidenceValues: Bool { level >= .eight }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }
