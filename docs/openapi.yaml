@@ -1948,6 +1948,18 @@ components:
                 opened below feature level 7.
             region: { type: string }
             verified_call: { type: string, description: The one call that may go to the verified target. }
+        disputes:
+          type: array
+          description: The callbacks after the decision that claim another outcome; absent if there are none.
+          items:
+            type: object
+            required: [index, at, event, claimed]
+            properties:
+              index: { type: integer }
+              at: { $ref: "#/components/schemas/Time" }
+              event: { type: string, description: "`outcome`, or `digits` for a right code." }
+              claimed: { $ref: "#/components/schemas/State" }
+              client: { type: string, description: The client or platform key that sent it. }
         unconfirmed_fraud_at:
           $ref: "#/components/schemas/Time"
           description: The first lone fraud digit, which may be a slip; absent after a report.
@@ -2180,6 +2192,7 @@ components:
         reason: { type: string, enum: [fraud], description: A fraud report decided the attempt. }
         fraud_reported: { type: boolean, const: true, description: This call has reported fraud in time or late. }
         unchecked: { type: boolean, const: true, description: The check of the digits failed and used no try. }
+        ignored: { type: boolean, const: true, description: The digits answered no prompt and will never count. }
         agent: { type: boolean, const: true, description: The redirect leads to the agent; the attempt stays open. }
         call_verified:
           type: boolean
@@ -2751,6 +2764,7 @@ components:
         detail: { type: string }
         field: { type: string }
         differs: { type: array, items: { type: string } }
+        state: { type: string, description: "For a reused key, the attempt's state when this content first came." }
         limit: { type: integer }
         leader: { type: integer }
         locked_until: { $ref: "#/components/schemas/Time" }

@@ -25,6 +25,7 @@ extension RaftNode {
         if term > currentTerm || leader != sender || role == .preCandidate || role == .candidate {
             becomeFollower(term: term, leader: sender, at: now, into: &actions)
         }
+        leaderCommit = max(leaderCommit, append.leaderCommit)
         leaderHeard = now
         isLastResort = false
         resetElectionDeadline(at: now)

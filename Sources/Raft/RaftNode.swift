@@ -17,6 +17,8 @@ package struct RaftNode: ~Copyable {
     /// The leader of the current term, as far as known and not lost.
     package internal(set) var leader: NodeID?
     package internal(set) var commitIndex: LogIndex
+    /// The highest commit index that another node has announced as leader; inference can be ahead of it.
+    package internal(set) var leaderCommit = LogIndex.zero
     /// The disk lost entries that this node may have acknowledged, and the log is not yet known to
     /// have them again.
     ///

@@ -20,10 +20,9 @@ extension ReplicaNode {
         return decided
     }
 
-    /// See `StateMachine.observations`.
-    package var observations: [Observation]? {
-        get { machine.observations }
-        set { machine.observations = newValue }
+    /// What has been applied since the previous call; the first call starts the collection.
+    package mutating func takeObservations() -> [Observation] {
+        exchange(&machine.observations, with: []) ?? []
     }
 
     /// Applies committed entries and completes the requests of this node that they carry.

@@ -2,7 +2,7 @@ import Providers
 import Raft
 import Verification
 
-/// Logs operator actions and refused credentials.
+/// Logs operator actions, disputes and refused credentials.
 ///
 /// Anybody can cause a refusal, so each cause gets one line per interval, with a count of those left out.
 struct AuditLog {
@@ -52,6 +52,19 @@ struct AuditLog {
             [
                 "client": .text(client ?? "-"), "attempt": .text(attempt?.text ?? "-"),
                 "erased": .number(Int64(count)),
+            ]
+        )
+    }
+
+    func disputed(_ attempt: AttemptID, in flow: String, outcome: AttemptState, _ dispute: Dispute)
+    {
+        log.warning(
+            "audit",
+            "outcome disputed",
+            [
+                "attempt": .text(attempt.text), "flow": .text(flow), "outcome": .text(outcome.name),
+                "claimed": .text(dispute.claimed.name), "client": .text(dispute.client ?? "-"),
+                "event": .text(dispute.event.name), "index": .count(dispute.index.number),
             ]
         )
     }

@@ -70,6 +70,11 @@ final class ResponseRenderer {
             throw Problem(calendar.dated(refusal), at: calendar.date(of: replica.machine.time))
         case .notFound(let refusal):
             metrics.refused(refusal)
+            if refusal == .unknownAttempt, exchange.route.kind == .callback {
+                throw .callbackBeforeOpen(
+                    isCancel: exchange.attemptRequest?.handler.callback?.event == .cancel
+                )
+            }
             throw Problem(refusal)
         case .forbiddenFlow: throw .forbiddenFlow.audited(as: .otherFlow)
         case .otherAccount:

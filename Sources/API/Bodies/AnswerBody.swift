@@ -35,6 +35,7 @@ package enum AnswerBody {
         if answer.isFraud { json.member("reason", DigitsCheck.fraud.name) }
         if answer.acknowledgesFraud { json.member("fraud_reported", true) }
         if answer.isUnchecked { json.member("unchecked", true) }
+        if answer.isIgnored { json.member("ignored", true) }
         if answer.prompt == .agent { json.member("agent", true) }
         // The Asterisk recipe expects it last.
         if let isVerified = answer.isCallVerified { json.member("call_verified", isVerified) }
@@ -86,7 +87,9 @@ package enum AnswerBody {
         -> Response
     {
         guard decision.disposition != .mismatched else {
-            var response = Problem.mismatched(differs: decision.differs, under: rules).response
+            var problem = Problem.mismatched(differs: decision.differs, under: rules)
+            problem.state = decision.state?.name
+            var response = problem.response
             response.headers.append(dispositionHeader, decision.disposition.name)
             return response
         }

@@ -47,6 +47,7 @@ package enum AttemptBody {
         }
         DialBody.write(view, keys: keys, to: &json)
         writeResults(of: view, to: &json)
+        if !view.disputes.isEmpty { write(view.disputes, to: &json) }
         json.key("counts")
         json.beginObject()
         json.member("callbacks", view.counts.callbacks)
@@ -57,6 +58,21 @@ package enum AttemptBody {
         json.member("stale", view.counts.stale)
         json.endObject()
         json.endObject()
+    }
+
+    private static func write(_ disputes: [Dispute], to json: inout JSONText) {
+        json.key("disputes")
+        json.beginArray()
+        for dispute in disputes {
+            json.beginObject()
+            json.member("index", dispute.index.number)
+            json.member("at", milliseconds: dispute.at.milliseconds)
+            json.member("event", dispute.event.name)
+            json.member("claimed", dispute.claimed.name)
+            if let client = dispute.client { json.member("client", client) }
+            json.endObject()
+        }
+        json.endArray()
     }
 
     private static func writeCompact(_ view: AttemptView, to json: inout JSONText) {

@@ -25,6 +25,8 @@ package struct Problem: Error, Hashable, Sendable {
     package var field: String?
     /// The names of the fields that differ from what was said before, sorted.
     package var differs: [String] = []
+    /// The name of the attempt's state.
+    package var state: String?
     /// The node that leads as far as this one knows.
     package var leader: UInt32?
     /// Seconds after which to ask again; also in `Retry-After`.
@@ -71,6 +73,7 @@ package struct Problem: Error, Hashable, Sendable {
             for name in differs { json.string(name) }
             json.endArray()
         }
+        if let state { json.member("state", state) }
         if let limit { json.member("limit", limit) }
         if let lockedUntil { json.member("locked_until", milliseconds: lockedUntil) }
         if let oldest { json.member("oldest", oldest) }

@@ -186,6 +186,15 @@ extension Problem {
         "the attempt was never opened, or was deleted after its retention period; a callback does not open an attempt"
     )
 
+    static func callbackBeforeOpen(isCancel: Bool) -> Problem {
+        var problem = unknownAttempt
+        problem.detail +=
+            isCancel
+            ? "; a delayed open can still place its call, so open this ID without dial, and then cancel again"
+            : "; nothing was recorded, so send this again after the open"
+        return problem
+    }
+
     package static func wrongMethod(allow: String) -> Problem {
         var problem = Problem(.wrongMethod, "the route allows \(allow)")
         problem.headers = [Header(name: "Allow", value: allow)]
@@ -196,6 +205,7 @@ extension Problem {
         var problem = Problem(
             .openedDifferently,
             "the attempt was already opened with different values; it is unchanged"
+                + "; go on with that attempt if it is the same verification, or else use another ID"
         )
         problem.differs = differs
         return problem

@@ -32,6 +32,7 @@ extension Attempt {
         rows += [
             ("fraud reported", fraud_reported_at), ("unconfirmed fraud", unconfirmed_fraud_at),
         ]
+        rows += (disputes ?? []).map { ("disputed", $0.summary) }
         rows += (warnings ?? []).map { ("warning", $0) }
         if erased == true { rows.append(("details", "erased")) }
         if let counts {
@@ -50,6 +51,10 @@ extension Attempt {
             value.map { "\(label.padded(to: width))  \($0)" }
         }.joined(separator: "\n")
     }
+}
+
+extension Attempt.Dispute {
+    var summary: String { "\(client ?? "a sender") claimed \(claimed) at \(at) (entry \(index))" }
 }
 
 extension Attempt.Dial {

@@ -75,6 +75,12 @@ package struct Attempt: Decodable, Sendable {
     package struct Challenge: Decodable, Sendable {
         package var digits: String
     }
+    package struct Dispute: Decodable, Sendable {
+        package var index: UInt64
+        package var at: String
+        package var claimed: String
+        package var client: String?
+    }
     /// One request to a carrier.
     package struct Dial: Decodable, Sendable {
         package var dial: Int
@@ -104,6 +110,7 @@ package struct Attempt: Decodable, Sendable {
     package var fraud_reported_at: String?
     package var unconfirmed_fraud_at: String?
     package var erased: Bool?
+    package var disputes: [Dispute]?
     package var counts: Counts?
 }
 

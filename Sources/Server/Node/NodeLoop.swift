@@ -28,6 +28,7 @@ final class NodeLoop {
     let log: Log
     var metrics = Metrics()
     private var quorumLog = QuorumLog()
+    private var disputes: DisputeReporter
 
     private let poller: Poller
     let signals: SignalSource
@@ -85,6 +86,7 @@ final class NodeLoop {
             wall: WallTime(milliseconds: Clock.wallMilliseconds()),
             replica
         )
+        disputes = DisputeReporter(log, lastEntryAtStart: replica.raft.lastEntry)
         self.replica = replica
         self.nextSweepAt = now
         self.metrics.outcomes = OutcomeMetrics(flows: configuration.flows.map(\.name))
@@ -267,7 +269,11 @@ final class NodeLoop {
             replicaTime += time { replica.turn(at: now, wall: wall) }
             metrics.replicaTurned(nanoseconds: replicaTime)
             replicaTime = 0
-            metrics.outcomes.collect(from: &replica)
+            let observations = replica.takeObservations()
+            metrics.outcomes.collect(observations, from: replica)
+            for flow in disputes.report(observations, replica.raft) {
+                metrics.outcomes.countDispute(in: flow)
+            }
             if nextSweepAt <= now { replica.share(ownDetails) }
             followMembers()
         case .carryOut: carryOut()

@@ -16,6 +16,7 @@ struct OutcomeMetrics {
         var durations = states.map { _ in CallHistogram() }
         var fraudReports: UInt64 = 0
         var warnedOpens: UInt64 = 0
+        var disputes: UInt64 = 0
         var causes: [OutcomeCause: UInt64] = [:]
     }
 
@@ -42,19 +43,26 @@ struct OutcomeMetrics {
     /// Counts what the replica has applied since the last call.
     ///
     /// A new leader commits nothing in the iteration that elects it, so one call per iteration misses nothing.
-    mutating func collect(from replica: inout ReplicaNode) {
+    mutating func collect(_ observations: [Observation], from replica: borrowing ReplicaNode) {
         if replica.raft.role == .leader { ledTerms.insert(replica.raft.currentTerm) }
         guard !ledTerms.isEmpty else { return }
-        for observation in replica.observations ?? [] {
+        for observation in observations {
             let term = replica.raft.term(at: LogIndex(observation.index.number))
             if let term, ledTerms.contains(term) { count(observation) }
         }
-        replica.observations = []
+    }
+
+    mutating func countDispute(in flow: String) { flows[position(of: flow)].disputes += 1 }
+
+    private func position(of flow: String) -> Int {
+        flows.firstIndex { $0.name == flow } ?? flows.count - 1
     }
 
     private mutating func count(_ observation: Observation) {
-        let flow = flows.firstIndex { $0.name == observation.flow } ?? flows.count - 1
+        let flow = position(of: observation.flow)
         switch observation.event {
+        // `DisputeReporter` chooses the node that counts it.
+        case .disputed: break
         case .openedWithWarning: flows[flow].warnedOpens += 1
         case .fraudReported: flows[flow].fraudReports += 1
         case .decided(let state, let provider, let milliseconds):
@@ -100,6 +108,12 @@ struct OutcomeMetrics {
             "Attempts reported as fraud under this node's leadership; sum over the nodes.",
             by: "flow",
             flows.map { ($0.name, $0.fraudReports) }
+        )
+        text.counter(
+            "verdict_disputed_outcomes_total",
+            "Reports of another outcome than the decided one, under this node's leadership; sum over the nodes.",
+            by: "flow",
+            flows.map { ($0.name, $0.disputes) }
         )
         text.counter(
             "verdict_amount_warnings_total",

@@ -94,17 +94,24 @@ extension DomainModel.Attempt {
             guard !differs.isEmpty else {
                 return Decision(disposition: .repeated, answer: first.answer)
             }
-            let isKnown = lines.contains {
+            let known = lines.first {
                 $0.callback.key == callback.key && $0.disposition == .mismatched
                     && DomainModel.differences($0.callback, callback).isEmpty
             }
-            if !isKnown {
+            if known == nil {
                 if state != .open { _ = lateClaim(of: callback) }
                 record(callback, .mismatched, first.answer, isIgnored: false, index, time)
             }
-            return Decision(disposition: .mismatched, answer: first.answer, differs: differs)
+            var decision = Decision(
+                disposition: .mismatched,
+                answer: first.answer,
+                differs: differs
+            )
+            if open.level >= .eight { decision.state = known?.state ?? state }
+            return decision
         }
         let isIgnored = isIgnored(callback)
+        let saysIgnored = saysIgnored(callback)
         if state != .open {
             let claim = lateClaim(of: callback)
             let disposition: Disposition =
@@ -119,7 +126,8 @@ extension DomainModel.Attempt {
             )
             return Decision(disposition: disposition, answer: terminalAnswer(to: callback))
         }
-        if let answer = answerToOutsider(callback, index) {
+        if var answer = answerToOutsider(callback, index) {
+            answer.isIgnored = saysIgnored
             record(callback, .accepted, answer, isIgnored: isIgnored, index, time)
             return Decision(disposition: .accepted, answer: answer)
         }
@@ -180,6 +188,7 @@ extension DomainModel.Attempt {
             case .redirect, .hangup, .none: break
             }
         }
+        answer.isIgnored = saysIgnored && !isBarred
         skipOpenSteps(after: callback, in: &answer)
         askForDraw(after: callback, in: &answer)
         record(callback, disposition, answer, isIgnored: isIgnored, index, time)
@@ -251,6 +260,7 @@ extension DomainModel.Attempt {
                 disposition: disposition,
                 answer: answer,
                 isIgnored: isIgnored,
+                state: state,
                 time: time
             )
         )

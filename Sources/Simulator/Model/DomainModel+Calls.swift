@@ -67,13 +67,22 @@ extension DomainModel.Attempt {
     }
 
     func terminalAnswer(to callback: Callback, isCompact: Bool = false) -> Answer {
-        terminalAnswer(
+        var answer = terminalAnswer(
             to: callback.call,
             isFallback: callback.isFallback,
             hasReported: isFraudKey(callback) ? true : nil,
             at: callback.level,
             isCompact: isCompact
         )
+        answer.isIgnored =
+            !isCompact && saysIgnored(callback) && !prompts.contains { $0.call == callback.call }
+        return answer
+    }
+
+    func saysIgnored(_ callback: Callback) -> Bool {
+        guard open.level >= .eight, !callback.isFromPlatform else { return false }
+        return isIgnored(callback)
+            || isKey(callback) && !isFraudKey(callback) && isOtherCall(callback.call)
     }
 
     /// The call that a verifying callback lets through.

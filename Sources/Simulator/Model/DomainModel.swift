@@ -28,6 +28,8 @@ struct DomainModel {
         let disposition: Disposition
         let answer: Answer
         let isIgnored: Bool
+        /// The attempt's, after this callback.
+        let state: AttemptState
         let time: UInt64
     }
 

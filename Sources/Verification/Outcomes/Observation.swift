@@ -1,10 +1,11 @@
-/// What an entry did to an attempt, for metrics; no part of the replicated state.
+/// What an entry did to an attempt, for metrics and the audit log; no part of the replicated state.
 package struct Observation: Hashable, Sendable {
     package enum Event: Hashable, Sendable {
         /// `provider` is `nil` if the attempt had no call; the time is counted from its open.
         case decided(AttemptState, provider: String?, milliseconds: UInt64)
         case fraudReported
         case openedWithWarning
+        indirect case disputed(AttemptID, outcome: AttemptState, Dispute)
     }
 
     package let index: EntryIndex

@@ -144,11 +144,14 @@ extension AttemptRecord {
                 at: moment
             )
         }
-        let decision = Decision(
+        var decision = Decision(
             disposition: .mismatched,
             answer: answer(toCallback: first),
             differs: differs.names
         )
+        if attemptRules.explainsUncountedCallbacks {
+            decision.state = state(before: same ?? callbacks.count - 1)
+        }
         return .decided(decision, isCounted: isCounted)
     }
 
@@ -216,12 +219,15 @@ extension AttemptRecord {
         if reply != .fraudReceived, mayReportFraud(callback.call) {
             return nil
         }
+        var answer = terminalAnswer(reply, to: callback.call)
+        answer.isIgnored =
+            check == .ignored && saysIgnored(to: callback.provider, late: callback.call)
         return Decision(
             disposition: EventTable.disposition(
                 ofClaim: claim(of: callback, check),
                 decided: state
             ),
-            answer: terminalAnswer(reply, to: callback.call)
+            answer: answer
         )
     }
 }

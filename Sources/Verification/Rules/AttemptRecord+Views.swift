@@ -3,7 +3,11 @@ extension AttemptRecord {
     func answer(toCallback position: Int) -> Answer {
         let lines = callbacks.span
         if position == verdict?.callback || state(before: position).isTerminal {
-            return terminalAnswer(lines[position].reply, to: lines[position].call)
+            var answer = terminalAnswer(lines[position].reply, to: lines[position].call)
+            answer.isIgnored =
+                lines[position].check == .ignored
+                && saysIgnored(to: lines[position].provider, late: lines[position].call)
+            return answer
         }
         let prompt: Prompt =
             switch lines[position].check {
@@ -31,6 +35,8 @@ extension AttemptRecord {
             askForDrawnDigits(of: lines[position].call, lines: position + 1, in: &answer)
         }
         answer.publicOrigin = lines[position].publicOrigin
+        answer.isIgnored =
+            lines[position].check == .ignored && saysIgnored(to: lines[position].provider)
         if stated.contains(.extension), let dialing, case let call = lines[position].call,
             callbacks.firstIndex(where: { $0.gavePrompt && $0.call == call }) == position
         {
@@ -41,6 +47,15 @@ extension AttemptRecord {
             )
         }
         return answer
+    }
+
+    private func saysIgnored(to provider: String) -> Bool {
+        attemptRules.explainsUncountedCallbacks && provider == Callback.ownProvider
+    }
+
+    /// A late key is answered before the log has it, so only what no later entry can change may count.
+    func saysIgnored(to provider: String, late call: String?) -> Bool {
+        saysIgnored(to: provider) && !hasPrompted(call)
     }
 
     /// The answer to a request that is not recorded, such as a poll: the outcome, or the step that the call is at.
@@ -230,6 +245,7 @@ extension AttemptRecord {
         view.counts = counts
         (view.isCompact, view.isErased) = (isCompact, isErased)
         view.fraudReportedAt = fraudReportedAt
+        view.disputes = callbacks.indices.compactMap { Dispute(callback: $0, of: self) }
         view.unconfirmedFraudAt = LoneFraudKey.unconfirmed(in: self)
         view.dialing = dialing.map {
             DialingView(destination: $0.destination, salt: salt, dials: $0.dials)
@@ -363,7 +379,7 @@ extension AttemptRecord {
     }
 
     /// The state in which a callback found the attempt.
-    private func state(before position: Int) -> AttemptState {
+    func state(before position: Int) -> AttemptState {
         guard let verdict else { return .open }
         if let deciding = verdict.callback { return position <= deciding ? .open : state }
         return callbacks[position].index < verdict.moment.index ? .open : state

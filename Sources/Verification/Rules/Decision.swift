@@ -61,6 +61,8 @@ package struct Answer: Hashable, Sendable {
     package var gathersSymbols = false
     /// The checker has failed, so the caller is asked again or told to call later.
     package var isUnchecked = false
+    /// Digits of the JSON API answered no prompt, and will never count.
+    package var isIgnored = false
     /// Set if `#` may end the gather after this many digits.
     package var minDigits: UInt8?
     /// For a request that names a call of a decided attempt: whether that call passed.
@@ -104,6 +106,8 @@ package struct Decision: Hashable, Sendable {
     package var answer: Answer
     /// For `mismatched`: the names of the fields that differ, as the API spells them, sorted.
     package var differs: [String]
+    /// For `mismatched`: the attempt's state when this content first came.
+    package var state: AttemptState?
     package init(disposition: Disposition, answer: Answer, differs: [String] = []) {
         self.disposition = disposition
         self.answer = answer
@@ -227,6 +231,7 @@ package struct AttemptView: Hashable, Sendable {
     package var variables: [Variable] = []
     package var fraudReportedAt: LogTime?
     package var unconfirmedFraudAt: LogTime?
+    package var disputes: [Dispute] = []
     /// `nil` unless Verdict places its calls; without dials in the answer to an open.
     package var dialing: DialingView?
 

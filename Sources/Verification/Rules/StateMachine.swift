@@ -413,6 +413,7 @@ package struct StateMachine: ~Copyable {
         let dialStatus = attempts[position].dialing?.newest.status
         defer { noteCallback(at: position, afterDial: dialStatus) }
         let wasReported = attempts.read(position) { $0.fraudReportedAt != nil }
+        let newLine = attempts.read(position) { $0.callbacks.count }
         let newCall = callback.call.flatMap { call in
             attempts.read(position) { $0.names(call: call) } ? nil : call
         }
@@ -446,6 +447,11 @@ package struct StateMachine: ~Copyable {
                 raise(.fraudReported, for: position, at: moment)
                 lockAfterFraud(of: position, at: moment)
                 observe({ _ in .fraudReported }, of: position)
+            }
+            if state.isTerminal, attempts[position].callbacks.count > newLine,
+                let dispute = attempts.read(position, { Dispute(callback: newLine, of: $0) })
+            {
+                observe({ .disputed($0.id, outcome: state, dispute) }, of: position)
             }
             let newDeadline = attempts.read(position) { $0.deadline }
             if newDeadline != deadline { deadlines.set(newDeadline, of: position) }

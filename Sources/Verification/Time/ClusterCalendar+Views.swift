@@ -6,6 +6,9 @@ extension ClusterCalendar {
         if let time = view.outcome?.decidedAt { view.outcome?.decidedAt = date(of: time) }
         view.unconfirmedFraudAt = view.unconfirmedFraudAt.map(date(of:))
         view.fraudReportedAt = view.fraudReportedAt.map(date(of:))
+        for position in view.disputes.indices {
+            view.disputes[position].at = date(of: view.disputes[position].at)
+        }
         return view
     }
 

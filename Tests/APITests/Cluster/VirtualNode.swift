@@ -24,6 +24,7 @@ final class VirtualNode {
     private var secrets: Secrets
     private let keys: AttemptKeys
     private var administration: Administration
+    private var disputes: DisputeReporter
     private unowned let cluster: VirtualCluster
     private let index: Int
     private var nextSweepAt: Instant
@@ -57,6 +58,7 @@ final class VirtualNode {
             configuration, try cluster.secrets().matched(with: configuration)
         )
         keys = AttemptKeys(secrets.digestKey)
+        disputes = DisputeReporter(log, lastEntryAtStart: process.replica.raft.lastEntry)
         let budget = ConnectionBudget(configuration, descriptors: 65_536)
         dialer = Dialer(configuration.dialing, secrets, budget, host: host, context: 1 << 60)
         checkers = Checkers(configuration.checkers, budget, host: host)
@@ -167,7 +169,9 @@ final class VirtualNode {
                     isStopping: false,
                     at: now
                 )
-            case .runReplica: hasMore = process.replica.turn(at: now, wall: wall)
+            case .runReplica:
+                hasMore = process.replica.turn(at: now, wall: wall)
+                _ = disputes.report(process.replica.takeObservations(), process.replica.raft)
             case .carryOut: carryOut()
             }
             if hasMore { process.needsTurn = true }
