@@ -127,7 +127,10 @@ package final class FrontEnd {
                     return try serveFixedURL(request, exchange, &replica)
                 }
                 try verifySignature(request, level: replica.machine.level, exchange, &replica)
-                if let failed = exchange.platform?.received.failedAttempt, failed != attempt {
+                if replica.isServing,
+                    let failed = exchange.platform?.failedAttempt(in: replica.machine),
+                    failed != attempt
+                {
                     return query(.foundAttempt(failed), exchange, &replica)
                 }
                 try serveAttempt(attempt, request, exchange, &replica)
@@ -181,17 +184,7 @@ package final class FrontEnd {
         {
             try verifySignature(request, level: level, exchange, &replica)
         }
-        if let platform = exchange.platform,
-            reader.mustAskAgain(platform, for: attempt, replica.machine, at: clocks.wall)
-        {
-            try verifySignature(
-                request,
-                level: platform.received.level,
-                ignoresDigits: true,
-                exchange,
-                &replica
-            )
-        }
+        try dropAmbiguousDigits(for: attempt, request, exchange, &replica)
         if let operation = try reader.read(request, about: attempt, exchange, &replica, at: clocks)
         {
             // Each new attempt brings several more requests, which would displace those of begun calls.
@@ -203,6 +196,37 @@ package final class FrontEnd {
             submit(operation, exchange, &replica)
         } else if let acknowledgement = exchange.platform?.acknowledgement {
             respond(exchange, acknowledgement)
+        }
+    }
+
+    /// Reads the request again without its digits, if they may be meant for another attempt of the call.
+    private func dropAmbiguousDigits(
+        for attempt: AttemptID,
+        _ request: Request,
+        _ exchange: Exchange,
+        _ replica: inout ReplicaNode
+    ) throws(Problem) {
+        guard let entry = exchange.platform,
+            entry.hasAmbiguousDigits(for: attempt, in: replica.machine),
+            !reader.isRecorded(entry, in: attempt, replica.machine, at: clocks.wall)
+        else { return }
+        host.log.info(
+            "http",
+            "digits at the fixed URL may be meant for another attempt of the call, so they do not count; let your own gather post to the attempt's URL",
+            ["attempt": .text(attempt.text)]
+        )
+        try verifySignature(
+            request,
+            level: entry.received.level,
+            ignoresDigits: true,
+            exchange,
+            &replica
+        )
+        // As a repeat of the call's first request, it would lead back to the first step.
+        if let bare = exchange.platform, bare.received.event == .answered,
+            reader.isRecorded(bare, in: attempt, replica.machine, at: clocks.wall)
+        {
+            exchange.platform = bare.asPoll
         }
     }
 

@@ -41,6 +41,8 @@ package struct NormalizedCallback: Sendable {
     package var failedAttempt: AttemptID?
     /// Nothing but the call says which attempt it is meant for.
     package var wasSentToFixedURL = false
+    /// It came to an attempt's fallback URL, and its signature is valid for any other attempt too.
+    package var mayChangeAttempt = false
     /// The request came to the fallback URL, so an error status would end the call.
     package var isLastResort = false
     /// It is about something else than the call's progress, such as a recording; it is only acknowledged.

@@ -57,6 +57,21 @@ package final class PlatformCallback {
         return entry.mayBelong(toAnotherThan: attempt, in: machine)
     }
 
+    /// For a request to an attempt's fallback URL: the attempt that the failed URL serves, as far as this node knows.
+    package func failedAttempt(in machine: borrowing StateMachine) -> AttemptID? {
+        guard received.wasSentToFixedURL, received.mayChangeAttempt,
+            !machine.isUnloaded(.call(received.call))
+        else { return received.failedAttempt }
+        return machine.attemptIDs(ofCall: received.call).first
+    }
+
+    /// The same request, asking only for the call's current step.
+    package var asPoll: PlatformCallback {
+        var poll = received
+        poll.event = .poll
+        return PlatformCallback(poll, from: provider, keys: keys)
+    }
+
     package func dialogue(in flow: FlowDefinition, variables: [Variable]) -> Dialogue {
         Dialogue(provider, received, flow: flow, variables: variables, keys: keys)
     }

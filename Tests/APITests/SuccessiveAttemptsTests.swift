@@ -172,6 +172,21 @@ struct SuccessiveAttemptsTests {
         }
     }
 
+    @Test(
+        "dropped digits lead to the current step, and do not count once the other attempt has ended"
+    )
+    func droppedForGood() throws {
+        try withCluster { cluster in
+            for attempt in ["va_1", "va_2"] { try cluster.begin(attempt, Self.named) }
+            let fixed = Phone(cluster, "")
+            let first = try fixed.post("", ["Digits": "111111"])
+            try cluster.cancel("va_1")
+            #expect(try fixed.post("", ["Digits": "111111"]).body == first.body)
+            try Phone(cluster, "va_2").post("?step=1", ["Digits": "222222"])
+            #expect(try fixed.post("", ["Digits": Self.pin]).text.contains("va_2?step=2"))
+        }
+    }
+
     @Test("a PIN that is first delivered after its attempt has ended does not verify the next one")
     func overtaken() throws {
         try withCluster { cluster in
@@ -198,7 +213,7 @@ struct SuccessiveAttemptsTests {
                     ["ErrorCode": "11200", "ErrorUrl": failed, "Digits": Self.pin]
                 )
             }
-            #expect(try !fallBack(from: "").passes)
+            #expect(try fallBack(from: "").text.contains("va_2?step=1"))
             #expect(try fallBack(from: "/va_2?step=1").passes)
             #expect(try cluster.attempt("va_1").state == "open")
         }

@@ -64,24 +64,16 @@ struct OperationReader {
         }
     }
 
-    /// Whether a platform's digits must not count, because they may be meant for another attempt.
-    func mustAskAgain(
+    /// Whether a platform's request is a repeat, which gets its first response and changes nothing.
+    func isRecorded(
         _ platform: PlatformCallback,
-        for attempt: AttemptID,
+        in attempt: AttemptID,
         _ machine: borrowing StateMachine,
         at wall: WallTime
     ) -> Bool {
-        guard platform.hasAmbiguousDigits(for: attempt, in: machine) else { return false }
-        var entry = incoming(platform, for: attempt, at: wall)
-        entry.prepare(in: machine, flow: machine.flow(of: attempt))
-        // A recorded key keeps its response, and changes nothing.
-        guard machine.knownAnswer(to: entry.command) == nil else { return false }
-        log.info(
-            "http",
-            "digits at the fixed URL may be meant for another attempt of the call, so they do not count; let your own gather post to the attempt's URL",
-            ["attempt": .text(attempt.text)]
-        )
-        return true
+        var callback = incoming(platform, for: attempt, at: wall)
+        callback.prepare(in: machine, flow: machine.flow(of: attempt))
+        return machine.knownAnswer(to: callback.command) != nil
     }
 
     /// The callback that a hold's URL repeats; `nil` while the call's attempt is unknown.

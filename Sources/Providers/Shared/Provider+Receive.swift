@@ -26,9 +26,9 @@ extension Provider {
                 callback.failedAttempt == nil && traits.authentication != .tokenOnly
         } else if callback.isLastResort, !StepQuery.isHandedOut(request) {
             // An outbound call keeps the fallback URL of its first attempt.
-            if reader.isMarkedFallback, traits.authentication == .signedURL {
-                callback.failedAttempt = reader.failedAttempt
-            }
+            callback.mayChangeAttempt =
+                reader.isMarkedFallback && traits.authentication == .signedURL
+            if callback.mayChangeAttempt { callback.failedAttempt = reader.failedAttempt }
             callback.wasSentToFixedURL = reader.hasFixedURLFailed
         }
         callback.signer = report.signer

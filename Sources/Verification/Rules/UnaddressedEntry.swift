@@ -17,16 +17,19 @@ package struct UnaddressedEntry {
         -> Bool
     {
         if machine.isUnloaded(.call(call)) { return true }
+        let opened = machine.look(attempt) { $0.opened.index } ?? machine.appliedIndex
         for other in machine.attemptIDs(ofCall: call) where other != attempt {
             if machine.isUnloaded(.attempt(other)) { return true }
-            if machine.look(other, mayBelong(to:)) == true { return true }
+            if machine.look(other, { mayBelong(to: $0, besideOpenAt: opened) }) == true {
+                return true
+            }
         }
         return false
     }
 
-    private func mayBelong(to attempt: AttemptRecord) -> Bool {
-        // Another delivery may still be on its way to the log.
-        if attempt.state == .open { return true }
+    private func mayBelong(to attempt: AttemptRecord, besideOpenAt opened: EntryIndex) -> Bool {
+        // If both were open at once, two deliveries may be on their way to one each.
+        guard let verdict = attempt.verdict, verdict.moment.index <= opened else { return true }
         let flow = attempt.flow.definition
         guard flow.checker == nil else {
             // A PIN leaves no digest, so only its length can rule it out.
