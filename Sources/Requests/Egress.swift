@@ -1,9 +1,9 @@
 package import Raft
 package import Replica
 
-/// The kinds of service that only the leader calls; it ties their `Reachability` to the choice of that leader.
+/// The kinds of outside service; it ties their `Reachability` to where the leader and the calls go.
 package enum Egress: Sendable {
-    case carriers, receivers
+    case carriers, receivers, checkers
 
     /// Tells the cluster how many of these services this node reaches.
     package func report(_ all: [Reachability], to replica: inout ReplicaNode, at now: Instant) {
@@ -13,15 +13,15 @@ package enum Egress: Sendable {
         switch self {
         case .carriers: preference.carriers = services
         case .receivers: preference.receivers = services
+        case .checkers: return replica.share(checkers: services)
         }
         replica.setLeaderPreference(preference, at: now)
     }
 
     /// The unreachable services of this node and of its peers, as last reported.
     package func failures(knownTo replica: borrowing ReplicaNode) -> Int {
-        let all =
-            replica.peerStates.compactMap { $0.vitals?.preference } + [replica.leaderPreference]
-        return all.reduce(0) { $0 + services(in: $1).unreachable }
+        let own = services(in: replica.leaderPreference)?.unreachable ?? 0
+        return replica.peerStates.reduce(own) { $0 + (services(of: $1)?.unreachable ?? 0) }
     }
 
     package func peerReachesMore(
@@ -31,12 +31,20 @@ package enum Egress: Sendable {
     ) -> Bool {
         let reached = own.count { !$0.isUnreachable }
         return replica.peerStates.contains {
-            $0.vitals?.preference.map(services)?.reached ?? 0 > reached
+            services(of: $0)?.reached ?? 0 > reached
                 && replica.isReachable($0, at: now)
         }
     }
 
-    private func services(in preference: LeaderPreference) -> LeaderPreference.Services {
-        self == .carriers ? preference.carriers : preference.receivers
+    private func services(of peer: PeerState) -> LeaderPreference.Services? {
+        self == .checkers ? peer.vitals?.checkers : peer.vitals?.preference.flatMap(services(in:))
+    }
+
+    private func services(in preference: LeaderPreference) -> LeaderPreference.Services? {
+        switch self {
+        case .carriers: preference.carriers
+        case .receivers: preference.receivers
+        case .checkers: nil
+        }
     }
 }

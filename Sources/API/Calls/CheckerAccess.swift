@@ -27,7 +27,6 @@ struct CheckerAccess {
     mutating func update(unreachable: [String], peers: [NodeID], _ replica: inout ReplicaNode) {
         self.unreachable = unreachable
         let reached = configured.count { !unreachable.contains($0) }
-        replica.share(checkers: .init(reached: reached, of: configured.count))
         let better = replica.peerStates.filter { $0.vitals?.checkers?.reached ?? 0 > reached }
         betterPeers = peers.filter(better.map(\.node).contains)
     }

@@ -38,6 +38,7 @@ package final class Checkers {
     /// By slot: every version that a reload has brought, so that checks in flight end where they began.
     private var settings: [CheckerSettings] = []
     private var clients: [any ServiceClient] = []
+    private var services: ServiceGroup
     private let host: Host
     private var inFlight: [UInt64: Check] = [:]
     /// They got no connection, and wait for the probes: the call may have to move to another node.
@@ -48,6 +49,7 @@ package final class Checkers {
 
     package init(_ settings: [CheckerSettings], _ budget: ConnectionBudget, host: Host) {
         self.host = host
+        services = ServiceGroup(.checkers, log: host.log)
         use(settings, budget)
     }
 
@@ -62,6 +64,11 @@ package final class Checkers {
                 Service(origin: $0.origin, trust: .authority($0.authority), limits: limits)
             )
         }
+        services.use(
+            current.compactMap(settings.firstIndex).map {
+                .init(name: settings[$0].name, client: clients[$0], target: settings[$0].target)
+            }
+        )
     }
 
     package var isBusy: Bool { !inFlight.isEmpty || !unsent.isEmpty }
@@ -75,18 +82,9 @@ package final class Checkers {
     }
 
     /// Probes the checkers after a failed connection anywhere in the cluster, and returns the unreachable ones.
-    package func watchEgress(_ replica: borrowing ReplicaNode, at now: Instant) -> [String] {
-        let failures = replica.peerStates.reduce(0) { $0 + ($1.vitals?.checkers?.unreachable ?? 0) }
-        let slots = current.compactMap(settings.firstIndex)
-        let reached = slots.count { !clients[$0].reachability.isUnreachable }
-        let isWorse = replica.peerStates.contains {
-            $0.vitals?.checkers?.reached ?? 0 > reached && replica.isReachable($0, at: now)
-        }
-        return slots.compactMap { slot in
-            clients[slot].monitor.retryIfDue(peerReachesMore: isWorse, isChecker: true, at: now)
-            clients[slot].watch(settings[slot].target, failures: failures, log: host.log, at: now)
-            return clients[slot].reachability.isUnreachable ? settings[slot].name : nil
-        }
+    package func watchEgress(_ replica: inout ReplicaNode, at now: Instant) -> [String] {
+        services.probe(&replica, at: now)
+        return services.unreachable
     }
 
     /// Each order has one result in a later `takeFinished`.

@@ -28,12 +28,9 @@ package final class Dialer {
         /// In other flows its calls' callbacks would be refused.
         var flows = FlowFilter.all
 
-        var neededTokens: TokenSource? { credentials?.carrier.oauth == nil ? nil : tokens }
-
-        /// A carrier is of no use without its token endpoint.
-        var reachability: Reachability {
-            neededTokens.map(\.client.reachability).flatMap { $0.isUnreachable ? $0 : nil }
-                ?? client.reachability
+        var member: ServiceGroup.Member {
+            let needed = credentials?.carrier.oauth == nil ? nil : tokens
+            return ServiceGroup.Member(name: settings.name, client: client, tokens: needed)
         }
     }
 
@@ -46,6 +43,7 @@ package final class Dialer {
     private var current: [Int] = []
     private let host: Host
     private var dispatcher: DialDispatcher
+    private var services: ServiceGroup
     /// Not sent yet; only those that wait for a token outlast an iteration.
     private var orders: [(order: DialDispatcher.Order, since: Instant)] = []
     /// A reload may replace a carrier while its request is in flight.
@@ -61,6 +59,7 @@ package final class Dialer {
         context: UInt64
     ) {
         (self.host, dispatcher) = (host, DialDispatcher(carriers: [], context: context))
+        services = ServiceGroup(.carriers, log: host.log)
         use(settings, secrets, budget)
     }
 
@@ -103,6 +102,7 @@ package final class Dialer {
             (slots[slot].account, slots[slot].flows) = (account, secrets.flows(of: carrier))
             dispatcher.use(account, for: slot)
         }
+        services.use(current.map { slots[$0].member })
     }
 
     private func connect(
@@ -192,23 +192,13 @@ package final class Dialer {
 
     /// Call it a few times a second, in any role.
     package func watchEgress(_ replica: inout ReplicaNode, at now: Instant) {
-        let failures = Egress.carriers.failures(knownTo: replica)
-        let own = current.map { slots[$0].reachability }
-        let isWorse = Egress.carriers.peerReachesMore(than: own, replica, at: now)
-        for slot in current.map({ slots[$0] }) {
-            slot.client.monitor.retryIfDue(peerReachesMore: isWorse, at: now)
-            slot.client.watch(failures: failures, log: host.log, at: now)
-            if let tokens = slot.neededTokens {
-                tokens.client.monitor.retryIfDue(peerReachesMore: isWorse, at: now)
-                tokens.client.watch(tokens.target, failures: failures, log: host.log, at: now)
-            }
-        }
-        reportEgress(to: &replica, at: now)
+        services.probe(&replica, at: now)
+        dispatcher.follow(slots.map(\.member.reachability), replica)
     }
 
     private func reportEgress(to replica: inout ReplicaNode, at now: Instant) {
-        Egress.carriers.report(current.map { slots[$0].reachability }, to: &replica, at: now)
-        dispatcher.follow(slots.map(\.reachability), replica)
+        services.report(to: &replica, at: now)
+        dispatcher.follow(slots.map(\.member.reachability), replica)
     }
 
     private func logHealth(of name: String) {

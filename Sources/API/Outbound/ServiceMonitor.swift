@@ -46,7 +46,7 @@ package final class ServiceMonitor {
     }
 
     /// Lets real requests try a service again that only probes say is unreachable.
-    func retryIfDue(peerReachesMore: Bool, isChecker: Bool = false, at now: Instant) {
+    func retryIfDue(peerReachesMore: Bool, isChecker: Bool, at now: Instant) {
         guard reachability.isUnreachable,
             lapse.takeRetry(peerReachesMore: peerReachesMore, isChecker: isChecker, at: now)
         else { return }
@@ -76,7 +76,7 @@ extension ServiceClient {
     /// Probes the service if that is due; call it a few times a second.
     ///
     /// A load balancer may route only the path of `target`. The query is left out, since it may hold a key.
-    func watch(_ target: String = "/", failures: Int, log: Log, at now: Instant) {
+    func watch(_ target: String, failures: Int, log: Log, at now: Instant) {
         expire(at: now)
         if let connectingSince, connectingSince.advanced(by: reachability.maxWait) <= now {
             monitor.reachability.record(.requestFailed, at: now)

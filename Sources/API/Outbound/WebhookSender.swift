@@ -10,7 +10,7 @@ package final class WebhookSender {
     private static let budget: UInt64 = 2_000_000
 
     package let endpoints: [WebhookEndpoint]
-    private let log: Log
+    private var services: ServiceGroup
     /// The number of items that the dispatchers have seen.
     private var dispatchedCount: UInt64 = 0
 
@@ -21,7 +21,7 @@ package final class WebhookSender {
         host: Host,
         firstContext: UInt64
     ) {
-        log = host.log
+        services = ServiceGroup(.receivers, log: host.log)
         let settings = configuration.webhooks
         endpoints = settings.enumerated().map { slot, endpoint in
             WebhookEndpoint(
@@ -33,6 +33,11 @@ package final class WebhookSender {
                 host: host
             )
         }
+        services.use(
+            endpoints.map {
+                .init(name: $0.settings.name, client: $0.client, target: $0.settings.target)
+            }
+        )
     }
 
     /// When an endpoint's rate allows its next request.
@@ -46,14 +51,7 @@ package final class WebhookSender {
 
     /// Call it a few times a second, in any role.
     package func watchEgress(_ replica: inout ReplicaNode, at now: Instant) {
-        let failures = Egress.receivers.failures(knownTo: replica)
-        let own = endpoints.map(\.client.reachability)
-        let isWorse = Egress.receivers.peerReachesMore(than: own, replica, at: now)
-        for endpoint in endpoints {
-            endpoint.client.monitor.retryIfDue(peerReachesMore: isWorse, at: now)
-            endpoint.client.watch(endpoint.settings.target, failures: failures, log: log, at: now)
-        }
-        Egress.receivers.report(endpoints.map(\.client.reachability), to: &replica, at: now)
+        services.probe(&replica, at: now)
     }
 
     /// Call it after clients and peers have been written to, so that they never wait for a webhook.

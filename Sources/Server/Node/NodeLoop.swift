@@ -251,7 +251,10 @@ final class NodeLoop {
         case .resumeChecks:
             let finished = checkers.takeFinished(at: now)
             if !finished.isEmpty || nextSweepAt <= now {
-                frontEnd.noteUnreachable(checkers: checkers.watchEgress(replica, at: now), &replica)
+                frontEnd.noteUnreachable(
+                    checkers: checkers.watchEgress(&replica, at: now),
+                    &replica
+                )
             }
             for done in finished { frontEnd.checked(done.callback, on: done.context, &replica) }
             frontEnd.resumeRetriesOfChecks(&replica)

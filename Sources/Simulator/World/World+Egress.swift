@@ -95,6 +95,7 @@ extension World {
         switch connect.kind {
         case .carriers: process.carriers[connect.service].record(event, at: instant(of: process))
         case .receivers: process.receivers[connect.service].record(event, at: instant(of: process))
+        case .checkers: fatalError("invariant broken: simulated checkers have no connections")
         }
         reportEgress(process)
         wake(host.number, after: plan.turnDelay)

@@ -149,7 +149,7 @@ final class VirtualNode {
             case .resumeChecks:
                 let finished = checkers.takeFinished(at: now)
                 if !finished.isEmpty || isSweep {
-                    let unreachable = checkers.watchEgress(process.replica, at: now)
+                    let unreachable = checkers.watchEgress(&process.replica, at: now)
                     frontEnd.noteUnreachable(checkers: unreachable, &process.replica)
                 }
                 for done in finished {
