@@ -5,14 +5,21 @@ package import HTTP
 /// A connection has one request in flight at a time.
 package protocol Connections: AnyObject {
     var maxConnections: Int { get }
+    var connectionCount: Int { get }
     /// Whether new connections have had to wait for a while.
     var isOverloaded: Bool { get }
 
     func respond(to context: UInt64, _ response: Response, isCacheable: Bool)
+    /// Writes the responses so far.
+    func flush()
+    /// A connection that has closed before its response.
+    func nextAbandoned() -> UInt64?
     func remoteAddress(of context: UInt64) -> String?
 
-    /// Asks for `FrontEnd.wake` when the client stops sending, or its stream is no longer blocked.
+    /// Lets `nextWoken` name the connection when its client stops sending, or its stream is no longer blocked.
     func watch(_ context: UInt64)
+    func nextWoken() -> UInt64?
+    var hasWoken: Bool { get }
     func hasInputEnded(_ context: UInt64) -> Bool
     func isBlocked(_ context: UInt64) -> Bool
 

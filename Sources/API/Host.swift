@@ -1,4 +1,4 @@
-/// What a `FrontEnd` and the senders need from the process that runs them.
+/// What a `Node` needs from the process that runs it.
 package struct Host {
     let connections: any Connections
     let log: Log
@@ -7,6 +7,8 @@ package struct Host {
     /// Monotonic nanoseconds, to bound the work of one loop iteration.
     let stopwatch: () -> UInt64
     let connect: (Service) -> any ServiceClient
+    /// The text of a disk error, for the log.
+    package var describe: (any Error) -> String = { "\($0)" }
 
     package init(
         connections: any Connections,

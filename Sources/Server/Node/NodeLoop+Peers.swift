@@ -21,7 +21,7 @@ extension NodeLoop {
                 )
                 peers.finishHandshake(refusal: refusal, identity: replica.greeting)
             case .probeReceived: peers.answerProbe(identity: replica.greeting)
-            case .probeEnded(let result): administration.probeEnded(result)
+            case .probeEnded(let result): node.identityProbed(result)
             case .connected(let peer): replica.peerConnected(peer, at: now)
             case .disconnected(let peer, let isBroken):
                 replica.peerDisconnected(peer, broken: isBroken, at: now)
@@ -29,7 +29,7 @@ extension NodeLoop {
             case .refused(let peer, let reason, let kind):
                 replica.refused(by: peer, reason, kind: kind, at: now)
             }
-            needsTurn = true
+            node.needsTurn = true
         }
     }
 

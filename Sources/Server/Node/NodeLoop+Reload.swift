@@ -95,15 +95,11 @@ extension NodeLoop {
     }
 
     private func use(_ applied: NodeConfiguration, _ fresh: Secrets) {
-        (configuration, secrets) = (applied, fresh)
         let budget = Headroom.connectionBudget(applied, log: log)
         http.maxConnections = budget.clients
-        dialer.use(applied.dialing, fresh, budget)
-        checkers.use(applied.checkers, budget)
+        node.reload(applied, fresh, budget, &replica)
         metrics.outcomes.add(flows: applied.flows.map(\.name))
         log.info("node", "configuration reloaded", ["hash": .count(applied.sharedSettingsHash)])
-        frontEnd.reload(configuration, fresh)
-        replica.useEvidenceKeys(fresh.evidence.keys(for: configuration))
         log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
     }
 

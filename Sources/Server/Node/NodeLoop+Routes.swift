@@ -3,29 +3,13 @@ import HTTP
 import Replica
 import Requests
 
-/// The routes that `FrontEnd` has authorised, but does not serve.
+/// The routes that `Node` has authorised, but does not serve.
 extension NodeLoop {
-    func administer(_ request: Request, _ exchange: Exchange) {
-        if let actions = administration.serve(request, exchange, &replica, at: frontEnd.clocks) {
-            needsTurn = true
-            return perform(actions)
-        }
+    func answer(_ exchange: Exchange) {
         do {
             frontEnd.respond(exchange, try response(to: exchange.route))
         } catch {
             frontEnd.refuse(exchange, error)
-        }
-    }
-
-    func perform(_ actions: [Administration.Action]) {
-        for action in actions {
-            switch action {
-            case .respond(let exchange, let response): frontEnd.respond(exchange, response)
-            case .refuse(let exchange, let problem): frontEnd.refuse(exchange, problem)
-            case .probe(let node, let address):
-                peers.probe(node, at: address)
-                needsTurn = true
-            }
         }
     }
 

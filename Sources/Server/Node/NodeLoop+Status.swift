@@ -12,7 +12,7 @@ import Verification
 /// What a node reports about itself: the cluster, readiness and metrics.
 extension NodeLoop {
     func clusterBody() -> ClusterBody {
-        let nodes = currentPeers.map { peer in
+        let nodes = replica.raft.committedMembership.peers.map { peer in
             let record = replica.directoryIdentity?[member: peer.node]
             guard peer.node != configuration.node else {
                 var own = ClusterBody.Node(
@@ -113,8 +113,8 @@ extension NodeLoop {
 
     func carriersBody() -> [UInt8] {
         DialBody.carriers(
-            dialer.carriers,
-            failing: replica.isCurrentLeader ? dialer.failingCarriers : nil,
+            node.dialer.carriers,
+            failing: replica.isCurrentLeader ? node.dialer.failingCarriers : nil,
             replica.machine,
             at: clusterTime,
             logTime: logTime

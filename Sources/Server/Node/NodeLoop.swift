@@ -10,7 +10,7 @@ import Replica
 import Requests
 import Verification
 
-/// A node: the one thread that owns its state and carries out what `ReplicaNode` asks for.
+/// The one thread that owns a node's state, and connects `Node` to sockets, disks, signals and clocks.
 ///
 /// A turn takes in all that is ready (requests, messages, finished disk work), lets the replica batch
 /// it, and only then writes, to peers before clients. Deliberately not `Sendable`.
@@ -18,17 +18,11 @@ final class NodeLoop {
     /// Nanoseconds of an iteration for new requests; however many come, peers and timers are served too.
     private static let requestTime: UInt64 = 20_000_000
 
-    var configuration: NodeConfiguration
-    var secrets: Secrets
+    let node: Node
     let tls: NodeTLS
-    let keys: AttemptKeys
-    let frontEnd: FrontEnd
-    var administration: Administration
-    var members = MembershipWatch()
     let log: Log
     var metrics = Metrics()
     private var quorumLog = QuorumLog()
-    private var disputes: DisputeReporter
 
     private let poller: Poller
     let signals: SignalSource
@@ -38,10 +32,10 @@ final class NodeLoop {
     let http: HTTPServer
     let peers: PeerTransport
     private let outbound: OutboundPool
-    let webhooks: WebhookSender
-    let dialer: Dialer
-    let checkers: Checkers
 
+    var configuration: NodeConfiguration { node.configuration }
+    var secrets: Secrets { node.secrets }
+    var frontEnd: FrontEnd { node.frontEnd }
     var now: Instant { frontEnd.clocks.now }
     var wall: WallTime { frontEnd.clocks.wall }
     var clusterTime: WallTime { frontEnd.clocks.cluster }
@@ -49,13 +43,8 @@ final class NodeLoop {
 
     private var events: [Poller.Event] = []
     private var mail: [LoopMessage] = []
-    /// Another turn is due at once.
-    var needsTurn = false
     /// Nanoseconds of this turn that the replica spent on replication ahead of it, and on what the disks have done.
     private var replicaTime: UInt64 = 0
-    private var nextSweepAt: Instant
-    var shutdown = Shutdown.notRequested { didSet { frontEnd.shutdown = shutdown } }
-    var transferIsUnderWay = false
     /// Set once the loop is to end.
     private(set) var ending: Ending?
     /// The last leader that was known, to count changes.
@@ -72,25 +61,18 @@ final class NodeLoop {
         replica: consuming ReplicaNode,
         at now: Instant
     ) throws(SystemError) {
-        self.configuration = configuration
-        self.secrets = secrets
         self.tls = tls
         self.log = log
         self.signals = signals
         self.mailbox = mailbox
         self.disk = disk
         let incarnation = replica.configuration.incarnation
-        replica.useEvidenceKeys(secrets.evidence.keys(for: configuration))
         let clocks = Clocks(
             now: now,
             wall: WallTime(milliseconds: Clock.wallMilliseconds()),
             replica
         )
-        disputes = DisputeReporter(log, lastEntryAtStart: replica.raft.lastEntry)
-        self.replica = replica
-        self.nextSweepAt = now
         self.metrics.outcomes = OutcomeMetrics(flows: configuration.flows.map(\.name))
-        keys = AttemptKeys(secrets.digestKey)
         poller = try Poller()
         let refusal = Problem.overloaded(retryAfter: 1).response
         let budget = Headroom.connectionBudget(configuration, log: log)
@@ -104,15 +86,14 @@ final class NodeLoop {
             at: now
         )
         outbound = OutboundPool(trust: tls.outbound, poller: poller, mailbox: mailbox)
-        let host = Host(
+        var host = Host(
             connections: http,
             log: log,
             random: SecureRandom.bytes,
             stopwatch: Clock.monotonic,
             connect: outbound.connect
         )
-        frontEnd = FrontEnd(configuration, secrets, host: host, at: clocks)
-        administration = Administration(configuration, secrets, frontEnd.metrics, host: host)
+        host.describe = describe
         peers = try PeerTransport(
             configuration,
             incarnation: incarnation,
@@ -124,9 +105,16 @@ final class NodeLoop {
         )
         // Exchanges have contexts of the kind `http`.
         let context = PollToken.make(.outbound)
-        dialer = Dialer(configuration.dialing, secrets, budget, host: host, context: context)
-        webhooks = WebhookSender(configuration, budget, host: host, firstContext: context + 1)
-        checkers = Checkers(configuration.checkers, budget, host: host)
+        node = Node(
+            configuration,
+            secrets,
+            budget,
+            host: host,
+            senderContext: context,
+            &replica,
+            at: clocks
+        )
+        self.replica = replica
         try poller.add(self.signals.descriptor, token: PollToken.make(.signals), interest: .read)
         try poller.add(mailbox.event.descriptor, token: PollToken.make(.mailbox), interest: .read)
     }
@@ -145,9 +133,9 @@ final class NodeLoop {
                 "last_index": .number(Int64(replica.raft.lastIndex.number)),
             ]
         )
-        updateLeaderPreference()
         ServiceManager.notify(.ready)
-        followMembers()
+        node.start(&replica)
+        performActions()
         while true {
             try poller.wait(nanoseconds: timeout(), into: &events)
             readClocks()
@@ -173,7 +161,8 @@ final class NodeLoop {
     /// Ends the loop with this turn; of several reasons the gravest counts.
     func end(_ reason: Ending) {
         // Who was told to stop does not begin again.
-        let reason = reason == .startsAnew && shutdown.isRequested ? .stopped : reason
+        let reason = reason == .startsAnew && node.isStopping ? .stopped : reason
+        node.isLastTurn = true
         ending = max(ending ?? reason, reason)
     }
 
@@ -186,101 +175,74 @@ final class NodeLoop {
         http.setTime(now, wallMilliseconds: clusterTime.milliseconds)
         peers.setTime(now)
         // No wait is longer than until the next sweep, so the process was stopped or its machine suspended.
-        if nextSweepAt.advanced(by: .seconds(1)) <= now {
-            http.forgivePause(nanoseconds: now.nanoseconds(since: nextSweepAt))
+        if node.nextSweepAt.advanced(by: .seconds(1)) <= now {
+            http.forgivePause(nanoseconds: now.nanoseconds(since: node.nextSweepAt))
         }
     }
 
     private func timeout() -> UInt64 {
-        if needsTurn || frontEnd.needsTurn { return 0 }
-        let deadline = min(replica.nextDeadline(at: now, wall: wall), nextSweepAt, peers.deadline)
-        return min(deadline, webhooks.deadline, dialer.deadline, checkers.deadline).nanoseconds(
+        let deadline = node.deadline
+        if deadline <= now || http.hasPipelined { return 0 }
+        return min(deadline, replica.nextDeadline(at: now, wall: wall), peers.deadline).nanoseconds(
             since: now
         )
     }
 
     private func turn() {
-        (needsTurn, frontEnd.needsTurn) = (false, false)
         peers.connectDueLinks()
         takePeerEvents()
-        if nextSweepAt <= now { updateLeaderPreference() }
-        for step in TurnStep.order(for: replica) { run(step) }
-        // The last iteration ends every wait.
-        if ending != nil { frontEnd.shutdown = .stopping(by: now) }
-        let isSweep = nextSweepAt <= now || ending != nil
-        frontEnd.endWaits(isSweep: isSweep, &replica)
-        if nextSweepAt <= now {
-            startActions()
-            perform(administration.sweep(replica, at: now))
+        if node.nextSweepAt <= now { replica.share(ownDetails) }
+        for step in node.beginTurn(&replica) {
+            run(step)
+            performActions()
         }
-        let hadPipelined = http.hasPipelined
-        http.servePipelined(serve)
-        http.flush()
-        peers.flush()
-        serveReaders(isSweep: isSweep)
-        if webhooks.send(secrets, itemCount: replica.machine.itemCount, at: now) {
-            needsTurn = true
-        }
-        let hasDialled = dialer.send(&replica, keys: keys, at: now, wall: clusterTime) {
-            frontEnd.calls.origins(forDialOf: $0, $1, at: now)
-        }
-        if hasDialled || dialer.isDue(replica, at: now) { needsTurn = true }
-        if nextSweepAt <= now { sweep() }
-        takePeerEvents()
-        takeAbandoned()
-        if http.hasPipelined || hadPipelined && replica.hasQueuedRequests { needsTurn = true }
-        continueStopping()
     }
 
-    private func run(_ step: TurnStep) {
-        func time(_ work: () -> Bool) -> UInt64 {
+    /// Runs a step, and measures those of the replica.
+    private func run(_ step: Node.Step) {
+        func runTimed() -> UInt64 {
             let start = Clock.monotonic()
-            if work() { needsTurn = true }
+            node.run(step, &replica)
             return Clock.monotonic() - start
         }
         switch step {
-        case .replicate:
-            replicaTime += time {
-                replica.replicate(at: now, wall: wall)
-                return false
-            }
-        case .driveIndex: replicaTime += time { replica.driveIndex(at: now) }
-        case .apply:
-            let nanoseconds = time { replica.applyCommitted(at: now) }
-            metrics.applyTime.observe(nanoseconds: nanoseconds)
-        case .resumeChecks:
-            let finished = checkers.takeFinished(at: now)
-            if !finished.isEmpty || nextSweepAt <= now {
-                frontEnd.noteUnreachable(
-                    checkers: checkers.watchEgress(&replica, at: now),
-                    &replica
-                )
-            }
-            for done in finished { frontEnd.checked(done.callback, on: done.context, &replica) }
-            frontEnd.resumeRetriesOfChecks(&replica)
-        case .changeMembers: perform(administration.driveMemberChange(&replica, at: now))
-        case .dispatchWebhooks: webhooks.dispatch(&replica, at: now, wall: wall)
-        case .dispatchDials:
-            dialer.dispatch(
-                &replica,
-                keys: keys,
-                origin: configuration.origin(at: wall),
-                isStopping: shutdown.deadline != nil,
-                at: now
-            )
-        case .runReplica:
-            replicaTime += time { replica.turn(at: now, wall: wall) }
-            metrics.replicaTurned(nanoseconds: replicaTime)
+        case .replica(.replicate), .replica(.driveIndex): replicaTime += runTimed()
+        case .replica(.apply): metrics.applyTime.observe(nanoseconds: runTimed())
+        case .replica(.runReplica):
+            metrics.replicaTurned(nanoseconds: replicaTime + runTimed())
             replicaTime = 0
-            let observations = replica.takeObservations()
-            metrics.outcomes.collect(observations, from: replica)
-            for flow in disputes.report(observations, replica.raft) {
-                metrics.outcomes.countDispute(in: flow)
-            }
-            if nextSweepAt <= now { replica.share(ownDetails) }
-            followMembers()
-        case .carryOut: carryOut()
+        default: node.run(step, &replica)
         }
+    }
+
+    private func performActions() {
+        while let action = node.nextAction() {
+            switch action {
+            case .startIO: startIO()
+            case .flush: flush()
+            case .sweep: sweep()
+            case .count(let observations, let disputedFlows):
+                metrics.outcomes.collect(observations, from: replica)
+                for flow in disputedFlows { metrics.outcomes.countDispute(in: flow) }
+            case .connect(let membership): peers.follow(membership)
+            case .probeHealth(let peer): probe(peer)
+            case .probeIdentity(let peer, let address): peers.probe(peer, at: address)
+            case .stop(.drain):
+                ServiceManager.notify(.stopping)
+                http.endKeepAlive()
+            case .stop(.closePort): http.drain(serve)
+            case .stop(.exit): end(.stopped)
+            }
+        }
+    }
+
+    private func flush() {
+        let hadPipelined = http.hasPipelined
+        http.servePipelined(serve)
+        if hadPipelined, replica.hasQueuedRequests { node.needsTurn = true }
+        http.flush()
+        peers.flush()
+        takePeerEvents()
     }
 
     /// Where more connections are ready than one wait tells, peers and disks may have to wait for many of them: their
@@ -307,57 +269,44 @@ final class NodeLoop {
         case nil: log.error("node", "event of an unknown kind")
         }
         takePeerEvents()
-        takeAbandoned()
+        node.takeAbandoned(&replica)
     }
 
-    /// Carries out what the replica asked for, in any order.
-    private func carryOut() {
-        if let batch = replica.output.batch {
+    private func startIO() {
+        if let batch = node.output.batch {
             for case .write(_, _, let bytes) in batch.operations {
                 metrics.journalBytesWritten += UInt64(bytes.count)
             }
             disk.log.submit(batch)
         }
-        for read in replica.output.diskReads { disk.reading.submit(read) }
-        if let batch = replica.output.background {
+        for read in node.output.diskReads { disk.reading.submit(read) }
+        if let batch = node.output.background {
             for case .write(_, _, let bytes) in batch.operations {
                 metrics.stateBytesWritten += UInt64(bytes.count)
             }
             disk.state.submit(batch)
         }
-        for read in replica.output.loads { disk.thread(for: read).submit(read) }
-        if let batch = replica.output.intake { disk.intake.submit(batch) }
-        for envelope in replica.output.messages { peers.send(envelope) }
-        // Answers may submit or read anew, which fills the output again: it is emptied first.
-        let completions = replica.output.completions
-        let reads = replica.output.reads
-        let loaded = replica.output.loaded
-        let pieces = replica.output.backupPieces
-        let notices = replica.output.notices
-        let disconnects = replica.output.disconnects
-        replica.output.removeAll()
-        for node in disconnects { peers.disconnect(node) }
+        for read in node.output.loads { disk.thread(for: read).submit(read) }
+        if let batch = node.output.intake { disk.intake.submit(batch) }
+        for envelope in node.output.messages { peers.send(envelope) }
+        for peer in node.output.disconnects { peers.disconnect(peer) }
         // Peers work while this node responds.
         peers.flush()
         takePeerEvents()
-        for notice in notices { note(notice) }
-        for completion in completions {
-            frontEnd.metrics.commitTime.observe(
-                nanoseconds: now.nanoseconds(since: completion.submittedAt)
-            )
-            resume(completion.context, .completed(completion.result))
-        }
-        startActions()
-        for read in reads { resume(read.context, .read(isReady: read.isReady)) }
-        for load in loaded { resume(load.context, .loaded(isReady: load.isReady)) }
-        for piece in pieces { perform(administration.chunkRead(piece, describe: describe)) }
+        for notice in node.output.notices { note(notice) }
     }
 
     private func takeSignals() {
         while let signal = signals.next() {
             switch signal {
             case SignalSource.hangUp: reload()
-            default: beginStopping(signal)
+            case _ where node.isStopping:
+                log.warning("node", "second stop signal; stopping at once")
+                end(.stopped)
+            default:
+                log.info("node", "stopping", ["signal": .number(Int64(signal))])
+                node.beginStopping(&replica)
+                performActions()
             }
         }
     }
@@ -384,12 +333,9 @@ final class NodeLoop {
 
     private func note(_ notice: Notice) {
         NoticeLog(log).write(notice, placement: replica.placementView)
-        perform(administration.notice(notice, replica, at: now))
         switch notice {
         case .roleChanged(let change): count(change)
-        case .transferEnded: transferIsUnderWay = false
         case .installed, .digest(.startsAnew): end(.startsAnew)
-        case .identity(.stopForRemoval): beginLeaving()
         case .logDamaged: metrics.logDamages += 1
         case .intakeDamaged: metrics.intakeDamages += 1
         case .digest(.noMajority): metrics.digestDisputes += 1
@@ -406,23 +352,14 @@ final class NodeLoop {
         }
     }
 
-    func updateLeaderPreference() {
-        var preference = replica.leaderPreference
-        preference.isStopping = shutdown.isRequested
-        preference.isOptedOut = !configuration.prefersToLead
-        replica.setLeaderPreference(preference, at: now)
-        dialer.watchEgress(&replica, at: now)
-        webhooks.watchEgress(&replica, at: now)
-    }
-
     /// Closes what took too long; every 250 ms.
     private func sweep() {
-        nextSweepAt = now.advanced(by: .milliseconds(250))
         quorumLog.observe(canCommit: replica.canCommit, at: now, log: log)
         reloadChangedCertificates()
         peers.redialSilentLinks(replyTimeout: replica.raft.timing.replyTimeout)
         // A node that accepts no connections is of no use.
         if !http.tick(serve) || !peers.tick() { end(.failed) }
+        takePeerEvents()
     }
 }
 

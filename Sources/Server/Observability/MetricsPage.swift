@@ -32,9 +32,10 @@ struct MetricsPage {
         writeIntake(node.replica, wall: node.wall)
         writeIntegrity(node.replica, peers: node.peers)
         writePeers(node.replica)
-        writeWebhooks(node.webhooks.endpoints, node.replica, at: node.frontEnd.clocks)
-        writeDials(node.dialer, node.replica, at: node.logTime)
-        writeChecks(node.checkers)
+        let senders = node.node
+        writeWebhooks(senders.webhooks.endpoints, node.replica, at: node.frontEnd.clocks)
+        writeDials(senders.dialer, node.replica, at: node.logTime)
+        writeChecks(senders.checkers)
         writeCredentials()
         writeProcess(.measure())
     }

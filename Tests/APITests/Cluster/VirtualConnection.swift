@@ -9,7 +9,17 @@ final class VirtualSockets: Connections {
     fileprivate var responses: [UInt64: Response] = [:]
     fileprivate var count: UInt64 = 0
     fileprivate var endedInputs: Set<UInt64> = []
+    fileprivate var unanswered: Set<UInt64> = []
+    fileprivate var abandoned: [UInt64] = []
+    fileprivate var woken: [UInt64] = []
     private(set) var streams: [UInt64: Response] = [:]
+    private(set) var flushes = 0
+
+    var connectionCount: Int { unanswered.count }
+    var hasWoken: Bool { !woken.isEmpty }
+    func flush() { flushes += 1 }
+    func nextAbandoned() -> UInt64? { abandoned.popLast() }
+    func nextWoken() -> UInt64? { woken.popLast() }
 
     func respond(to context: UInt64, _ response: Response, isCacheable: Bool) {
         precondition(responses[context] == nil, "a second response")
