@@ -2,11 +2,15 @@ import HTTP
 import Providers
 
 extension Secrets {
-    /// Reads the secrets that replace these in a node that still runs with its older webhooks.
-    package func reloaded(for newer: NodeConfiguration, running: NodeConfiguration)
+    /// The secrets that replace these in a node that still runs with its older webhooks.
+    package func replaced(
+        by loaded: Secrets,
+        for newer: NodeConfiguration,
+        running: NodeConfiguration
+    )
         throws(ConfigurationError) -> Secrets
     {
-        var fresh = try Secrets.load(newer.secretsFile)
+        var fresh = loaded
         _ = try fresh.matched(with: newer)
         guard fresh.digestKey.bytes == digestKey.bytes else {
             let problem =

@@ -142,16 +142,23 @@ struct AdministrationTests {
     @Test("a removal goes on after its client has left, however long the node drains")
     func clientLeaves() throws {
         try withLeader { cluster in
+            try cluster.edit(cluster.configuration(of: 3)) {
+                $0.replacing("timers: {", with: "timers: { drain_ms: 35000,")
+            }
+            try cluster.start(3)
+            try cluster.awaitReady()
             try cluster.ask("DELETE", "cluster/members/3").resetWhenClosed()
             try eventually("node 3 is told to stop", on: cluster.clock) {
                 cluster.replicas.look(2) { $0.isLeaving } == true
             }
             cluster.replicas.run(for: .seconds(30))
             #expect(try cluster.members().contains(#""changing":3"#))
-            cluster.replicas.with(2) { $0.finishServing() }
             try eventually("node 3 is removed", on: cluster.clock) {
                 try cluster.members().contains(#""removed":[3]"#)
             }
+            // It learns of that from a refused connection.
+            cluster.replicas.connect(0, 2)
+            try eventually("node 3 exits", on: cluster.clock) { !cluster.isRunning(3) }
         }
     }
 

@@ -29,7 +29,7 @@ struct LoadTests {
     )
     func busyLeader() throws {
         let traffic = try VirtualTraffic([.carrier], callsPerSecond: 100)
-        for node in traffic.cluster.nodes.values { node.dialerPeriod = .milliseconds(40) }
+        try traffic.cluster.nodes[traffic.cluster.leader()]?.turnTime = .milliseconds(40)
         try traffic.burst(300)
         try traffic.wait(seconds: 4)
         let times = traffic[.carrier].exchanges.map(\.sentAt)

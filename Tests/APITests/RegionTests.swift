@@ -67,16 +67,16 @@ struct RegionTests {
             try cluster.start {
                 $0.replacing(/"r[12]"/, with: "'east'").replacing(/"r[34]"/, with: "'west'")
                     .replacing("{ node: 5,", with: "{ node: 5, public: false,")
+                    .replacing("timers: {", with: "timers: { drain_ms: 60000,")
             }
             #expect(try cluster.origins(of: 2, at: 1) == "2 3")
             #expect(try cluster.origins(of: 4, at: 3) == "4 1")
-            var stopping = LeaderPreference()
-            stopping.isStopping = true
-            cluster.nodes[3]?.deliver { $1.setLeaderPreference(stopping, at: $0.clocks.now) }
+            cluster.nodes[3]?.beginStopping()
             #expect(try cluster.origins(of: 3, at: 1) == "4 1")
-            var drained = LeaderPreference()
-            drained.isOptedOut = true
-            cluster.nodes[4]?.deliver { $1.setLeaderPreference(drained, at: $0.clocks.now) }
+            try cluster.edit(cluster.configuration(of: 4)) {
+                $0.replacingFirst("flows: {", with: "placement: { lead: false }, flows: {")
+            }
+            try cluster.reload(4)
             #expect(try cluster.origins(of: 2, at: 1) == "2 1")
             cluster.kill(4)
             #expect(try cluster.origins(of: 4, at: 1) == "1 2")

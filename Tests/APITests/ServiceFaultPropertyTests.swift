@@ -21,6 +21,8 @@ struct ServiceFaultPropertyTests {
         let failure: VirtualService.Failure
         let percent, seconds, responseMilliseconds, carriers: Int
         var perSecond: Int
+        /// All nodes reload unchanged files during the fault, or restart in turn after it.
+        let reloads, restarts: Bool
 
         init(seed: UInt64) {
             var random = SeededGenerator(seed: seed)
@@ -60,6 +62,8 @@ struct ServiceFaultPropertyTests {
                 pick(3, 20, 40), pick(5, 50, 300), pick(1, 2)
             )
             perSecond = pick(1, 3, 6, kind == .receiver ? 24 : 12)
+            reloads = pick(true, false)
+            restarts = pick(true, false, false)
             // Hanging requests and their retries must leave room in max_in_flight.
             if hangs, percent < 100, kind != .checker { perSecond = min(perSecond, 75 / percent) }
         }
@@ -69,12 +73,23 @@ struct ServiceFaultPropertyTests {
         var testDescription: String {
             "seed \(seed): \(kind), \(extent), \(percent) % \(failure) for \(seconds) s, "
                 + "\(perSecond)/s, \(responseMilliseconds) ms, \(carriers) carriers"
+                + (reloads ? ", reloads" : "") + (restarts ? ", restarts" : "")
         }
     }
 
     @Test("the harm is in proportion to the fault", arguments: seeds().map(Draw.init))
     func property(draw: Draw) throws {
         let traffic = try VirtualTraffic([draw.kind], carriers: draw.carriers)
+        try playFault(traffic, draw)
+        guard draw.restarts else { return }
+        let earlier = traffic.calls.count
+        try traffic.restartInTurn(perSecond: draw.perSecond)
+        try traffic.wait(seconds: 5)
+        #expect(traffic.calls[earlier...].lost(at: draw.kind) == [])
+        #expect(traffic.calls.map(\.rings).max() ?? 0 <= 1)
+    }
+
+    private func playFault(_ traffic: VirtualTraffic, _ draw: Draw) throws {
         let service = traffic[draw.kind]
         service.random = SeededGenerator(seed: ~draw.seed)
         service.responseTime = .milliseconds(draw.responseMilliseconds)
@@ -90,6 +105,7 @@ struct ServiceFaultPropertyTests {
             service.faults = [fault]
             try traffic.play(perSecond: draw.perSecond, seconds: draw.seconds)
         }
+        for node in traffic.cluster.numbers where draw.reloads { try traffic.cluster.reload(node) }
         (service.faults, service.capacity) = ([], nil)
         try traffic.wait(seconds: 60)
 

@@ -226,7 +226,11 @@ struct ConfigurationDialingTests {
                 )
             )
             return try authorization(
-                old.reloaded(for: configuration([carrier], secrets: path), running: running)
+                old.replaced(
+                    by: Secrets.load(path),
+                    for: configuration([carrier], secrets: path),
+                    running: running
+                )
             )
         }
         let entry = "{account: 'AC1', username: 'a', password: 'b'}"

@@ -23,7 +23,8 @@ extension NodeLoop {
         do throws(ConfigurationError) {
             let newer = try NodeConfiguration.load(configuration.source)
             failure = "secrets not reloaded; the old ones stay in use"
-            let fresh = try secrets.reloaded(for: newer, running: configuration)
+            let loaded = try Secrets.load(newer.secretsFile)
+            let fresh = try secrets.replaced(by: loaded, for: newer, running: configuration)
             failure = Self.certificateFailure
             // Last of the steps that can fail, because it takes effect at once.
             let kept = try reloadCertificates(for: newer)

@@ -160,7 +160,7 @@ final class VirtualCluster: TestCluster {
     }
 
     func connect(_ node: Int) throws -> any TestConnection {
-        guard let running = nodes[node] else {
+        guard let running = nodes[node], running.isListening else {
             throw ConnectionFailure(description: "node \(node) is down")
         }
         return VirtualConnection(to: running, replicas)

@@ -24,6 +24,7 @@ final class VirtualSockets: Connections {
     func respond(to context: UInt64, _ response: Response, isCacheable: Bool) {
         precondition(responses[context] == nil, "a second response")
         responses[context] = response
+        unanswered.remove(context)
     }
 
     func remoteAddress(of context: UInt64) -> String? { "127.0.0.1:\(context)" }
@@ -34,7 +35,10 @@ final class VirtualSockets: Connections {
         streams[context] = Response(status: 200, headers: Headers(headers))
     }
     func write(_ bytes: [UInt8], toStream context: UInt64) { streams[context]?.body += bytes }
-    func endStream(_ context: UInt64) { responses[context] = streams.removeValue(forKey: context) }
+    func endStream(_ context: UInt64) {
+        responses[context] = streams.removeValue(forKey: context)
+        unanswered.remove(context)
+    }
 }
 
 /// A client's end; virtual time passes while it waits for a response.
@@ -57,7 +61,10 @@ final class VirtualConnection: TestConnection {
         send(request)
     }
 
-    func send(_ request: Request) { node.receive(request, on: context) }
+    func send(_ request: Request) {
+        node.sockets.unanswered.insert(context)
+        node.receive(request, on: context)
+    }
 
     /// Does not wait.
     func takeResponse() -> Response? { node.sockets.responses.removeValue(forKey: context) }
@@ -72,8 +79,13 @@ final class VirtualConnection: TestConnection {
 
     func finishSending() {
         node.sockets.endedInputs.insert(context)
-        node.deliver { frontEnd, _ in frontEnd.wake(context) }
+        node.sockets.woken.append(context)
+        node.process.needsTurn = true
     }
 
-    func resetWhenClosed() { node.abandon(context) }
+    func resetWhenClosed() {
+        node.sockets.unanswered.remove(context)
+        node.sockets.abandoned.append(context)
+        node.deliver { $0.takeAbandoned(&$1) }
+    }
 }

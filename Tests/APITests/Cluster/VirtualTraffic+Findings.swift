@@ -43,7 +43,12 @@ extension VirtualTraffic {
     }
 }
 
-extension [VirtualTraffic.Call] {
+extension Sequence<VirtualTraffic.Call> {
+    /// The attempts whose caller has not passed, or of which that service has never heard.
+    func lost(at kind: VirtualTraffic.Kind) -> [String] {
+        filter { !$0.hasPassed || $0.wait[kind] == nil }.map(\.attempt)
+    }
+
     /// Counted from the open, which is stricter than a comparison with a run without faults.
     func late(at kind: VirtualTraffic.Kind) -> Int {
         count { call in !call.hasPassed || call.wait[kind].map { $0 > .seconds(2) } ?? true }

@@ -90,6 +90,26 @@ final class VirtualTraffic {
         return Array(calls[first...])
     }
 
+    /// Stops and starts each node as the manual says, the leader first, while calls go on.
+    func restartInTurn(perSecond: Int) throws {
+        func play(until what: String, _ condition: () -> Bool) throws {
+            for _ in 0..<30 where !condition() { try self.play(perSecond: perSecond, seconds: 1) }
+            guard condition() else { throw TestFailure(description: "timed out until \(what)") }
+        }
+        let leader = try cluster.leader()
+        for node in [leader] + cluster.numbers.filter({ $0 != leader }) {
+            // Requests to the services are in flight at the signal.
+            try burst(perSecond)
+            for _ in 0..<3 { try advance() }
+            cluster.nodes[node]?.beginStopping()
+            try play(until: "node \(node) has exited") { !cluster.isRunning(node) }
+            try cluster.start(node)
+            try play(until: "node \(node) is ready") {
+                cluster.nodes[node]?.readiness.status == 200
+            }
+        }
+    }
+
     /// Opens attempts at the same moment.
     @discardableResult
     func burst(_ count: Int) throws -> [Call] {
@@ -138,8 +158,14 @@ final class VirtualTraffic {
         if let sent = sent as? VirtualConnection { waiting.append((sent, resume)) }
     }
 
+    /// A balancer or a fallback URL passes over a node that refuses connections.
+    private func listener(for call: Call) -> Int {
+        ([call.node] + cluster.numbers).first { cluster.nodes[$0]?.isListening == true }
+            ?? call.node
+    }
+
     private func phone(of call: Call) -> Phone {
-        Phone(cluster, call.attempt, call: "CA\(call.number)", at: call.node)
+        Phone(cluster, call.attempt, call: "CA\(call.number)", at: listener(for: call))
     }
 
     private func open() throws {
@@ -152,7 +178,7 @@ final class VirtualTraffic {
             kinds.contains(.carrier) ? #","dial":{"to":"+1500\#(5_000_000 + call.number)"}"# : ""
         let body =
             #"{"flow":"\#(flow)","expires_in":\#(expiresIn),"targets":{"verified":"\#(Phone.verifiedTarget)"},\#(code)\#(dial)}"#
-        let connection = try cluster.connect(call.node)
+        let connection = try cluster.connect(listener(for: call))
         try connection.send(
             Wire.request(
                 "PUT",

@@ -20,6 +20,8 @@ final class Cluster {
         var turn: (() -> Void)?
         /// When `turn` is due, apart from the replica's own deadline.
         var deadline: () -> Instant = { .distantFuture }
+        /// It gets no turn before then.
+        var busyUntil = Instant(nanoseconds: 0)
         init(_ replica: consuming ReplicaNode) { self.replica = replica }
     }
     struct Member {
@@ -280,6 +282,10 @@ final class Cluster {
             if let first = queue.first { next = min(next, first.at) }
             for node in members.indices {
                 guard let process = members[node].process else { continue }
+                guard process.busyUntil <= now else {
+                    next = min(next, process.busyUntil)
+                    continue
+                }
                 if process.needsTurn { next = now }
                 next = min(next, process.replica.nextDeadline(at: now, wall: wall(node)))
                 next = min(next, process.deadline())
@@ -304,7 +310,7 @@ final class Cluster {
 
     private func turnAll() {
         for node in members.indices {
-            guard let process = members[node].process else { continue }
+            guard let process = members[node].process, process.busyUntil <= now else { continue }
             let wall = wall(node)
             let deadline = process.replica.nextDeadline(at: now, wall: wall)
             guard process.needsTurn || min(deadline, process.deadline()) <= now else { continue }
