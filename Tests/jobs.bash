@@ -95,6 +95,7 @@ finish_jobs() {
             skipped+=("$name")
         else
             failed+=("$name")
+            [ -e "$results/$name.result" ] || echo "failed 0" >"$results/$name.result"
             printf '\n== %s\n' "$logs/$name.log"
             explain "$name"
         fi
