@@ -65,8 +65,8 @@ package final class FrontEnd {
     }
 
     /// Call it a few times a second, and before `checked`.
-    package func noteUnreachable(checkers names: [String], _ replica: inout ReplicaNode) {
-        calls.noteUnreachable(names, &replica, at: now)
+    package func noteUnreachable(checkers names: [String], _ replica: borrowing ReplicaNode) {
+        calls.noteUnreachable(names, replica, at: now)
         reader.usableCheckers = calls.checkers.usable
     }
 

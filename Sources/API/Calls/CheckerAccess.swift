@@ -24,7 +24,7 @@ struct CheckerAccess {
         isImpaired ? configured.filter { !unreachable.contains($0) } : configured
     }
 
-    mutating func update(unreachable: [String], peers: [NodeID], _ replica: inout ReplicaNode) {
+    mutating func update(unreachable: [String], peers: [NodeID], _ replica: borrowing ReplicaNode) {
         self.unreachable = unreachable
         let reached = configured.count { !unreachable.contains($0) }
         let better = replica.peerStates.filter { $0.vitals?.checkers?.reached ?? 0 > reached }

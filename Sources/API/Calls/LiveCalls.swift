@@ -183,8 +183,8 @@ package final class LiveCalls {
 
     // MARK: Checkers
 
-    func noteUnreachable(_ names: [String], _ replica: inout ReplicaNode, at now: Instant) {
-        checkers.update(unreachable: names, peers: origins.servingPeers(replica, at: now), &replica)
+    func noteUnreachable(_ names: [String], _ replica: borrowing ReplicaNode, at now: Instant) {
+        checkers.update(unreachable: names, peers: origins.servingPeers(replica, at: now), replica)
     }
 
     /// Spares the caller an entry that this node could not check; a retry still gets the recorded response.

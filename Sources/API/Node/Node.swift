@@ -206,7 +206,8 @@ package final class Node {
     private func resumeChecks(_ replica: inout ReplicaNode) {
         let finished = checkers.takeFinished(at: now)
         if !finished.isEmpty || isSweep {
-            frontEnd.noteUnreachable(checkers: checkers.watchEgress(&replica, at: now), &replica)
+            let unreachable = checkers.watchEgress(&replica, at: now)
+            frontEnd.noteUnreachable(checkers: unreachable, replica)
         }
         for done in finished { frontEnd.checked(done.callback, on: done.context, &replica) }
         frontEnd.resumeRetriesOfChecks(&replica)

@@ -154,14 +154,13 @@ final class NodeLoop {
             turn()
             Allocator.useHugePages()
             metrics.turned(nanoseconds: Clock.monotonic() - now.nanoseconds)
-            if let ending { return ending }
+            // Who was told to stop does not begin again.
+            if let ending { return node.isStopping ? max(ending, .stopped) : ending }
         }
     }
 
     /// Ends the loop with this turn; of several reasons the gravest counts.
     func end(_ reason: Ending) {
-        // Who was told to stop does not begin again.
-        let reason = reason == .startsAnew && node.isStopping ? .stopped : reason
         node.isLastTurn = true
         ending = max(ending ?? reason, reason)
     }
