@@ -95,6 +95,7 @@ struct ServiceFaultPropertyTests {
         service.responseTime = .milliseconds(draw.responseMilliseconds)
         try traffic.play(perSecond: draw.perSecond, seconds: 3)
         let term = traffic.term
+        traffic.reloadsHalfway = draw.reloads
         switch draw.extent {
         case .totalAtLeader: try loseEgress(traffic, draw)
         case .realLimit: try exceedLimit(traffic, draw)
@@ -105,7 +106,6 @@ struct ServiceFaultPropertyTests {
             service.faults = [fault]
             try traffic.play(perSecond: draw.perSecond, seconds: draw.seconds)
         }
-        for node in traffic.cluster.numbers where draw.reloads { try traffic.cluster.reload(node) }
         (service.faults, service.capacity) = ([], nil)
         try traffic.wait(seconds: 60)
 

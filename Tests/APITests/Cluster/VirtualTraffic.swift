@@ -36,6 +36,8 @@ final class VirtualTraffic {
     /// These two apply to further opens; the other flow is `bulk`.
     var flow = "played"
     var expiresIn = 600
+    /// Every node reloads its files in the middle of each `play`.
+    var reloadsHalfway = false
     private(set) var calls: [Call] = []
     private let kinds: [Kind]
     private var ringing: [(call: Call, query: String)] = []
@@ -84,6 +86,9 @@ final class VirtualTraffic {
     func play(perSecond: Int, seconds: Int) throws -> [Call] {
         let (first, steps) = (calls.count, seconds * Int(.seconds(1) / Self.step))
         for step in 0..<steps {
+            if reloadsHalfway, step == steps / 2 {
+                for node in cluster.numbers { try cluster.reload(node) }
+            }
             while (calls.count - first) * steps <= step * perSecond * seconds { try open() }
             try advance()
         }
