@@ -135,8 +135,9 @@ struct FreshWorldTests {
 
     @Test("a run whose faults are all left out is a calm one")
     func withoutFaults() {
-        let plan = WorldPlan(RunOptions(seed: 61))
-        let result = run(61) { $0.droppedFaults = Set(0..<plan.faultCount) }
+        // Its plan has no upgrade, which restarts nodes without being a fault.
+        let plan = WorldPlan(RunOptions(seed: 62))
+        let result = run(62) { $0.droppedFaults = Set(0..<plan.faultCount) }
         #expect(result.violation == nil)
         #expect(result.statistics.crashes == 0 && result.statistics.powerCuts == 0)
         #expect(result.statistics.restarts == UInt64(plan.nodes))
