@@ -6,7 +6,7 @@ import Synchronization
 /// A node recognises an old copy of its files by a new `LOCK`. Tools such as rsync replace that file only if its size
 /// or its time, in whole seconds, differs from the copy's.
 package final class LockStamp: Sendable {
-    /// Within one block, so that a full disk has room. No size comes twice in ten seconds.
+    /// Within one block, so that a full disk has room; no size comes twice in ten seconds.
     private static let maxSize = 1024
     private static let intervalNanoseconds: UInt64 = 10_000_000
 
