@@ -127,10 +127,17 @@ package final class FrontEnd {
                     return try serveFixedURL(request, exchange, &replica)
                 }
                 try verifySignature(request, level: replica.machine.level, exchange, &replica)
-                if replica.isServing,
-                    let failed = exchange.platform?.failedAttempt(in: replica.machine),
+                if replica.isServing, let platform = exchange.platform,
+                    let failed = platform.failedAttempt(at: attempt, in: replica.machine),
                     failed != attempt
                 {
+                    guard platform.received.mayChangeAttempt || !platform.received.hidesFailedURL
+                    else {
+                        throw Problem(
+                            .unknownAttempt,
+                            "the call has gone on to an attempt that this URL's token is not for"
+                        )
+                    }
                     return query(.foundAttempt(failed), exchange, &replica)
                 }
                 try serveAttempt(attempt, request, exchange, &replica)

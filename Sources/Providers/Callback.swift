@@ -43,6 +43,8 @@ package struct NormalizedCallback: Sendable {
     package var wasSentToFixedURL = false
     /// It came to an attempt's fallback URL, and its signature is valid for any other attempt too.
     package var mayChangeAttempt = false
+    /// It came to an attempt's fallback URL, and does not say which URL has failed.
+    package var hidesFailedURL = false
     /// The request came to the fallback URL, so an error status would end the call.
     package var isLastResort = false
     /// It is about something else than the call's progress, such as a recording; it is only acknowledged.

@@ -50,7 +50,9 @@ package final class PlatformCallback {
     package func hasAmbiguousDigits(for attempt: AttemptID, in machine: borrowing StateMachine)
         -> Bool
     {
-        guard received.wasSentToFixedURL, let digits = received.digits?.bytes else { return false }
+        guard received.wasSentToFixedURL || received.hidesFailedURL,
+            let digits = received.digits?.bytes
+        else { return false }
         let entry = UnaddressedEntry(digits, from: received.call) { [keys] in
             keys.digest(digits, of: $0)
         }
@@ -58,11 +60,25 @@ package final class PlatformCallback {
     }
 
     /// For a request to an attempt's fallback URL: the attempt that the failed URL serves, as far as this node knows.
-    package func failedAttempt(in machine: borrowing StateMachine) -> AttemptID? {
+    package func failedAttempt(at named: AttemptID, in machine: borrowing StateMachine)
+        -> AttemptID?
+    {
+        if received.hidesFailedURL { return successor(of: named, in: machine) }
         guard received.wasSentToFixedURL, received.mayChangeAttempt,
             !machine.isUnloaded(.call(received.call))
         else { return received.failedAttempt }
         return machine.attemptIDs(ofCall: received.call).first
+    }
+
+    /// The attempt whose open has taken the call from one that has ended.
+    private func successor(of named: AttemptID, in machine: borrowing StateMachine) -> AttemptID? {
+        guard !machine.isUnloaded(.call(received.call)),
+            let newest = machine.attemptIDs(ofCall: received.call).first,
+            !machine.isUnloaded(.attempt(named)), !machine.isUnloaded(.attempt(newest)),
+            let ended = machine.attempt(named), ended.state.isTerminal,
+            let next = machine.attempt(newest)
+        else { return nil }
+        return ended.openedAt < next.openedAt ? newest : nil
     }
 
     /// The same request, asking only for the call's current step.

@@ -187,6 +187,45 @@ struct SuccessiveAttemptsTests {
         }
     }
 
+    @Test("an erasure during the call does not let a retry count, and costs other calls nothing")
+    func erasedMeanwhile() throws {
+        try withCluster { cluster in
+            let fixed = Phone(cluster, "")
+            try cluster.begin("va_1", Self.named)
+            #expect(try fixed.post("", ["Digits": Self.pin]).passes)
+            #expect(try cluster.erase("attempts/va_1").status == 200)
+            try cluster.begin("va_2", Self.named)
+            #expect(try fixed.post("", ["Digits": Self.pin]).text.contains("<Gather"))
+            try cluster.begin("va_3", #""call":"CA2","#)
+            #expect(try Phone(cluster, "", call: "CA2").post("", ["Digits": Self.pin]).passes)
+        }
+    }
+
+    @Test(
+        "a fallback URL does not tell its attempt's outcome to the caller of a later one",
+        arguments: ["plivo", "telnyx", "bandwidth"]
+    )
+    func unnamedFailure(platform: String) throws {
+        try withCluster(starts: false) { cluster in
+            let vendor = try Vendor(platform, in: cluster) { $0 }
+            try cluster.startAll()
+            let body = #"{"flow":"login","challenge":{"digits":"\#(Self.pin)"},"call":"CA1"}"#
+            let path = try cluster.open("va_1", at: 1, body: body).callbackPath
+            let fallback = try vendor.link(to: path + "&fallback=1")
+            func fallBack() throws -> Response {
+                try #require(try vendor.send(.gathered(Self.pin), call: "CA1", to: fallback, at: 1))
+            }
+            let outcome = try fallBack()
+            #expect(try cluster.attempt("va_1").state == "verified")
+            #expect(try fallBack().body == outcome.body)
+            _ = try cluster.open("va_2", at: 1, body: body)
+            let later = try fallBack()
+            #expect(later.status == 200 && later.body != outcome.body)
+            #expect(later.text.contains("va_2") == (platform == "plivo"))
+            #expect(try cluster.attempt("va_2").state == "open")
+        }
+    }
+
     @Test("a PIN that is first delivered after its attempt has ended does not verify the next one")
     func overtaken() throws {
         try withCluster { cluster in

@@ -30,6 +30,7 @@ extension Provider {
                 reader.isMarkedFallback && traits.authentication == .signedURL
             if callback.mayChangeAttempt { callback.failedAttempt = reader.failedAttempt }
             callback.wasSentToFixedURL = reader.hasFixedURLFailed
+            callback.hidesFailedURL = reader.isMarkedFallback && report.failedURL?.isEmpty != false
         }
         callback.signer = report.signer
         callback.dial = reader.dial

@@ -33,6 +33,7 @@ extension StateMachine {
             hit(id, subject: nil).flatMap { $0.ordinal < record.ordinal ? id : nil }
         }
         for call in record.callIDs {
+            index.erasedCalls.insert(hash(IndexKey.call(call)))
             var others = CallAttempts()
             let all = attemptIDs(ofCall: call)
             others.attempts = all.filter { $0 != record.id }

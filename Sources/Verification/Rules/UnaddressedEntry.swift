@@ -12,11 +12,12 @@ package struct UnaddressedEntry {
         self.digest = digest
     }
 
-    /// Also true if a record is not in memory: that is rare during a call, and costs the caller only another entry.
+    /// Also true if a record is erased or not in memory: that is rare during a call, and costs the caller only another entry.
     package func mayBelong(toAnotherThan attempt: AttemptID, in machine: borrowing StateMachine)
         -> Bool
     {
         if machine.isUnloaded(.call(call)) { return true }
+        if machine.index.erasedCalls.contains(machine.hash(IndexKey.call(call))) { return true }
         let opened = machine.look(attempt) { $0.opened.index } ?? machine.appliedIndex
         for other in machine.attemptIDs(ofCall: call) where other != attempt {
             if machine.isUnloaded(.attempt(other)) { return true }

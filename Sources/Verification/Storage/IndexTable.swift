@@ -20,6 +20,7 @@ struct IndexTable: Sendable {
 
     /// Records ever created; part of the replicated state.
     var created: UInt64 = 0
+    var erasedCalls = ErasedCalls()
     /// What may be evicted.
     private(set) var cachedBytes = 0
     /// Whether compaction has removed a record since the start.
