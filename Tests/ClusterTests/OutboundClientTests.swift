@@ -14,6 +14,8 @@ struct OutboundClientTests {
         /// With nil it hangs, and with an empty text it closes the connection.
         var reply: String?
         private(set) var requests: [String] = []
+        private(set) var unanswered = 0
+        private var forgotten = 0
         private var streams: [(stream: ByteStream, input: String)] = []
 
         init(status: Int?) throws {
@@ -22,6 +24,9 @@ struct OutboundClientTests {
         }
 
         var address: ResolvedAddress? { .numeric(HostPort(host: "127.0.0.1", port: listener.port)) }
+
+        /// As a firewall does: their requests are read, but never answered.
+        func forgetConnections() { forgotten = streams.count }
 
         func serve(_ poller: Poller) throws {
             while case .connection(let accepted) = listener.accept() {
@@ -35,12 +40,18 @@ struct OutboundClientTests {
                 guard streams[at].input.hasSuffix("\r\n\r\n") else { continue }
                 requests.append(streams[at].input)
                 streams[at].input = ""
-                stream.output.bytes += (reply ?? "").utf8
+                guard let reply, at >= forgotten else {
+                    unanswered += 1
+                    continue
+                }
+                stream.output.bytes += reply.utf8
                 _ = stream.flush()
                 if reply == "" { stream.finishWriting() }
             }
         }
     }
+
+    enum DNS { case working, failing, hanging }
 
     /// No name is really looked up: each has the addresses of `servers`.
     private final class Rig {
@@ -48,6 +59,10 @@ struct OutboundClientTests {
 
         var servers: [ScriptedServer]
         var now = Instant(nanoseconds: 1)
+        var dns = DNS.working
+        /// They come before those of `servers`.
+        var deadAddresses: [ResolvedAddress] = []
+        private(set) var answeredLookups = 0
         private let poller: Poller
         private let client: OutboundClient
         private let lookups = Lookups()
@@ -59,10 +74,12 @@ struct OutboundClientTests {
             poller = try Poller()
             let origin = try #require(WebOrigin(url))
             let tls = origin.isSecure ? try TLSContext.client(trusting: []) : nil
+            var limits = Service.Limits()
+            limits.connections = 6
             client = OutboundClient(
                 origin,
                 route: ProxyEnvironment { $0.hasPrefix("http") ? proxy : nil }.route(to: origin),
-                limits: Service.Limits(),
+                limits: limits,
                 poller: poller,
                 tls: { tls },
                 makeToken: { $0 },
@@ -70,25 +87,50 @@ struct OutboundClientTests {
             )
         }
 
-        /// The clock stands still, until a server hangs.
         func send(_ headers: [(name: String, value: String)] = []) throws -> OutboundResult? {
             client.send(OutboundRequest("POST", "/a", headers: headers), id: 1, at: now)
+            return try results(1).first
+        }
+
+        func send(atOnce count: Int) throws -> [OutboundResult] {
+            for id in 0..<count {
+                client.send(OutboundRequest("POST", "/a"), id: UInt64(id), at: now)
+            }
+            return try results(count)
+        }
+
+        private func answerLookup() {
+            guard lookups.count > 0 else { return }
+            guard dns != .hanging else {
+                return client.expire(at: now.advanced(by: .milliseconds(500)))
+            }
+            lookups.count = 0
+            answeredLookups += 1
+            let addresses = deadAddresses + servers.compactMap(\.address)
+            client.resolved(
+                dns == .working ? .success(addresses) : .failure(SystemError("look up", code: 0)),
+                at: now
+            )
+        }
+
+        /// The clock stands still, until a server or DNS hangs.
+        private func results(_ count: Int) throws -> [OutboundResult] {
             var events: [Poller.Event] = []
-            for _ in 0..<30_000 where !client.hasResults {
-                if lookups.count > 0 {
-                    lookups.count = 0
-                    client.resolved(.success(servers.compactMap(\.address)), at: now)
-                }
+            var results: [OutboundResult] = []
+            for _ in 0..<30_000 where results.count < count {
                 try poller.wait(nanoseconds: 1_000_000, into: &events)
                 for event in events where event.token != 0 { client.handle(event, at: now) }
                 for server in servers + retired {
-                    let before = server.requests.count
+                    let before = server.unanswered
                     try server.serve(poller)
-                    guard server.reply == nil, server.requests.count > before else { continue }
-                    client.expire(at: now.advanced(by: .seconds(15)))
+                    if server.unanswered > before {
+                        client.expire(at: now.advanced(by: .seconds(15)))
+                    }
                 }
+                answerLookup()
+                results += client.takeResults().map(\.result)
             }
-            return client.takeResults().first?.result
+            return results
         }
 
         /// They still answer, but the name no longer has their addresses.
@@ -121,6 +163,45 @@ struct OutboundClientTests {
             _ = try rig.status()
         }
         #expect(try rig.status() == 204)
+    }
+
+    @Test(
+        "the last addresses serve while DNS gives no better ones",
+        arguments: [DNS.failing, .hanging, .working]
+    )
+    func quietHour(dns: DNS) throws {
+        let rig = try Rig([ScriptedServer(status: 200)])
+        #expect(try rig.status() == 200)
+        rig.retired = rig.servers
+        rig.servers = [try ScriptedServer(status: 204)]
+        rig.dns = dns
+        rig.now = rig.now.advanced(by: .seconds(3600))
+        #expect(try rig.status() == (dns == .working ? 204 : 200))
+    }
+
+    @Test("a failed connection causes a lookup, at most once a second")
+    func refusingAddress() throws {
+        let rig = try Rig([])
+        let moved = try ScriptedServer(status: 204)
+        rig.deadAddresses = [try #require(try ScriptedServer(status: nil).address)]
+        for _ in 0..<5 { #expect(try !rig.failure().mayHaveBeenSent) }
+        #expect(rig.answeredLookups == 1)
+        rig.deadAddresses = []
+        rig.servers = [moved]
+        rig.now = rig.now.advanced(by: .seconds(1))
+        _ = try rig.send()
+        #expect(try rig.status() == 204)
+    }
+
+    @Test("forgotten connections cost one request, which is not sent again")
+    func forgottenConnections() throws {
+        let server = try ScriptedServer(status: 200)
+        let rig = try Rig([server])
+        #expect(try rig.send(atOnce: 6).count == 6)
+        server.forgetConnections()
+        let failure = try rig.failure()
+        #expect(failure.isTimeout && !failure.isStaleConnection)
+        #expect(try rig.status() == 200 && server.requests.count == 8)
     }
 
     @Test("a request is not repeated, even if its connection was stale")

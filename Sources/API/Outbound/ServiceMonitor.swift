@@ -11,6 +11,8 @@ package final class ServiceMonitor {
     private var lapse = ProbeLapse()
     private var lastError: String?
     private var wasLoggedUnreachable = false
+    private var lookupError: String?
+    private var loggedLookupError: String?
 
     package init(_ origin: WebOrigin, limits: Service.Limits) {
         (self.origin, mayLimitWith503) = (origin, limits.mayLimitWith503)
@@ -53,7 +55,18 @@ package final class ServiceMonitor {
         reachability.record(.answered, at: now)
     }
 
+    /// For a name that has addresses from an earlier lookup, so that no request shows the error.
+    package func lookupEnded(error: String?) { lookupError = error }
+
     fileprivate func logChange(to log: Log) {
+        if let lookupError, lookupError != loggedLookupError {
+            log.warning(
+                "egress",
+                "DNS fails, so the last addresses stay in use; repair it before a restart, which forgets them",
+                ["destination": .text("\(origin)"), "error": .text(lookupError)]
+            )
+        }
+        loggedLookupError = lookupError
         guard wasLoggedUnreachable != reachability.isUnreachable else { return }
         wasLoggedUnreachable.toggle()
         if wasLoggedUnreachable {

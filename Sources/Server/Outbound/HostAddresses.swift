@@ -2,16 +2,24 @@ internal import Raft
 internal import Reactor
 
 /// The addresses of one host, with at most one lookup at a time.
+///
+/// The last good addresses serve until better ones are known.
 struct HostAddresses {
     private static let refreshAfter = Duration.seconds(30)
+    private static let minLookupInterval = Duration.seconds(1)
     /// An answer serves beyond its refresh, so that a busy client never waits for DNS.
     static let lifetime = Duration.seconds(55)
+    /// How long requests wait for a lookup before they use an older answer; the name may have moved meanwhile.
+    private static let maxWait = Duration.milliseconds(250)
 
     private let host: HostPort
     private let lookUp: OutboundClient.LookUp
-    private var addresses: [ResolvedAddress] = []
+    /// In the order to try them.
+    private(set) var addresses: [ResolvedAddress] = []
     private var refreshAt = Instant(nanoseconds: 0)
     private var validUntil = Instant(nanoseconds: 0)
+    /// The start of the newest lookup; `nil` for a numeric host.
+    private var lookedUpAt: Instant?
     private var isResolving = false
 
     init(_ host: HostPort, lookUp: @escaping OutboundClient.LookUp) {
@@ -23,13 +31,28 @@ struct HostAddresses {
         }
     }
 
-    /// The addresses in the order to try them; nil until `resolved` is called.
-    mutating func current(at now: Instant) throws(SystemError) -> [ResolvedAddress]? {
-        if refreshAt <= now, !isResolving {
+    /// Starts a lookup if one is due.
+    ///
+    /// - Returns: until when a request should wait for `resolved`; `nil` if it should use `addresses` now.
+    mutating func refresh(at now: Instant) throws(SystemError) -> Instant? {
+        if refreshAt <= now || addresses.isEmpty, !isResolving {
             try lookUp(host)
             isResolving = true
+            lookedUpAt = now
+            refreshAt = now.advanced(by: Self.minLookupInterval)
         }
-        return now < validUntil ? addresses : nil
+        guard !addresses.isEmpty else { return .distantFuture }
+        guard isResolving, validUntil <= now, let end = lookedUpAt?.advanced(by: Self.maxWait)
+        else { return nil }
+        return now < end ? end : nil
+    }
+
+    /// The name may have moved.
+    mutating func connectionFailed(at now: Instant) {
+        guard let lookedUpAt else { return }
+        refreshAt = lookedUpAt.advanced(by: Self.minLookupInterval)
+        // The next request tries again, and reports the error.
+        _ = try? refresh(at: now)
     }
 
     mutating func resolved(_ answer: OutboundClient.Addresses, at now: Instant) {

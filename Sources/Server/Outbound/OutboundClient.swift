@@ -134,8 +134,9 @@ package final class OutboundClient: ServiceClient {
         }
         let tls = currentTLS()
         guard tls != nil || !origin.isSecure else { return refuse("TLS is not set up") }
-        let known: [ResolvedAddress]?
-        do { known = try addresses.current(at: now) } catch { return refuse("\(error)") }
+        let waitsUntil: Instant?
+        do { waitsUntil = try addresses.refresh(at: now) } catch { return refuse("\(error)") }
+        let known = waitsUntil == nil ? addresses.addresses : nil
         let place = idle.lastIndex {
             $0.addresses.first == known?.first && $0.tls === tls && now < $0.reusableUntil
         }
@@ -147,7 +148,7 @@ package final class OutboundClient: ServiceClient {
         }
         if connections.count >= limits.connections, let oldest = idle.first { close(oldest) }
         let connection = Connection(job, tls: tls)
-        setDeadline(job.deadline, of: connection)
+        setDeadline(min(job.deadline, waitsUntil ?? job.deadline), of: connection)
         renewToken(of: connection)
         guard let known else { return }
         // Probes start at different addresses, so that a dead one does not fail them all.
@@ -180,13 +181,14 @@ package final class OutboundClient: ServiceClient {
 
     package func resolved(_ answer: Addresses, at now: Instant) {
         addresses.resolved(answer, at: now)
+        let error: String? = if case .failure(let error) = answer { error.operation } else { nil }
+        if !addresses.addresses.isEmpty { monitor.lookupEnded(error: error) }
         for connection in connections.values where connection.phase == .resolving {
-            do throws(SystemError) {
-                let found = try answer.get()
-                connection.addresses = (try addresses.current(at: now) ?? found)[...]
+            if let error {
+                broke(connection, error, at: now)
+            } else {
+                connection.addresses = addresses.addresses[...]
                 connect(connection, at: now)
-            } catch {
-                fail(connection, error.operation, at: now)
             }
         }
     }
@@ -374,6 +376,7 @@ package final class OutboundClient: ServiceClient {
         case .connecting, .tunneling, .handshaking:
             // Nothing of the request has left yet, so the next address may have it.
             demote(connection)
+            addresses.connectionFailed(at: now)
             connection.addresses = connection.addresses.dropFirst()
             guard !connection.addresses.isEmpty, let job = connection.job, now < job.deadline
             else { break }
@@ -384,7 +387,13 @@ package final class OutboundClient: ServiceClient {
         case .waiting:
             if isTimeout { connection.mayBeStale = false }
             if !connection.mayBeStale { demote(connection) }
-        case .resolving, .idle: break
+        case .resolving:
+            connection.addresses = addresses.addresses[...]
+            guard !connection.addresses.isEmpty, let job = connection.job, now < job.deadline else {
+                break
+            }
+            return connect(connection, at: now)
+        case .idle: break
         }
         fail(connection, reason, isTimeout: isTimeout, at: now)
     }
@@ -404,8 +413,9 @@ package final class OutboundClient: ServiceClient {
             isStaleConnection: connection.mayBeStale
         )
         end(job, .failed(failure), at: now)
-        guard connection.mayBeStale else { return }
-        // The server has probably closed the others too.
+        let wasUnanswered = isTimeout && connection.phase == .waiting && job.id != nil
+        guard connection.mayBeStale || wasUnanswered else { return }
+        // The server has probably closed the others too, or a firewall has forgotten them.
         for other in exchange(&idle, with: []) { close(other) }
     }
 
