@@ -163,7 +163,9 @@ package struct NodeConfiguration: Sendable {
     /// The scheme of the nodes' `http` addresses.
     package var scheme: String { tls.http == nil ? "http" : "https" }
 
-    private static let callSections = ["flows", "allowed_targets", "dialing", "checkers"]
+    private static let callSections = [
+        "flows", "allowed_targets", "dialing", "checkers", "webhooks",
+    ]
 
     /// This configuration with those settings that a reload takes from a newer version of the file.
     package func applying(_ newer: NodeConfiguration) -> NodeConfiguration {
@@ -172,6 +174,7 @@ package struct NodeConfiguration: Sendable {
         (applied.dialing, applied.checkers) = (
             newer.dialing, newer.checkers + checkers(missingFrom: newer)
         )
+        applied.webhooks = newer.webhooks
         applied.prefersToLead = newer.prefersToLead
         return applied
     }

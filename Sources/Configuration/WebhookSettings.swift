@@ -2,7 +2,7 @@ import HTTP
 package import Verification
 
 /// One entry of `webhooks`; its secrets are in the secrets file.
-package struct WebhookSettings: Sendable {
+package struct WebhookSettings: Equatable, Sendable {
     private static let maxEndpoints = 16
     private static let maxURLBytes = 2048
     private static let maxRetries = 100

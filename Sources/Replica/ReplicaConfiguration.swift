@@ -91,6 +91,13 @@ package struct ReplicaConfiguration: Sendable {
         package var feedOrigin: UInt64?
         /// Names of webhook endpoints; a leader registers those that the state lacks.
         package var webhooks: [String] = []
+
+        mutating func add(webhooks filters: [WebhookFilter]) {
+            for filter in filters where !webhooks.contains(filter.name) {
+                webhooks.append(filter.name)
+            }
+        }
+
         package init() {}
 
         /// Whether a start has replayed as much as it may without a checkpoint.

@@ -11,7 +11,7 @@ package import Verification
 /// The components do not call each other. The node's extensions decide when each may run, and
 /// route the results. Start reading at `turn` and `runPeriodicTasks`.
 package struct ReplicaNode: ~Copyable {
-    package let configuration: ReplicaConfiguration
+    package internal(set) var configuration: ReplicaConfiguration
     package var output = ReplicaOutput()
     package var counters = ReplicaCounters()
 

@@ -42,12 +42,13 @@ package struct WebhookDispatcher {
     /// Progress is committed every second, and after so many items.
     private static let commitItems: UInt64 = 1024
     private static let maxRetryAfterSeconds: UInt64 = 86_400
+    /// How often an item that only a peer's settings send is compared again.
+    private static let deferralMilliseconds: UInt64 = 5000
 
     /// That of its state, which says what stream it sends.
     package let name: String
     private let stream: FeedStream
-    private let states: Set<AttemptState>
-    private let flows: FlowFilter
+    package let filter: WebhookFilter
     private let schedule: [UInt32]
     private let context: UInt64
     private let initialPace: DeliveryPace
@@ -84,6 +85,13 @@ package struct WebhookDispatcher {
         var loadAskedAt: Instant?
 
         var allowance: Int { pace.allowance(inFlight: inFlight.count, at: clock.now) }
+
+        mutating func schedule(_ sequence: UInt64, tries: UInt32 = 0, at due: UInt64) {
+            state.retries.append(
+                .init(sequence: sequence, tries: tries, dueAt: WallTime(milliseconds: due))
+            )
+            nextRetryAt.milliseconds = min(nextRetryAt.milliseconds, due)
+        }
     }
 
     /// Record loads are reported under `context`; their completions need no handling.
@@ -96,10 +104,26 @@ package struct WebhookDispatcher {
         timeoutSeconds: Int = 15,
         context: UInt64
     ) {
-        (self.name, self.states, self.schedule, self.context) = (name, states, schedule, context)
-        (stream, self.flows) = (FeedStream(ofWebhookState: name), flows)
+        self.name = name
+        self.schedule = schedule
+        self.context = context
+        stream = FeedStream(ofWebhookState: name)
+        filter = WebhookFilter(name: name, states: states, flows: flows)
         window = UInt64(max(4096, 64 * maxInFlight))
         initialPace = DeliveryPace(maxInFlight: maxInFlight, timeoutSeconds: timeoutSeconds)
+    }
+
+    /// Continues the uncommitted progress of the endpoint's older settings, and repeats their tries in flight.
+    package mutating func takeOver(from older: WebhookDispatcher) {
+        guard var current = older.session else { return }
+        for request in exchange(&current.inFlight, with: []) where !request.isRetry {
+            current.schedule(request.sequence, at: 0)
+        }
+        current.nextRetryAt.milliseconds = 0
+        let pausedUntil = current.pace.pausedUntil
+        current.pace = initialPace
+        current.pace.pause(seconds: 0, at: pausedUntil)
+        session = current
     }
 
     /// When the rate lets a waiting item go; a turn is due then.
@@ -195,10 +219,7 @@ package struct WebhookDispatcher {
         if freeTries > 0 { current.freeTries[sequence] = freeTries }
         // Up to a tenth of jitter, so that items that failed together do not return together.
         let due = time + max((asked ?? 0) * 1000, delay * (1000 + sequence &* 37 % 100))
-        current.state.retries.append(
-            .init(sequence: sequence, tries: UInt32(tries), dueAt: WallTime(milliseconds: due))
-        )
-        current.nextRetryAt.milliseconds = min(current.nextRetryAt.milliseconds, due)
+        current.schedule(sequence, tries: UInt32(tries), at: due)
     }
 
     /// The running session, or a new one after a change of leader or an operator's action.
@@ -245,7 +266,9 @@ package struct WebhookDispatcher {
             return
         }
         var next = UInt64.max
-        for retry in session.state.retries {
+        var dropped: Set<UInt64> = []
+        defer { session.state.retries.removeAll { dropped.contains($0.sequence) } }
+        for (place, retry) in session.state.retries.enumerated() {
             guard retry.dueAt.milliseconds <= time.milliseconds else {
                 next = min(next, retry.dueAt.milliseconds)
                 continue
@@ -255,10 +278,14 @@ package struct WebhookDispatcher {
             guard let items = read(retry.sequence..<retry.sequence + 1, &session, &replica, now)
             else { return }
             // The endpoint may have lost the item's flow since its first try.
-            if let item = items.first, flows.allows(item.flow) {
+            if let item = items.first, filter.allows(item) {
                 deliveries.append(begin(item, isRetry: true, &session))
+            } else if let item = items.first, peerThatSends(item, replica, now) != nil {
+                let due = time.milliseconds + Self.deferralMilliseconds
+                session.state.retries[place].dueAt.milliseconds = due
+                next = min(next, due)
             } else {
-                session.state.retries.removeAll { $0.sequence == retry.sequence }
+                dropped.insert(retry.sequence)
                 session.freeTries[retry.sequence] = nil
                 if items.isEmpty { session.state.skipped += 1 }
             }
@@ -286,17 +313,37 @@ package struct WebhookDispatcher {
             guard let items = read(range, &session, &replica, now) else { return }
             session.state.skipped += UInt64(range.count - items.count)
             session.next = range.upperBound
-            for item in items where stream == .alerts || states.contains(item.state) {
-                guard flows.allows(item.flow) else { continue }
+            for item in items {
                 // An earlier leader may have committed its failure ahead of the cursor.
                 if item.sequence < session.inheritedEnd,
                     session.state.retries.contains(where: { $0.sequence == item.sequence })
                 {
                     continue
                 }
-                deliveries.append(begin(item, isRetry: false, &session))
+                if filter.allows(item) {
+                    deliveries.append(begin(item, isRetry: false, &session))
+                } else if let peer = peerThatSends(item, replica, now) {
+                    postpone(item, for: peer, &session)
+                }
             }
         }
+    }
+
+    private func peerThatSends(_ item: FeedItem, _ replica: borrowing ReplicaNode, _ now: Instant)
+        -> NodeID?
+    {
+        replica.peerStates.first { $0.webhook(name, at: now)?.allows(item) == true }?.node
+    }
+
+    /// Nobody knows whose settings are newer, so the item waits among the retries until they agree.
+    private func postpone(_ item: FeedItem, for peer: NodeID, _ session: inout Session) {
+        session.schedule(item.sequence, at: session.clock.log + Self.deferralMilliseconds)
+        session.probeAt = session.clock.now.advanced(by: Self.probeInterval)
+        session.state.lastFailure = WebhookState.Failure(
+            reason:
+                "node \(peer.number) lists other flows or states than the leader, so their items wait; reload all nodes",
+            at: WallTime(milliseconds: session.clock.log)
+        )
     }
 
     private mutating func begin(_ item: FeedItem, isRetry: Bool, _ session: inout Session)

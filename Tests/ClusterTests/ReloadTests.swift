@@ -62,10 +62,7 @@ extension ClusterTests {
                 for _ in 1...2 {
                     let result = try reload(cluster)
                     #expect(result.status == 0, "\(result.errors)")
-                    #expect(
-                        result.errors.contains("need a restart: \(section)")
-                            == (section == "webhooks")
-                    )
+                    #expect(!result.errors.contains("need a restart"))
                 }
                 #expect(try statusOfRevoked(cluster) == 401)
             }
@@ -91,7 +88,6 @@ extension ClusterTests {
                             with: "headers: { Gate: 'old-key' }, secrets: ['whsec_"
                         )
                 }
-                /// The checker moves at the reload, and the webhook at the restart.
                 func expectKey(_ key: String, at service: FakeChecker) throws {
                     try cluster.ask(key, flow: "pin")
                     let sent = try Phone(cluster, key).send(
@@ -99,11 +95,11 @@ extension ClusterTests {
                         ["Digits": LocalCluster.digits]
                     )
                     // A webhook may come twice.
-                    for (receiver, isCheck) in [(new, true), (service, false)] {
-                        while !receiver.questions.contains(where: {
+                    for isCheck in [true, false] {
+                        while !service.questions.contains(where: {
                             isCheck ? $0.body?.data["attempt"] == key : $0.body == nil
                         }) {
-                            try receiver.next().answer(right: true)
+                            try service.next().answer(right: true)
                         }
                     }
                     withExtendedLifetime(sent) {}
@@ -112,14 +108,12 @@ extension ClusterTests {
                     )
                 }
                 try cluster.start(flows: "pin: { kind: 'code', checker: 'bank' }")
+                try expectKey("old-key", at: old)
                 try cluster.edit(cluster.configuration(of: 1)) {
                     $0.replacing(old.url, with: new.url)
                 }
                 try cluster.edit(cluster.secretsFile) { $0.replacing("old-key", with: "new-key") }
                 #expect(try reload(cluster).status == 0)
-                try expectKey("old-key", at: old)
-                try cluster.start(1)
-                try cluster.awaitReady()
                 try expectKey("new-key", at: new)
             }
         }

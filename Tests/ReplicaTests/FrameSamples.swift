@@ -83,6 +83,12 @@ enum FrameSamples {
             .message(.stopForRemoval(term: Term(.max))), .message(.leaving(isReady: true)),
             .message(.cosignature([UInt8](1...76))),
             .message(
+                .webhooks([
+                    WebhookFilter(name: "crm", states: [.verified], flows: FlowFilter(["login"])),
+                    WebhookFilter(name: "alerts/desk", states: [], flows: .all),
+                ])
+            ),
+            .message(
                 .details(
                     NodeDetails(
                         intake: IntakeDepth(records: 2, bytes: .max, oldestMilliseconds: 7),

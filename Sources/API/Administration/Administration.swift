@@ -21,7 +21,6 @@ package struct Administration {
     private var members: MemberRoutes
     private let metrics: RequestMetrics
 
-    /// It uses only settings that a reload does not change.
     package init(
         _ configuration: NodeConfiguration,
         _ secrets: Secrets,
@@ -33,6 +32,10 @@ package struct Administration {
         nodes = NodeRoutes(configuration)
         members = MemberRoutes(configuration)
         self.metrics = metrics
+    }
+
+    mutating func reload(_ configuration: NodeConfiguration) {
+        webhooks.use(configuration.webhooks)
     }
 
     /// The loop must then run another iteration, in which the replica starts its new work.

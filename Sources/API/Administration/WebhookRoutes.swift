@@ -17,12 +17,14 @@ struct WebhookRoutes {
     }
 
     private var waits = WaitList<Wait>()
-    private let endpoints: [WebhookSettings]
+    private var endpoints: [WebhookSettings]
     private let log: Log
 
     init(_ configuration: NodeConfiguration, _ log: Log) {
         (endpoints, self.log) = (configuration.webhooks, log)
     }
+
+    mutating func use(_ configured: [WebhookSettings]) { endpoints = configured }
 
     /// - Returns: `nil` if the request waits.
     mutating func serve(

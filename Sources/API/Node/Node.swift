@@ -102,6 +102,9 @@ package final class Node {
         secrets = fresh
         dialer.use(applied.dialing, fresh, budget)
         checkers.use(applied.checkers, budget)
+        webhooks.use(applied, budget)
+        replica.share(webhooks: webhooks.filters)
+        administration.reload(applied)
         frontEnd.reload(applied, fresh)
         replica.useEvidenceKeys(fresh.evidence.keys(for: applied))
     }
@@ -150,7 +153,10 @@ package final class Node {
     package func beginTurn(_ replica: inout ReplicaNode) -> [Step] {
         needsTurn = false
         frontEnd.needsTurn = false
-        if isSweep { updateLeaderPreference(&replica) }
+        if isSweep {
+            updateLeaderPreference(&replica)
+            if !webhooks.endpoints.isEmpty { replica.share(webhooks: webhooks.filters) }
+        }
         steps.removeAll(keepingCapacity: true)
         for step in TurnStep.order(for: replica) {
             steps.append(.replica(step))

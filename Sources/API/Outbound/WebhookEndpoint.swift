@@ -63,6 +63,20 @@ package final class WebhookEndpoint {
     }
 
     var deadline: Instant { dispatcher.deadline }
+    var filter: WebhookFilter { dispatcher.filter }
+
+    /// Continues the work of this endpoint's older settings.
+    func takeOver(from older: WebhookEndpoint) {
+        dispatcher.takeOver(from: older.dispatcher)
+        delivered = older.delivered
+        failed = older.failed
+    }
+
+    /// Ends its requests and probes.
+    func close() {
+        client.cancelAll()
+        client.expire(at: .distantFuture)
+    }
 
     func dispatch(_ replica: inout ReplicaNode, at now: Instant, wall: WallTime) {
         var current: Epoch?

@@ -9,7 +9,9 @@ package final class WebhookSender {
     /// Nanoseconds that all endpoints share; see `WebhookEndpoint.budget`.
     private static let budget: UInt64 = 2_000_000
 
-    package let endpoints: [WebhookEndpoint]
+    package private(set) var endpoints: [WebhookEndpoint] = []
+    private let host: Host
+    private var nextContext: UInt64
     private var services: ServiceGroup
     /// The number of items that the dispatchers have seen.
     private var dispatchedCount: UInt64 = 0
@@ -22,16 +24,31 @@ package final class WebhookSender {
         firstContext: UInt64
     ) {
         services = ServiceGroup(.receivers, log: host.log)
-        let settings = configuration.webhooks
-        endpoints = settings.enumerated().map { slot, endpoint in
-            WebhookEndpoint(
-                endpoint,
+        self.host = host
+        nextContext = firstContext
+        use(configuration, connections)
+    }
+
+    /// An endpoint whose settings are unchanged keeps its connections and its pace.
+    func use(_ configuration: NodeConfiguration, _ connections: ConnectionBudget) {
+        let running = endpoints
+        for endpoint in running where !configuration.webhooks.contains(endpoint.settings) {
+            endpoint.close()
+        }
+        endpoints = configuration.webhooks.map { settings in
+            let older = running.first { $0.settings.stateName == settings.stateName }
+            if let older, older.settings == settings { return older }
+            let endpoint = WebhookEndpoint(
+                settings,
                 of: configuration,
-                context: firstContext + UInt64(slot),
-                maxInFlight: connections.share(of: endpoint.maxInFlight),
-                budget: WebhookSender.budget / UInt64(settings.count),
+                context: nextContext,
+                maxInFlight: connections.share(of: settings.maxInFlight),
+                budget: WebhookSender.budget / UInt64(configuration.webhooks.count),
                 host: host
             )
+            nextContext += 1
+            if let older { endpoint.takeOver(from: older) }
+            return endpoint
         }
         services.use(
             endpoints.map {
@@ -39,6 +56,8 @@ package final class WebhookSender {
             }
         )
     }
+
+    var filters: [WebhookFilter] { endpoints.map(\.filter) }
 
     /// When an endpoint's rate allows its next request.
     package var deadline: Instant { endpoints.reduce(.distantFuture) { min($0, $1.deadline) } }

@@ -140,6 +140,15 @@ struct PeerSet {
         if let i = index(of: node) { all[i].details = details }
     }
 
+    /// Outlasts the peer's restart, but not its loss or its rollback.
+    private static let webhooksLifetime = Duration.seconds(300)
+
+    mutating func received(_ webhooks: [WebhookFilter], from node: NodeID, at now: Instant) {
+        guard let i = index(of: node) else { return }
+        all[i].webhooks = webhooks
+        all[i].webhooksExpireAt = now.advanced(by: Self.webhooksLifetime)
+    }
+
     mutating func note(_ stage: DepartureStage, of node: NodeID) {
         if let i = index(of: node), all[i].departure != .ready { all[i].departure = stage }
     }

@@ -38,6 +38,9 @@ package struct PeerState: Hashable, Sendable {
     var connectedAt = Instant(nanoseconds: 0)
     /// What it last said for operators, on this link or an earlier one.
     package var details: NodeDetails?
+    /// Its last announcement, and when that stops counting.
+    var webhooks: [WebhookFilter] = []
+    var webhooksExpireAt = Instant(nanoseconds: 0)
 
     /// Set while it is being removed.
     var departure: DepartureStage?
@@ -45,6 +48,10 @@ package struct PeerState: Hashable, Sendable {
     /// What it has announced since this link came up; an earlier announcement may be another process's.
     var announcedLevel: FeatureLevel? {
         isConnected && reportedAt >= connectedAt ? release?.level : nil
+    }
+
+    package func webhook(_ name: String, at now: Instant) -> WebhookFilter? {
+        now < webhooksExpireAt ? webhooks.first { $0.name == name } : nil
     }
 
     package var vitals: NodeVitals? { report.flatMap(NodeVitals.init(reportedIn:)) }

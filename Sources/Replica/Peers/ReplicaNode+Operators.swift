@@ -1,4 +1,5 @@
 package import Raft
+import Verification
 
 /// What one node has heard of another.
 package struct LinkView: Hashable, Sendable {
@@ -28,6 +29,14 @@ extension ReplicaNode {
     package mutating func share(_ details: NodeDetails) {
         for peer in peers.all where peer.understandsLevelTwo {
             output.send(.details(details), to: peer.node)
+        }
+    }
+
+    /// Announces this node's webhooks, so that whichever node leads registers them and keeps their items.
+    package mutating func share(webhooks: [WebhookFilter]) {
+        configuration.state.add(webhooks: webhooks)
+        for peer in peers.all where peer.announcedLevel ?? .one >= .eight {
+            output.send(.webhooks(webhooks), to: peer.node)
         }
     }
 

@@ -131,6 +131,9 @@ extension ReplicaNode {
                 activation.peerRequested()
             }
         case .details(let details): peers.received(details, from: peer)
+        case .webhooks(let filters):
+            peers.received(filters, from: peer, at: now)
+            configuration.state.add(webhooks: filters)
         case .cosignRequest(let size): notary.received(requestFor: size, from: peer)
         case .cosignature(let signature): notary.received(signature, from: peer, machine)
         case .membership(let membership): learn(committed: membership, at: now)

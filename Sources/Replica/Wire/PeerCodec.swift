@@ -95,6 +95,7 @@ extension PeerMessage {
         static let membership: UInt8 = 30
         static let stopForRemoval: UInt8 = 31
         static let leaving: UInt8 = 32
+        static let webhooks: UInt8 = 33
     }
 
     func encode(into out: inout [UInt8]) {
@@ -155,6 +156,10 @@ extension PeerMessage {
             out.append(Tag.membership)
             out.append(block: membership.encoded)
         case .leaving(let isReady): out += [Tag.leaving, isReady ? 1 : 0]
+        case .webhooks(let filters):
+            out.append(Tag.webhooks)
+            out.append(littleEndian: UInt32(filters.count))
+            for filter in filters { filter.encode(into: &out) }
         case .stopForRemoval(let term):
             out.append(Tag.stopForRemoval)
             out.append(littleEndian: term.number)
@@ -193,6 +198,12 @@ extension PeerMessage {
         case Tag.cosignature: self = .cosignature(try reader.block(limit: 76, field: "cosignature"))
         case Tag.membership: self = .membership(try reader.membership())
         case Tag.leaving: self = .leaving(isReady: try reader.bool())
+        case Tag.webhooks:
+            var filters: [WebhookFilter] = []
+            for _ in 0..<(try reader.count(minimumSize: 12, field: "number of webhooks")) {
+                filters.append(try WebhookFilter(from: &reader))
+            }
+            self = .webhooks(filters)
         case Tag.stopForRemoval: self = .stopForRemoval(term: Term(try reader.uint64()))
         default: throw .invalid(field: "message type")
         }

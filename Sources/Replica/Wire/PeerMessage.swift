@@ -36,6 +36,8 @@ package enum PeerMessage: Hashable, Sendable {
     case stopForRemoval(term: Term)
     /// The sender was told to stop, and can be removed if it `isReady`; sent only to a node that supports level 3.
     case leaving(isReady: Bool)
+    /// All of the sender's; sent only to a node that has announced level 8.
+    case webhooks([WebhookFilter])
     /// What one node fetches from another.
     case pull(PullMessage)
 }

@@ -5,7 +5,7 @@ import Providers
 import Reactor
 import Replica
 
-/// Replaces flows, targets, carriers, checkers, secrets and certificates while the node runs.
+/// Replaces flows, targets, carriers, checkers, webhooks, secrets and certificates while the node runs.
 extension NodeLoop {
     private static let certificateFailure: StaticString =
         "certificates not reloaded; the old ones stay in use"
@@ -57,21 +57,13 @@ extension NodeLoop {
     {
         let watch = FileWatch(configuration.pemFiles + newer.pemFiles)
         let hasNewEndpoints =
-            configuration.settingsNeedingRestart(in: newer)
-            .contains("webhooks") || newer.checkers != configuration.checkers
+            newer.webhooks != configuration.webhooks || newer.checkers != configuration.checkers
             || newer.dialing?.carriers != configuration.dialing?.carriers
         let trust = try hasNewEndpoints ? OutboundTrust(newer, besides: tls.outbound) : nil
         var kept: [ConfigurationError.Finding] = []
         do throws(ConfigurationError) {
             let credentials = try tls.read(newer.tls)
-            if let trust { tls.outbound.takeServices(from: trust) }
-            do throws(ConfigurationError) {
-                try tls.outbound.load()
-            } catch {
-                // A removed webhook runs until the restart, but its files may be gone.
-                guard hasNewEndpoints else { throw error }
-                kept = error.findings
-            }
+            if let trust { tls.outbound.takeServices(from: trust) } else { try tls.outbound.load() }
             tls.watch = watch
             use(credentials)
         } catch {

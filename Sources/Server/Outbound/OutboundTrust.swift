@@ -6,8 +6,7 @@ internal import TLS
 final class OutboundTrust {
     private typealias Endpoint = (name: String, authority: String?, keyPair: TLSSettings.KeyPair?)
 
-    private let webhooks: [Endpoint]
-    /// Carriers and checkers, which a reload replaces; they are named by their authority.
+    /// Carriers and checkers are named by their authority.
     private var services: [Endpoint]
     /// Never shrinks, since a request to a removed service may still be waiting.
     private var contexts: [String: TLSContext] = [:]
@@ -20,11 +19,11 @@ final class OutboundTrust {
         system = running?.system
         let carriers = (configuration.dialing?.carriers ?? []).filter(\.usesTLS)
         let checkers = configuration.checkers.filter(\.origin.isSecure)
-        webhooks =
+        services =
             configuration.webhooks.filter(\.origin.isSecure).map {
                 ($0.name, $0.authority, $0.keyPair)
             }
-        services = (carriers.map(\.authority) + checkers.map(\.authority)).map {
+        services += (carriers.map(\.authority) + checkers.map(\.authority)).map {
             (Self.name(of: $0), $0, nil)
         }
         try load()
@@ -40,7 +39,7 @@ final class OutboundTrust {
     /// Reads every file; if one is bad, nothing changes.
     func load() throws(ConfigurationError) {
         var fresh: [String: TLSContext] = [:]
-        for endpoint in webhooks + services {
+        for endpoint in services {
             let authorities = try endpoint.authority.map { path throws(ConfigurationError) in
                 try PEMFiles.certificates(path)
             }
