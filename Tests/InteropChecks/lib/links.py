@@ -1,14 +1,16 @@
-"""Checks that peer links recover from faults of single packets. Usage: links.py [CHECK…], by default all."""
+"""Checks that peer links recover from faults of the network. Usage: links.py [CHECK…], by default all."""
 
 import contextlib
 import re
 import signal
-import socket
 import sys
 import uuid
 from functools import partial
+from pathlib import Path
 from typing import Any
 
+from middleboxes import SIDECAR_PORT, name_server, silent_name_server, start_sidecars
+from network import address
 from routed_cluster import REGIONS, RoutedCluster, routed_cluster
 
 from cluster import NODES, wait_until
@@ -16,12 +18,32 @@ from cluster import NODES, wait_until
 SILENCE = "the peer has sent nothing for"
 
 
-def decide_everywhere(cluster: RoutedCluster) -> None:
-    attempts = [f"va_{uuid.uuid4().hex}" for _ in NODES]
+def open_for(cluster: RoutedCluster, *nodes: int) -> dict[int, str]:
+    attempts = {node: f"va_{uuid.uuid4().hex}" for node in nodes}
     # The padding fills a packet.
-    cluster.open(attempts, padding=2000)
-    for node, attempt in zip(NODES, attempts, strict=True):
+    cluster.open(list(attempts.values()), padding=2000)
+    return attempts
+
+
+def decide_at(cluster: RoutedCluster, attempts: dict[int, str]) -> None:
+    for node, attempt in attempts.items():
         wait_until(f"node {node} decides", partial(cluster.decide, node, attempt))
+
+
+def decide_everywhere(cluster: RoutedCluster) -> None:
+    decide_at(cluster, open_for(cluster, *NODES))
+
+
+def decide_without_leader(cluster: RoutedCluster, ending: signal.Signals) -> None:
+    attempts = open_for(cluster, 2, 3)
+    cluster.lead(1)
+    cluster.stop(1, ending)
+    decide_at(cluster, attempts)
+
+
+def links_up(cluster: RoutedCluster, node: int) -> int:
+    events = re.findall(r'"link (up|down)" peer=(\d)', cluster.log(f"node-{node}"))
+    return sum({peer: state == "up" for state, peer in events}.values())
 
 
 def own_report(cluster: RoutedCluster, node: int) -> Any:
@@ -29,7 +51,7 @@ def own_report(cluster: RoutedCluster, node: int) -> Any:
 
 
 def lost_links(cluster: RoutedCluster) -> set[str]:
-    logs = "".join((cluster.directory / f"node-{node}.log").read_text() for node in NODES)
+    logs = "".join(cluster.log(f"node-{node}") for node in NODES)
     return {line for line in logs.splitlines() if "link down" in line}
 
 
@@ -50,14 +72,10 @@ def dropped_connections(cluster: RoutedCluster) -> None:
 
 
 def failing_resolver(cluster: RoutedCluster) -> None:
-    def links_up() -> int:
-        events = re.findall(r'"link (up|down)" peer=(\d)', (cluster.directory / "node-3.log").read_text())
-        return sum({peer: state == "up" for state, peer in events}.values())
-
-    wait_until("node 3 has both links", lambda: links_up() == 2)
-    (cluster.etc / "hosts").write_text("")
+    wait_until("node 3 has both links", lambda: links_up(cluster, 3) == 2)
+    cluster.set_hosts({})
     cluster.network.drops = lambda packet: 3 in packet.nodes
-    wait_until("node 3 has lost both links", lambda: links_up() == 0)
+    wait_until("node 3 has lost both links", lambda: links_up(cluster, 3) == 0)
     cluster.network.drops = lambda _: False
     decide_everywhere(cluster)
 
@@ -65,8 +83,7 @@ def failing_resolver(cluster: RoutedCluster) -> None:
 def silent_resolver(cluster: RoutedCluster) -> None:
     with contextlib.ExitStack() as resolvers:
         for node in NODES:
-            with cluster.network.inside(node):
-                resolvers.enter_context(socket.socket(type=socket.SOCK_DGRAM)).bind(("127.0.0.1", 53))
+            resolvers.enter_context(silent_name_server(cluster.network, node, "127.0.0.1"))
         failing_resolver(cluster)
 
 
@@ -103,16 +120,114 @@ def thin_link(cluster: RoutedCluster) -> None:
     decide_everywhere(cluster)
 
 
+def sidecars(cluster: RoutedCluster) -> None:
+    """A sidecar acknowledges every byte, so the node's kernel never notices the loss."""
+    start_sidecars(cluster)
+    cluster.start(*NODES)
+    cluster.lead(1)
+    wait_until("all links are up", lambda: all(links_up(cluster, node) == 2 for node in NODES))
+    dialled = partial(cluster.network.dialled, port=SIDECAR_PORT)
+    dropped, healthy = dialled(2, 3), dialled(3, 2)
+    assert dropped, "node 2 has bypassed the sidecars"
+    cluster.network.drops = lambda packet: packet.connection in dropped
+    wait_until("node 2 or 3 dials again", lambda: dialled(2, 3) - dropped or dialled(3, 2) - healthy)
+    decide_without_leader(cluster, signal.SIGKILL)
+
+
+def earlier_cluster(cluster: RoutedCluster) -> None:
+    decide_everywhere(cluster)
+    for node in NODES:
+        cluster.stop(node, signal.SIGKILL)
+        cluster.data(node).rename(cluster.directory / f"earlier-{node}")
+        cluster.data(node).mkdir(0o700)
+    cluster.start(*NODES)
+    cluster.lead(1)
+    decide_everywhere(cluster)
+
+    cluster.stop(3, signal.SIGKILL)
+    cluster.data(3).rename(cluster.directory / "present-3")
+    (cluster.directory / "earlier-3").rename(cluster.data(3))
+    cluster.launch(3)
+    wait_until("node 3 listens", lambda: cluster.get(3, "/readyz"))
+
+    def dials(node: int) -> int:
+        return len(cluster.network.dialled(node, 3, cluster.peer_port(3)))
+
+    def expect_only_node_3_out() -> None:
+        for node in (1, 2):
+            probes = [cluster.get(node, path)[0] for path in ("/readyz", "/routez")]
+            condition = own_report(cluster, node)["condition"]
+            assert (condition, probes) == ("healthy", [200, 200]), f"node {node} is {condition}, and answers {probes}"
+        assert cluster.get(3, "/readyz")[0] == 503, "node 3 is ready"
+
+    before = {node: dials(node) for node in (1, 2)}
+
+    def refused() -> bool:
+        expect_only_node_3_out()
+        # A second dial shows that the node has dealt with the answer to the first.
+        return all(dials(node) >= count + 2 for node, count in before.items())
+
+    wait_until("nodes 1 and 2 have each dialled node 3 twice", refused)
+    decide_at(cluster, open_for(cluster, 1, 2))
+    expect_only_node_3_out()
+
+
+def stale_address(cluster: RoutedCluster) -> None:
+    cluster.stop(3, signal.SIGTERM)
+    cluster.set_hosts({1: address(1), 2: address(2), 3: cluster.network.move(3)}, at=(1, 3))
+    cluster.start(3)
+    decide_without_leader(cluster, signal.SIGTERM)
+
+
+def dead_first_resolver(cluster: RoutedCluster) -> None:
+    def expect_status(case: str, *servers: str) -> None:
+        # A dead server costs twice the command's default timeout.
+        lines = [*(f"nameserver {server}" for server in servers), "options timeout:2"]
+        (cluster.etc[1] / "resolv.conf").write_text("\n".join(lines) + "\n")
+        status = cluster.run_at(1, "status", cluster.binary, "status", "--cluster", cluster.named_cluster_file(1))
+        assert status.wait(60) == 0, f"verdict status exits with {status.returncode} with {case}"
+
+    working, dead = "127.0.0.1", "127.0.0.2"
+    with name_server(cluster.network, 1, working), silent_name_server(cluster.network, 1, dead):
+        expect_status("a working resolver", working)
+        expect_status("a dead first resolver", dead, working)
+
+
+def ipv6_names(cluster: RoutedCluster) -> None:
+    """The nodes listen on 0.0.0.0. They share a namespace, because the router carries only IPv4."""
+    if not Path("/proc/net/if_inet6").exists():
+        print("Skipped: ipv6_names needs a kernel with IPv6.")
+        return
+    addresses = {node: f"2001:db8::{node}" for node in NODES}
+    cluster.network.ip(1, *(f"address add {host}/128 dev peers nodad" for host in addresses.values()))
+    cluster.set_hosts(addresses)
+    for node in NODES:
+        cluster.launch(node, at=1)
+    wait_until("node 1 advises listening on [::]", lambda: "[::]" in cluster.log("node-1"))
+
+
+# These get a running cluster that node 1 leads.
+WITH_LEADER = (
+    large_packets,
+    dropped_connections,
+    failing_resolver,
+    silent_resolver,
+    thin_link,
+    earlier_cluster,
+    stale_address,
+    dead_first_resolver,
+)
+SELF_STARTING = (sidecars, ipv6_names)
+
+
 def main() -> None:
-    checks = {
-        check.__name__: check
-        for check in (large_packets, dropped_connections, failing_resolver, silent_resolver, thin_link)
-    }
+    checks = {check.__name__: check for check in (*WITH_LEADER, *SELF_STARTING)}
     for name in sys.argv[1:] or checks:
         print("==", name, flush=True)
         with routed_cluster(REGIONS if checks[name] is thin_link else {}) as cluster:
-            cluster.start(*NODES)
-            cluster.lead(1)
+            if checks[name] in WITH_LEADER:
+                cluster.start(*NODES)
+                cluster.lead(1)
             checks[name](cluster)
 
 

@@ -22,9 +22,12 @@ from cluster import NODES
 
 CLONE_NEWNET = 0x40000000
 TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x1, 0x1000
-# A thin link drops the packets that would wait longer.
-QUEUE_SECONDS = 0.5
+# IPv4, and TCP with timestamps.
+HEADER_BYTES = 52
 LIBC = ctypes.CDLL(None, use_errno=True)
+
+# The node and the port of each end.
+Connection = frozenset[tuple[int, bytes]]
 
 
 def address(node: int) -> str:
@@ -43,8 +46,7 @@ def open_namespace() -> int:
 class Packet(NamedTuple):
     nodes: tuple[int, int]
     size: int
-    # The node and the port of each end.
-    connection: frozenset[tuple[int, bytes]]
+    connection: Connection
 
 
 class Network:
@@ -54,8 +56,14 @@ class Network:
         self.drops: Callable[[Packet], bool] = lambda _: False
         # Limits each direction of each of a node's links.
         self.bits_per_second: dict[int, float] = {}
+        # A limited link drops the packets that would wait longer.
+        self.queue_seconds = 0.5
         self.round_trips = round_trips
-        self.connections: set[frozenset[tuple[int, bytes]]] = set()
+        # The nodes by the last byte of their addresses.
+        self.owners = {node: node for node in NODES}
+        # Bytes of payload, by source and destination.
+        self.carried: dict[tuple[int, int], int] = collections.defaultdict(int)
+        self.connections: set[Connection] = set()
         self.busy_until: dict[tuple[int, int], float] = collections.defaultdict(float)
         self.in_flight: list[tuple[float, int, bytes]] = []
         self.home = open_namespace()
@@ -66,9 +74,7 @@ class Network:
             self.namespaces[node] = open_namespace()
             self.devices[node] = os.open("/dev/net/tun", os.O_RDWR)
             fcntl.ioctl(self.devices[node], TUNSETIFF, struct.pack("16sH22x", b"peers", IFF_TUN | IFF_NO_PI))
-            setup = f"link set lo up\nlink set peers up\naddress add {address(node)}/24 dev peers\n"
-            subprocess.run(["ip", "-batch", "-"], input=setup, text=True, check=True)
-        checked(LIBC.setns(self.home, CLONE_NEWNET))
+            self.ip(node, "link set lo up", "link set peers up", f"address add {address(node)}/24 dev peers")
         self.closed = False
         self.router = threading.Thread(target=self.route, daemon=True)
         self.router.start()
@@ -88,6 +94,22 @@ class Network:
         finally:
             checked(LIBC.setns(self.home, CLONE_NEWNET))
 
+    def ip(self, node: int, *commands: str) -> None:
+        with self.inside(node):
+            subprocess.run(["ip", "-batch", "-"], input="\n".join(commands) + "\n", text=True, check=True)
+
+    def move(self, node: int) -> str:
+        """Gives the node a new address, and returns it. Packets to the old one vanish."""
+        new = 100 + node
+        self.owners[new] = self.owners.pop(node)
+        self.ip(node, f"address del {address(node)}/24 dev peers", f"address add {address(new)}/24 dev peers")
+        return address(new)
+
+    def dialled(self, source: int, destination: int, port: int) -> set[Connection]:
+        """Every connection that `source` has tried to this port so far."""
+        listener = (destination, port.to_bytes(2, "big"))
+        return {ends for ends in self.connections.copy() if listener in ends and source in dict(ends)}
+
     def drop_large_packets(self) -> None:
         self.drops = lambda packet: packet.size > 1400
 
@@ -105,15 +127,16 @@ class Network:
                 os.write(self.devices[node], data)
 
     def accept(self, data: bytes) -> None:
-        nodes = source, destination = data[15], data[19]
+        nodes = source, destination = self.owners.get(data[15], 0), self.owners.get(data[19], 0)
         # 0x45 is IPv4 without options.
-        if data[0] != 0x45 or destination not in NODES:
+        if data[0] != 0x45 or 0 in nodes:
             return
         packet = Packet(nodes, len(data), frozenset({(source, data[20:22]), (destination, data[22:24])}))
         self.connections.add(packet.connection)
         now = time.monotonic()
-        if self.drops(packet) or self.busy_until[nodes] > now + QUEUE_SECONDS:
+        if self.drops(packet) or self.busy_until[nodes] > now + self.queue_seconds:
             return
+        self.carried[nodes] += max(len(data) - HEADER_BYTES, 0)
         rate = min(self.bits_per_second.get(node, float("inf")) for node in nodes)
         sent = self.busy_until[nodes] = max(now, self.busy_until[nodes]) + 8 * len(data) / rate
         delay = self.round_trips.get((min(nodes), max(nodes)), 0) / 2

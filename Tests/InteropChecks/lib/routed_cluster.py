@@ -3,6 +3,7 @@
 import contextlib
 import http.client
 import json
+import subprocess
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -15,6 +16,8 @@ from cluster import NODES, Cluster, temporary, wait_until
 # Round trips in seconds. Node 1 is the best leader.
 REGIONS = {(1, 2): 0.080, (1, 3): 0.150, (2, 3): 0.220}
 CODE = "482913"
+# Every node's certificate has this name.
+CERTIFIED_NAME = "verdict.internal"
 
 
 class RoutedCluster(Cluster):
@@ -23,20 +26,48 @@ class RoutedCluster(Cluster):
         self.network = network
         self.idle: dict[int, list[http.client.HTTPConnection]] = {node: [] for node in NODES}
         self.configure({'\n  peer: "127.0.0.1': '\n  peer: "0.0.0.0'})
-        self.configure({f"127.0.0.1:{self.port + 1000 + n}": f"node-{n}.test:{self.port + 1000 + n}" for n in NODES})
-        # The nodes see these files in /etc.
-        self.etc = directory / "etc"
-        self.etc.mkdir()
-        (self.etc / "hosts").write_text("".join(f"{address(n)} node-{n}.test\n" for n in NODES))
-        (self.etc / "nsswitch.conf").write_text("hosts: files dns\n")
-        (self.etc / "resolv.conf").write_text("nameserver 127.0.0.1\noptions timeout:30 attempts:5\n")
+        self.configure({f"127.0.0.1:{self.peer_port(n)}": f"node-{n}.test:{self.peer_port(n)}" for n in NODES})
+        self.binaries = dict.fromkeys(NODES, self.binary)
+        # The programs at each node see these files in /etc.
+        self.etc = {node: directory / f"etc-{node}" for node in NODES}
+        for etc in self.etc.values():
+            etc.mkdir()
+            (etc / "nsswitch.conf").write_text("hosts: files dns\n")
+            (etc / "resolv.conf").write_text("nameserver 127.0.0.1\noptions timeout:30 attempts:5\n")
+        self.set_hosts({node: address(node) for node in NODES})
 
-    def launch(self, node: int) -> None:
+    def peer_port(self, node: int) -> int:
+        return self.port + 1000 + node
+
+    def data(self, node: int) -> Path:
+        return self.directory / f"node-{node}"
+
+    def log(self, name: str) -> str:
+        return (self.directory / f"{name}.log").read_text()
+
+    def set_hosts(self, addresses: dict[int, str], at: tuple[int, ...] = NODES) -> None:
+        for node in at:
+            (self.etc[node] / "hosts").write_text("".join(f"{host} node-{n}.test\n" for n, host in addresses.items()))
+
+    def named_cluster_file(self, node: int) -> Path:
+        """Writes a cluster file that has only this node, as `CERTIFIED_NAME`."""
+        entry = self.file["nodes"][node - 1] | {"http": f"https://{CERTIFIED_NAME}:{self.port + node}"}
+        path = self.directory / "named-cluster.json"
+        path.touch(0o600)
+        path.write_text(json.dumps(self.file | {"nodes": [entry]}))
+        return path
+
+    def run_at(self, node: int, name: str, *command: str | Path) -> subprocess.Popen[bytes]:
+        """Starts a program with the node's network and name lookup."""
         mount = 'for file in "$0"/*; do mount -n --bind "$file" "/etc/${file##*/}"; done; exec "$@"'
-        serve = [self.binary, "serve", "--config", f"{self.directory}/node-{node}.json5"]
-        self.idle[node].clear()
         with self.network.inside(node):
-            self.run(f"node-{node}", "unshare", "--mount", "sh", "-ec", mount, self.etc, *serve)
+            self.run(name, "unshare", "--mount", "sh", "-ec", mount, self.etc[node], *command)
+        return self.processes[name]
+
+    def launch(self, node: int, at: int | None = None) -> None:
+        self.idle[node].clear()
+        configuration = self.directory / f"node-{node}.json5"
+        self.run_at(at or node, f"node-{node}", self.binaries[node], "serve", "--config", configuration)
 
     def request(self, node: int, method: str, path: str, body: object = None, role: str = "") -> tuple[int, bytes]:
         """Reuses connections, so that a latency includes no handshake."""
@@ -59,10 +90,10 @@ class RoutedCluster(Cluster):
         transfer = (node, "POST", "/v1/cluster/leader", {"node": node, "forward": True}, "operate")
         wait_until(f"node {node} leads", lambda: self.request(*transfer)[0] == 200)
 
-    def open(self, attempts: list[str], padding: int = 0) -> None:
+    def open(self, attempts: list[str], padding: int = 0, **members: object) -> None:
         """Opens the attempts at node 1, each with up to 2,000 further bytes."""
         targets = {"verified": "https://bank.example/" + "x" * padding}
-        body = {"flow": "login", "challenge": {"digits": CODE}, "targets": targets}
+        body = {"flow": "login", "challenge": {"digits": CODE}, "targets": targets} | members
 
         def open_one(attempt: str) -> None:
             request = (1, "PUT", f"/v1/attempts/{attempt}", body, "ingest")
