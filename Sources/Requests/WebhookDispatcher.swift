@@ -51,7 +51,7 @@ package struct WebhookDispatcher {
     package let filter: WebhookFilter
     private let schedule: [UInt32]
     private let context: UInt64
-    private let initialPace: DeliveryPace
+    private let initialRequests: RequestWindow
     /// Items that may be sent beyond the committed cursor, which one hanging request holds up until its timeout.
     private let window: UInt64
     private var lastID: UInt64 = 0
@@ -64,7 +64,8 @@ package struct WebhookDispatcher {
         var state: WebhookState
         /// The next item that has not been tried.
         var next: UInt64
-        var pace: DeliveryPace
+        var pace = DeliveryPace()
+        var requests: RequestWindow
         var proposed: (at: Instant, cursor: UInt64)
         /// The last turn, and the log's time then in milliseconds.
         var clock: (now: Instant, log: UInt64)
@@ -84,7 +85,14 @@ package struct WebhookDispatcher {
         var isGone = false
         var loadAskedAt: Instant?
 
-        var allowance: Int { pace.allowance(inFlight: inFlight.count, at: clock.now) }
+        var allowance: Int {
+            max(0, min(pace.allowance(at: clock.now), requests.size - inFlight.count))
+        }
+
+        mutating func answered(sentAt: Instant, at now: Instant) {
+            pace.answered(at: now)
+            requests.answered(sentAt: sentAt, inFlight: inFlight.count + 1, at: now)
+        }
 
         mutating func schedule(_ sequence: UInt64, tries: UInt32 = 0, at due: UInt64) {
             state.retries.append(
@@ -110,7 +118,7 @@ package struct WebhookDispatcher {
         stream = FeedStream(ofWebhookState: name)
         filter = WebhookFilter(name: name, states: states, flows: flows)
         window = UInt64(max(4096, 64 * maxInFlight))
-        initialPace = DeliveryPace(maxInFlight: maxInFlight, timeoutSeconds: timeoutSeconds)
+        initialRequests = RequestWindow(maxSize: maxInFlight, timeout: .seconds(timeoutSeconds))
     }
 
     /// Continues the uncommitted progress of the endpoint's older settings, and repeats their tries in flight.
@@ -121,7 +129,8 @@ package struct WebhookDispatcher {
         }
         current.nextRetryAt.milliseconds = 0
         let pausedUntil = current.pace.pausedUntil
-        current.pace = initialPace
+        current.requests = initialRequests
+        current.pace = DeliveryPace()
         current.pace.pause(seconds: 0, at: pausedUntil)
         session = current
     }
@@ -178,23 +187,22 @@ package struct WebhookDispatcher {
         guard var current = session.take() else { return }
         defer { session = current }
         guard let place = current.inFlight.firstIndex(where: { $0.id == id }) else { return }
-        let inFlight = current.inFlight.count
         let (_, sequence, isRetry, sentAt) = current.inFlight.remove(at: place)
         let retry = isRetry ? current.state.retries.firstIndex { $0.sequence == sequence } : nil
         var tries = Int(retry.map { current.state.retries.remove(at: $0).tries } ?? 0)
         var freeTries = current.freeTries.removeValue(forKey: sequence) ?? 0
         guard case .failed(let cause, let reason, let retryAfter) = outcome else {
             current.probeAt = nil
-            return current.pace.answered(sentAt: sentAt, inFlight: inFlight, at: now)
+            return current.answered(sentAt: sentAt, at: now)
         }
         if !isRetry { current.probeAt = now.advanced(by: Self.probeInterval) }
         let asked = retryAfter.map { min($0, Self.maxRetryAfterSeconds) }
         switch cause {
-        case .refused: current.pace.answered(sentAt: sentAt, inFlight: inFlight, at: now)
+        case .refused: current.answered(sentAt: sentAt, at: now)
         case .overloaded, .unavailable:
             let isStated = cause == .overloaded || asked != nil
             current.pace.failed(isStated: isStated, pauseSeconds: asked, at: now)
-        case .timedOut: current.pace.timedOut(sentAt: sentAt)
+        case .timedOut: current.requests.timedOut(sentAt: sentAt)
         case .gone: current.isGone = true
         }
         let time = current.clock.log + now.nanoseconds(since: current.clock.now) / 1_000_000
@@ -235,7 +243,7 @@ package struct WebhookDispatcher {
             term: term,
             state: committed,
             next: committed.cursor,
-            pace: initialPace,
+            requests: initialRequests,
             proposed: (now, committed.cursor),
             clock: (now, time.milliseconds),
             inheritedEnd: committed.retries.last.map { $0.sequence + 1 } ?? 0
