@@ -65,8 +65,11 @@ package final class FrontEnd {
     }
 
     /// Call it a few times a second, and before `checked`.
-    package func noteUnreachable(checkers names: [String], _ replica: borrowing ReplicaNode) {
-        calls.noteUnreachable(names, replica, at: now)
+    func noteUnreachable(
+        checkers alternatives: [String: [NodeID]],
+        _ replica: borrowing ReplicaNode
+    ) {
+        calls.noteUnreachable(alternatives, replica, at: now)
         reader.usableCheckers = calls.checkers.usable
     }
 

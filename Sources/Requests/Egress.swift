@@ -1,50 +1,123 @@
 package import Raft
 package import Replica
+import Verification
 
-/// The kinds of outside service; it ties their `Reachability` to where the leader and the calls go.
-package enum Egress: Sendable {
-    case carriers, receivers, checkers
+/// Compares what this node reaches of one kind of service with its peers, by name.
+package struct Egress: Sendable {
+    package typealias Service = (name: String, reachability: Reachability)
 
-    /// Tells the cluster how many of these services this node reaches.
-    package func report(_ all: [Reachability], to replica: inout ReplicaNode, at now: Instant) {
+    /// Makes good a lost report, and replaces that of an earlier process.
+    private static let reportInterval = Duration.seconds(1)
+    /// After so many failed requests in a row, a peer's real requests count like its probes.
+    private static let conclusiveFailures = 5
+
+    private var report: ServiceReport
+    private var nextReportAt = Instant(nanoseconds: 0)
+
+    package init(_ kind: ServiceReport.Kind) { report = ServiceReport(kind) }
+
+    /// The steps at which peers fail to reach the service.
+    package func asked(about name: String, _ replica: borrowing ReplicaNode, at now: Instant)
+        -> Set<Reachability.Step>
+    {
+        Set(peers(replica, now).compactMap { finding(on: name, of: $0, replica)?.fault })
+    }
+
+    /// For an unreachable service: the peers that are known to reach it, and whether others are still probing.
+    package func alternatives(
+        for service: Service,
+        _ replica: borrowing ReplicaNode,
+        at now: Instant
+    )
+        -> (peers: [NodeID], isComplete: Bool)
+    {
+        guard let step = service.reachability.fault else { return ([], true) }
+        let isConclusive = service.reachability.failedRequests >= Self.conclusiveFailures
+        var reaching: [NodeID] = []
+        var isComplete = true
+        for peer in peers(replica, now) {
+            let finding = finding(on: service.name, of: peer, replica) ?? ServiceReport.Finding()
+            guard finding.fault == nil else { continue }
+            guard let passes = finding.passes[step] else {
+                isComplete = false
+                continue
+            }
+            if passes || isConclusive && finding.isInUse { reaching.append(peer.node) }
+        }
+        return (reaching, isComplete)
+    }
+
+    /// Tells the cluster what this node reaches.
+    package mutating func report(
+        _ services: [Service],
+        to replica: inout ReplicaNode,
+        at now: Instant
+    ) {
+        var current = ServiceReport(report.kind)
+        // Every node answers for the same names, so the leader's ranking can compare their counts.
+        for peer in peers(replica, now) where hasNames(peer, replica) {
+            for (name, finding) in peer.services[report.kind]?.findings ?? [:] {
+                if let step = finding.fault {
+                    current.findings[name, default: .init()].passes[step] = false
+                }
+            }
+        }
+        let lacking = current.findings.keys.count { name in !services.contains { $0.name == name } }
+        var reached = 0
+        for (name, reachability) in services {
+            let finding = reachability.finding(at: now)
+            current.findings[name] = finding.fault != nil || !finding.passes.isEmpty ? finding : nil
+            if finding.fault == nil, finding.isInUse || !finding.passes.values.contains(false) {
+                reached += 1
+            }
+        }
+        share(
+            .init(reached: reached, of: services.isEmpty ? 0 : services.count + lacking),
+            &replica,
+            now
+        )
+        guard current != report || nextReportAt <= now else { return }
+        report = current
+        nextReportAt = now.advanced(by: Self.reportInterval)
+        replica.broadcast(.services(current), fromLevel: .eight)
+    }
+
+    private func share(
+        _ counts: LeaderPreference.Services,
+        _ replica: inout ReplicaNode,
+        _ now: Instant
+    ) {
         var preference = replica.leaderPreference
-        let reached = all.count { !$0.isUnreachable }
-        let services = LeaderPreference.Services(reached: reached, of: all.count)
-        switch self {
-        case .carriers: preference.carriers = services
-        case .receivers: preference.receivers = services
-        case .checkers: return replica.share(checkers: services)
+        switch report.kind {
+        case .carriers: preference.carriers = counts
+        case .receivers: preference.receivers = counts
+        case .checkers: return replica.share(checkers: counts)
         }
         replica.setLeaderPreference(preference, at: now)
     }
 
-    /// The unreachable services of this node and of its peers, as last reported.
-    package func failures(knownTo replica: borrowing ReplicaNode) -> Int {
-        let own = services(in: replica.leaderPreference)?.unreachable ?? 0
-        return replica.peerStates.reduce(own) { $0 + (services(of: $1)?.unreachable ?? 0) }
+    private func peers(_ replica: borrowing ReplicaNode, _ now: Instant) -> [PeerState] {
+        replica.peerStates.filter { replica.isReachable($0, at: now) }
     }
 
-    package func peerReachesMore(
-        than own: [Reachability],
-        _ replica: borrowing ReplicaNode,
-        at now: Instant
-    ) -> Bool {
-        let reached = own.count { !$0.isUnreachable }
-        return replica.peerStates.contains {
-            services(of: $0)?.reached ?? 0 > reached
-                && replica.isReachable($0, at: now)
-        }
+    private func hasNames(_ peer: PeerState, _ replica: borrowing ReplicaNode) -> Bool {
+        min(peer.release?.level ?? .one, replica.configuration.release.level) >= .eight
     }
 
-    private func services(of peer: PeerState) -> LeaderPreference.Services? {
-        self == .checkers ? peer.vitals?.checkers : peer.vitals?.preference.flatMap(services(in:))
-    }
-
-    private func services(in preference: LeaderPreference) -> LeaderPreference.Services? {
-        switch self {
-        case .carriers: preference.carriers
-        case .receivers: preference.receivers
-        case .checkers: nil
-        }
+    /// An older release reports only counts, so it is taken to reach all of its services or none.
+    private func finding(on name: String, of peer: PeerState, _ replica: borrowing ReplicaNode)
+        -> ServiceReport.Finding?
+    {
+        if hasNames(peer, replica) { return peer.services[report.kind]?.findings[name] }
+        let counts =
+            switch report.kind {
+            case .carriers: peer.vitals?.preference?.carriers
+            case .receivers: peer.vitals?.preference?.receivers
+            case .checkers: peer.vitals?.checkers
+            }
+        var finding = ServiceReport.Finding()
+        if counts?.unreachable ?? 0 > 0 { finding.fault = .connection }
+        for step in Reachability.Step.allCases { finding.passes[step] = counts?.reached ?? 0 > 0 }
+        return finding
     }
 }

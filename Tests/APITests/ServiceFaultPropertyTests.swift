@@ -13,7 +13,9 @@ private func seeds() -> Range<UInt64> {
 @Suite("a small fault of another service does small harm")
 struct ServiceFaultPropertyTests {
     struct Draw: CustomTestStringConvertible {
-        enum Extent { case oneRequest, share, shareAtLeader, total, totalAtLeader, realLimit }
+        enum Extent {
+            case oneRequest, share, shareAtLeader, total, restart, totalAtLeader, realLimit
+        }
 
         let seed: UInt64
         let kind: VirtualTraffic.Kind
@@ -23,6 +25,11 @@ struct ServiceFaultPropertyTests {
         var perSecond: Int
         /// All nodes reload unchanged files during the fault, or restart in turn after it.
         let reloads, restarts: Bool
+        /// What the service does with anything but its own `POST`.
+        let probeFailure: VirtualService.Failure?
+        /// A second service of the kind fails in this way at every node.
+        let otherFailure: VirtualService.Failure?
+        let hasIdleNodes: Bool
 
         init(seed: UInt64) {
             var random = SeededGenerator(seed: seed)
@@ -37,12 +44,14 @@ struct ServiceFaultPropertyTests {
                 .share,
                 .shareAtLeader,
                 .total,
+                .restart,
                 .totalAtLeader,
                 .realLimit
             )
             switch extent {
             // After a 503 a dial may be ringing, so only 429 tells of a carrier's limit.
             case .realLimit: failure = .status(kind == .carrier ? 429 : pick(429, 503))
+            case .restart: failure = pick(.noName, .refused, .reset, .status(502))
             case .totalAtLeader:
                 failure = pick(.noName, .refused, .droppedPackets, .reset, .hanging, .status(503))
             default:
@@ -58,12 +67,17 @@ struct ServiceFaultPropertyTests {
                 )
             }
             percent = [.share, .shareAtLeader].contains(extent) ? pick(2, 10, 25, 50) : 100
-            (seconds, responseMilliseconds, carriers) = (
-                pick(3, 20, 40), pick(5, 50, 300), pick(1, 2)
-            )
+            seconds = extent == .restart ? pick(1, 2) : pick(3, 20, 40)
+            responseMilliseconds = pick(5, 50, 300)
+            carriers = pick(1, 2)
             perSecond = pick(1, 3, 6, kind == .receiver ? 24 : 12)
             reloads = pick(true, false)
             restarts = pick(true, false, false)
+            // Without HEAD, an idle peer cannot show that it gets responses.
+            let needsHead = extent == .totalAtLeader && failure.arrives
+            probeFailure = needsHead ? nil : pick(nil, nil, nil, .status(502), .reset, .hanging)
+            otherFailure = kind == .carrier ? nil : pick(nil, nil, .refused, .status(502))
+            hasIdleNodes = pick(true, false)
             // Hanging requests and their retries must leave room in max_in_flight.
             if hangs, percent < 100, kind != .checker { perSecond = min(perSecond, 75 / percent) }
         }
@@ -74,6 +88,7 @@ struct ServiceFaultPropertyTests {
             "seed \(seed): \(kind), \(extent), \(percent) % \(failure) for \(seconds) s, "
                 + "\(perSecond)/s, \(responseMilliseconds) ms, \(carriers) carriers"
                 + (reloads ? ", reloads" : "") + (restarts ? ", restarts" : "")
+                + ", HEAD: \(probeFailure as Any), other: \(otherFailure as Any), idle: \(hasIdleNodes)"
         }
     }
 
@@ -91,10 +106,16 @@ struct ServiceFaultPropertyTests {
 
     private func playFault(_ traffic: VirtualTraffic, _ draw: Draw) throws {
         let service = traffic[draw.kind]
+        if draw.hasIdleNodes { traffic.nodes = [1] }
         service.random = SeededGenerator(seed: ~draw.seed)
         service.responseTime = .milliseconds(draw.responseMilliseconds)
         try traffic.play(perSecond: draw.perSecond, seconds: 3)
         let term = traffic.term
+        service.probeFailure = draw.probeFailure
+        if let failure = draw.otherFailure {
+            try traffic.addFailingService(draw.kind, failure, usedAt: 1)
+        }
+        #expect(service.probes.isEmpty, "another service's fault causes no probe")
         traffic.reloadsHalfway = draw.reloads
         switch draw.extent {
         case .totalAtLeader: try loseEgress(traffic, draw)
@@ -107,7 +128,11 @@ struct ServiceFaultPropertyTests {
             try traffic.play(perSecond: draw.perSecond, seconds: draw.seconds)
         }
         (service.faults, service.capacity) = ([], nil)
+        if draw.extent == .restart { try recover(traffic, draw) }
+        traffic.cluster.service(port: 3).faults = []
+        traffic.cluster.service(port: 3).answer(200)
         try traffic.wait(seconds: 60)
+        traffic.nodes = traffic.cluster.numbers
 
         // Half of the runs must become clean without traffic.
         if draw.seed.isMultiple(of: 2) {
@@ -125,7 +150,10 @@ struct ServiceFaultPropertyTests {
             let lost = traffic.calls.count { $0.wait[draw.kind] == nil }
             #expect(lost == 0)
         }
-        guard ![.total, .totalAtLeader].contains(draw.extent) else { return }
+        if !draw.failure.arrives { #expect(service.probes.isEmpty, "a probe only connects") }
+        guard ![.total, .restart, .totalAtLeader].contains(draw.extent) else { return }
+        // Without HEAD, five failures in a row are all that shows a node's lost route.
+        if draw.kind == .checker, draw.probeFailure != nil, service.hasFailed(inARow: 5) { return }
         let (moved, others) = (
             traffic.calls.count(where: \.wasMoved), traffic.spared(by: draw.kind)
         )
@@ -134,6 +162,16 @@ struct ServiceFaultPropertyTests {
         else { return }
         let (late, allowed) = (others.late(at: draw.kind), others.count / 100)
         #expect(late <= allowed, "only the failed requests suffer")
+    }
+
+    private func recover(_ traffic: VirtualTraffic, _ draw: Draw) throws {
+        try traffic.play(perSecond: draw.perSecond, seconds: 1)
+        let later = try traffic.play(perSecond: draw.perSecond, seconds: 6)
+        try traffic.wait(seconds: 3)
+        #expect(
+            later.filter { !$0.wasMoved }.late(at: draw.kind) == 0,
+            "a short outage delays no later request"
+        )
     }
 
     /// The bounds are in seconds; a request that hangs after it has connected must time out first.

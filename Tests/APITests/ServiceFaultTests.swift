@@ -140,7 +140,7 @@ struct ServiceFaultTests {
         try traffic.wait(seconds: 4)
         #expect(traffic.term == term && !traffic.warnings.contains("receiver_unreachable"))
         let probes = traffic[.receiver].probes.map(\.request)
-        #expect(probes.isEmpty == (failure == .status(404)))
+        #expect(probes.isEmpty == (failure != .reset))
         #expect(
             probes.allSatisfy {
                 $0.method == "HEAD" && $0.target == "/hook" && $0.headers.isEmpty && $0.body == nil

@@ -1,3 +1,4 @@
+@testable import TestSupport
 import API
 import Configuration
 import HTTP
@@ -24,6 +25,8 @@ struct OutboundClientTests {
         }
 
         var address: ResolvedAddress? { .numeric(HostPort(host: "127.0.0.1", port: listener.port)) }
+
+        var connections: Int { streams.count }
 
         /// As a firewall does: their requests are read, but never answered.
         func forgetConnections() { forgotten = streams.count }
@@ -88,16 +91,20 @@ struct OutboundClientTests {
         }
 
         func send(_ headers: [(name: String, value: String)] = []) throws -> OutboundResult? {
+            client.expire(at: now)
             client.send(OutboundRequest("POST", "/a", headers: headers), id: 1, at: now)
             return try results(1).first
         }
 
         func send(atOnce count: Int) throws -> [OutboundResult] {
+            client.expire(at: now)
             for id in 0..<count {
                 client.send(OutboundRequest("POST", "/a"), id: UInt64(id), at: now)
             }
             return try results(count)
         }
+
+        func probe() { client.probe(nil, at: now, until: now.advanced(by: .seconds(10))) }
 
         private func answerLookup() {
             guard lookups.count > 0 else { return }
@@ -202,6 +209,41 @@ struct OutboundClientTests {
         let failure = try rig.failure()
         #expect(failure.isTimeout && !failure.isStaleConnection)
         #expect(try rig.status() == 200 && server.requests.count == 8)
+    }
+
+    @Test(
+        "in any order, failing DNS costs no request, and forgotten connections fail once",
+        arguments: UInt64(1)...20
+    )
+    func drawnFaults(seed: UInt64) throws {
+        var random = SeededGenerator(seed: seed)
+        let server = try ScriptedServer(status: 200)
+        let rig = try Rig([server])
+        #expect(try rig.status() == 200)
+        var allowedFailures = 0
+        for _ in 0..<10 {
+            rig.dns = [.working, .failing, .hanging][random.below(3)]
+            rig.now = rig.now.advanced(by: .seconds([0, 2, 40, 3600][random.below(4)]))
+            if random.chance(percent: 30) {
+                server.forgetConnections()
+                allowedFailures = 1
+            }
+            let count = 1 + random.below(6)
+            let answered = try rig.send(atOnce: count).count {
+                if case .response = $0 { true } else { false }
+            }
+            if answered < count { allowedFailures -= 1 }
+            #expect(allowedFailures >= 0)
+        }
+    }
+
+    @Test("a probe without a request only connects")
+    func connectingProbe() throws {
+        let server = try ScriptedServer(status: 200)
+        let rig = try Rig([server])
+        rig.probe()
+        for _ in 1...2 { #expect(try rig.status() == 200) }
+        #expect(server.connections == 2 && server.requests.count == 2)
     }
 
     @Test("a request is not repeated, even if its connection was stale")

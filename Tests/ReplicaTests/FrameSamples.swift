@@ -83,6 +83,18 @@ enum FrameSamples {
             .message(.stopForRemoval(term: Term(.max))), .message(.leaving(isReady: true)),
             .message(.cosignature([UInt8](1...76))),
             .message(
+                .services(
+                    {
+                        var finding = ServiceReport.Finding()
+                        finding.fault = .response
+                        finding.passes[.connection] = true
+                        var report = ServiceReport(.checkers)
+                        report.findings["bank"] = finding
+                        return report
+                    }()
+                )
+            ),
+            .message(
                 .webhooks([
                     WebhookFilter(name: "crm", states: [.verified], flows: FlowFilter(["login"])),
                     WebhookFilter(name: "alerts/desk", states: [], flows: .all),

@@ -9,12 +9,16 @@ struct ReachabilityTests {
     private var now = Instant(nanoseconds: 0)
 
     /// The probes of each sweep that sends any.
-    private mutating func sweep(_ count: Int, failures: Int = 0, result: Reachability.Event?)
+    private mutating func sweep(
+        _ count: Int,
+        asked: Set<Reachability.Step> = [],
+        result: Reachability.Event?
+    )
         -> [Int]
     {
         (0..<count).compactMap { _ in
             now = now.advanced(by: .milliseconds(250))
-            let probes = service.takeProbes(failures: failures, at: now)
+            let probes = service.takeProbes(asked: asked, at: now).count
             for _ in 0..<probes { if let result { service.record(result, at: now) } }
             return probes > 0 ? probes : nil
         }
@@ -22,25 +26,26 @@ struct ReachabilityTests {
 
     @Test("a working service gets one probe after a failure, here or at a peer")
     mutating func working() {
-        #expect(sweep(40, result: .answered) == [])
-        for _ in 1...100 { service.record(.requestFailed, at: now) }
+        #expect(sweep(40, result: nil) == [])
+        for _ in 1...100 { service.record(.requestFailed(.response), at: now) }
         #expect(service.isSuspect)
-        #expect(sweep(40, result: .answered) == [1])
-        #expect(sweep(40, failures: 1, result: .answered) == [1])
+        #expect(sweep(80, result: .probePassed(.response)) == [1])
+        #expect(sweep(40, asked: [.response], result: .probePassed(.response)) == [1])
         #expect(!service.isSuspect && !service.isUnreachable)
     }
 
     @Test(
         "only all probes' failure or silence makes it unreachable",
-        arguments: [Reachability.Event.probeFailed, nil]
+        arguments: [Reachability.Event.probeFailed(.connection, at: .connection), nil]
     )
     mutating func failing(result: Reachability.Event?) {
-        service.record(.requestFailed, at: now)
+        service.record(.requestFailed(.connection), at: now)
         #expect(sweep(3, result: result) == [1, 4, 12])
         #expect(service.isUnreachable == (result != nil))
-        #expect(sweep(18, failures: 3, result: result) == [1, 1])
+        #expect(sweep(18, result: result) == [1, 1])
         #expect(service.isUnreachable)
-        #expect(sweep(1, failures: 2, result: .answered) == [1], "a peer has reached it again")
+        service.probeSoon(at: now)
+        #expect(sweep(1, result: .probePassed(.connection)) == [1])
         #expect(!service.isUnreachable)
     }
 }

@@ -1,16 +1,14 @@
 import Configuration
 import Raft
-import Replica
 
 /// Which checkers this node asks itself, and which it leaves to other nodes.
 ///
-/// It leaves an unreachable one only to a node that reports reaching more. So calls do not circle if the checker itself
+/// It leaves an unreachable one only to a node that is known to reach it. So calls do not circle if the checker itself
 /// is down: their checks fail where they are.
 struct CheckerAccess {
     private var configured: [String]
-    private var unreachable: [String] = []
-    /// The peers that take calls and connect to more checkers than this node.
-    private(set) var betterPeers: [NodeID] = []
+    /// By checker: the peers that take its calls, the best first.
+    private(set) var substitutes: [String: [NodeID]] = [:]
 
     init(_ configuration: NodeConfiguration) { configured = configuration.checkers.map(\.name) }
 
@@ -19,15 +17,12 @@ struct CheckerAccess {
     }
 
     /// Whether the fault is in this node's egress.
-    var isImpaired: Bool { !unreachable.isEmpty && !betterPeers.isEmpty }
-    var usable: [String] {
-        isImpaired ? configured.filter { !unreachable.contains($0) } : configured
-    }
+    var isImpaired: Bool { !substitutes.isEmpty }
+    var usable: [String] { configured.filter { substitutes[$0] == nil } }
 
-    mutating func update(unreachable: [String], peers: [NodeID], _ replica: borrowing ReplicaNode) {
-        self.unreachable = unreachable
-        let reached = configured.count { !unreachable.contains($0) }
-        let better = replica.peerStates.filter { $0.vitals?.checkers?.reached ?? 0 > reached }
-        betterPeers = peers.filter(better.map(\.node).contains)
+    mutating func update(_ alternatives: [String: [NodeID]], serving: @autoclosure () -> [NodeID]) {
+        substitutes = alternatives.mapValues { serving().filter($0.contains) }.filter {
+            !$0.value.isEmpty
+        }
     }
 }

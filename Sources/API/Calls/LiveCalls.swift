@@ -73,6 +73,13 @@ package final class LiveCalls {
             moveBeforeEntry(decision, platform, replica)
         case .queued(nil) where platform.acknowledgement == nil:
             hold(platform, .undecided, replica, clocks)
+        case .unavailable(.noChecker, mayHold: true):
+            findChecker(
+                exchange.attempt.flatMap { replica.machine.flow(of: $0) }?.checker,
+                platform.received,
+                replica,
+                clocks.now
+            )
         case .unavailable(let reason, mayHold: true): hold(platform, reason, replica, clocks)
         default: nil
         }
@@ -94,7 +101,7 @@ package final class LiveCalls {
         if case .gather = step.next, platform.received.hold != nil, let checker = flow?.checker,
             !checkers.usable.contains(checker)
         {
-            return hold(platform, .noChecker, replica, clocks)
+            return findChecker(checker, platform.received, replica, clocks.now)
         }
         guard case .wait = step.next, platform.received.event == .poll,
             flow?.rules.holdsPolls != false
@@ -154,7 +161,6 @@ package final class LiveCalls {
         _ clocks: Clocks
     ) -> Action {
         let received = platform.received
-        guard reason != .noChecker else { return findChecker(received, replica, clocks.now) }
         switch failover.destination(from: received.calledOrigin) {
         case .node(let other):
             // A call that its balancer has sent back pauses before the next try.
@@ -183,8 +189,12 @@ package final class LiveCalls {
 
     // MARK: Checkers
 
-    func noteUnreachable(_ names: [String], _ replica: borrowing ReplicaNode, at now: Instant) {
-        checkers.update(unreachable: names, peers: origins.servingPeers(replica, at: now), replica)
+    func noteUnreachable(
+        _ alternatives: [String: [NodeID]],
+        _ replica: borrowing ReplicaNode,
+        at now: Instant
+    ) {
+        checkers.update(alternatives, serving: origins.servingPeers(replica, at: now))
     }
 
     /// Spares the caller an entry that this node could not check; a retry still gets the recorded response.
@@ -197,14 +207,15 @@ package final class LiveCalls {
         guard case .gather = answer.next, received.wantsDocument, decision.disposition == .accepted,
             received.event == .answered || answer.prompt == .unchecked,
             let checker = replica.machine.flow(answer.flow)?.checker,
-            !checkers.usable.contains(checker),
-            let next = origins.next(among: checkers.betterPeers, besides: received.calledOrigin)
+            let substitutes = checkers.substitutes[checker],
+            let next = origins.next(among: substitutes, besides: received.calledOrigin)
         else { return nil }
         return .hold(movingTo: next, else: .noChecker)
     }
 
-    /// Nodes know only how many checkers the others reach, so the call tries them in turn and pauses after two moves.
+    /// A node that lacks the checker does not know who has it, so the call tries them in turn and pauses after two moves.
     private func findChecker(
+        _ checker: String?,
         _ received: NormalizedCallback,
         _ replica: borrowing ReplicaNode,
         _ now: Instant
@@ -212,8 +223,8 @@ package final class LiveCalls {
         let holds = received.hold?.count ?? 0
         guard holds < Self.maxHoldsForChecker else { return .apologize }
         let next = origins.next(
-            among: checkers.betterPeers.isEmpty
-                ? origins.servingPeers(replica, at: now) : checkers.betterPeers,
+            among: checker.flatMap { checkers.substitutes[$0] }
+                ?? origins.servingPeers(replica, at: now),
             besides: received.calledOrigin
         )
         return .hold(movingTo: holds % 3 == 2 ? nil : next, else: .noChecker)

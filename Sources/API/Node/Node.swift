@@ -212,8 +212,8 @@ package final class Node {
     private func resumeChecks(_ replica: inout ReplicaNode) {
         let finished = checkers.takeFinished(at: now)
         if !finished.isEmpty || isSweep {
-            let unreachable = checkers.watchEgress(&replica, at: now)
-            frontEnd.noteUnreachable(checkers: unreachable, replica)
+            let alternatives = checkers.watchEgress(&replica, at: now)
+            frontEnd.noteUnreachable(checkers: alternatives, replica)
         }
         for done in finished { frontEnd.checked(done.callback, on: done.context, &replica) }
         frontEnd.resumeRetriesOfChecks(&replica)

@@ -32,6 +32,9 @@ package final class Checkers {
         var mayResend = true
     }
 
+    /// Shorter than for other services, because a trial costs a caller only one more entry.
+    private static let ejectionTime = Duration.seconds(30)
+
     package private(set) var current: [CheckerSettings] = []
     /// By name.
     package private(set) var statistics: [String: Statistics] = [:]
@@ -58,6 +61,7 @@ package final class Checkers {
         settings += newer.filter { !settings.contains($0) }
         statistics.merge(newer.map { ($0.name, Statistics()) }) { counted, _ in counted }
         var limits = Service.Limits()
+        limits.ejectionTime = Self.ejectionTime
         clients += settings.dropFirst(clients.count).map {
             (limits.connections, limits.time) = (budget.share(of: $0.maxInFlight), $0.timeout)
             return host.connect(
@@ -81,10 +85,10 @@ package final class Checkers {
         return inFlight.values.reduce(first) { min($0, $1.deadline) }
     }
 
-    /// Probes the checkers after a failed connection anywhere in the cluster, and returns the unreachable ones.
-    package func watchEgress(_ replica: inout ReplicaNode, at now: Instant) -> [String] {
+    /// Probes the checkers that fail anywhere; returns the peers that reach each one that this node does not.
+    package func watchEgress(_ replica: inout ReplicaNode, at now: Instant) -> [String: [NodeID]] {
         services.probe(&replica, at: now)
-        return services.unreachable
+        return services.alternatives
     }
 
     /// Each order has one result in a later `takeFinished`.
@@ -164,7 +168,9 @@ package final class Checkers {
         }
         for (check, reason) in exchange(&unsent, with: []) {
             let state = clients[check.slot].reachability
-            if state.isSuspect, now < check.callerDeadline {
+            let awaitsPeers =
+                state.isUnreachable && !services.havePeersAnswered(about: settings[check.slot].name)
+            if state.isSuspect || awaitsPeers, now < check.callerDeadline {
                 unsent.append((check, reason))
             } else if state.isUnreachable || now >= check.deadline {
                 finish(check, (.notSent, reason), now)

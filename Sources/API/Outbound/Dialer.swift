@@ -148,7 +148,7 @@ package final class Dialer {
                 var isTransient = false
                 if case .failed(let failure) = result, !failure.mayHaveBeenSent {
                     if dispatcher.release(id) { continue }
-                    isTransient = !client.reachability.isUnreachable
+                    isTransient = !client.reachability.cannotConnect
                 } else if case .response(let response, _) = result {
                     if let token, response.status == 401 { slots[slot].tokens?.discard(token) }
                     if response.status == 429 {

@@ -22,6 +22,8 @@ package struct Service {
         package var reusesConnections = true
         /// Whether a 503 may mean a rate limit, as in nginx.
         package var mayLimitWith503 = true
+        /// Replaces `Reachability.ejectionTime`.
+        package var ejectionTime: Duration?
         /// Nanoseconds of a loop iteration for its socket events.
         package var budget = UInt64.max
 
@@ -52,6 +54,6 @@ package protocol ServiceClient: AnyObject {
     func expire(at now: Instant)
     /// Leaves only probes running.
     func cancelAll()
-    /// Uses a new connection beyond the limit, and tells only the monitor its result.
-    func probe(_ request: OutboundRequest, at now: Instant, until end: Instant)
+    /// Uses a new connection beyond the limit, and tells only the monitor its result; without a request it only connects.
+    func probe(_ request: OutboundRequest?, at now: Instant, until end: Instant)
 }

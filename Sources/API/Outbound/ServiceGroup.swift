@@ -12,45 +12,61 @@ struct ServiceGroup {
         var tokens: TokenSource?
 
         var reachability: Reachability {
-            tokens.map(\.client.reachability).flatMap { $0.isUnreachable ? $0 : nil }
+            tokens.map(\.client.reachability).flatMap {
+                $0.isFailing && !client.reachability.isUnreachable ? $0 : nil
+            }
                 ?? client.reachability
         }
     }
 
-    private let kind: Egress
+    /// For each unreachable service that others reach, by its name: those peers.
+    private(set) var alternatives: [String: [NodeID]] = [:]
+    /// The unreachable services that no peer reaches either.
+    private var down: Set<String> = []
+    private var egress: Egress
     private let log: Log
     private var members: [Member] = []
 
-    init(_ kind: Egress, log: Log) {
-        self.kind = kind
+    init(_ kind: ServiceReport.Kind, log: Log) {
+        egress = Egress(kind)
         self.log = log
     }
 
     mutating func use(_ configured: [Member]) { members = configured }
 
-    var unreachable: [String] { members.filter(\.reachability.isUnreachable).map(\.name) }
+    /// For an unreachable service: whether it is known yet if a peer reaches it.
+    func havePeersAnswered(about name: String) -> Bool {
+        alternatives[name] != nil || down.contains(name)
+    }
 
     /// Sends the probes that are due; call it a few times a second, in any role.
-    func probe(_ replica: inout ReplicaNode, at now: Instant) {
-        let failures = kind.failures(knownTo: replica)
-        let isWorse = kind.peerReachesMore(than: members.map(\.reachability), replica, at: now)
-        func probe(_ client: any ServiceClient, _ target: String) {
-            client.monitor.retryIfDue(
-                peerReachesMore: isWorse,
-                isChecker: kind == .checkers,
+    mutating func probe(_ replica: inout ReplicaNode, at now: Instant) {
+        let before = exchange(&alternatives, with: [:])
+        down = []
+        for member in members {
+            let asked = egress.asked(about: member.name, replica, at: now)
+            member.client.watch(member.target, asked: asked, log: log, at: now)
+            if let tokens = member.tokens {
+                tokens.client.watch(tokens.target, asked: asked, log: log, at: now)
+            }
+            guard member.reachability.isUnreachable else { continue }
+            let found = egress.alternatives(
+                for: (member.name, member.reachability),
+                replica,
                 at: now
             )
-            client.watch(target, failures: failures, log: log, at: now)
-        }
-        for member in members {
-            probe(member.client, member.target)
-            if let tokens = member.tokens { probe(tokens.client, tokens.target) }
+            if !found.peers.isEmpty {
+                alternatives[member.name] = found.peers
+                if before[member.name] == nil { member.client.monitor.probeSoon(at: now) }
+            } else if found.isComplete {
+                down.insert(member.name)
+            }
         }
         report(to: &replica, at: now)
     }
 
     /// Tells the cluster what this node reaches.
-    func report(to replica: inout ReplicaNode, at now: Instant) {
-        kind.report(members.map(\.reachability), to: &replica, at: now)
+    mutating func report(to replica: inout ReplicaNode, at now: Instant) {
+        egress.report(members.map { ($0.name, $0.reachability) }, to: &replica, at: now)
     }
 }

@@ -1,6 +1,7 @@
 package import Configuration
 import HTTP
 package import Raft
+import Replica
 import Requests
 
 /// Feeds one service's `Reachability` with what its client reports, and logs each change.
@@ -8,7 +9,6 @@ package final class ServiceMonitor {
     fileprivate var reachability = Reachability()
     private let origin: WebOrigin
     private let mayLimitWith503: Bool
-    private var lapse = ProbeLapse()
     private var lastError: String?
     private var wasLoggedUnreachable = false
     private var lookupError: String?
@@ -18,41 +18,54 @@ package final class ServiceMonitor {
         (self.origin, mayLimitWith503) = (origin, limits.mayLimitWith503)
         // A caller waits for a checker, whose time limit is short.
         reachability.maxWait = min(reachability.maxWait, max(limits.time / 2, .seconds(1)))
+        if let time = limits.ejectionTime { reachability.ejectionTime = time }
     }
 
-    package func record(_ result: OutboundResult, isProbe: Bool, at now: Instant) {
-        if isProbe { lapse.probeEnded(result) }
-        switch result {
-        case .response(let response, _):
-            // A proxy without a route answers so, but asks for no pause.
-            guard (502...504).contains(response.status), response.headers.count("retry-after") == 0
-            else {
-                (lastError, lapse) = (nil, ProbeLapse())
-                return reachability.record(.answered, at: now)
-            }
-            lastError = "status \(response.status)"
-            if response.status == 503, mayLimitWith503, !isProbe {
-                return reachability.record(.maybeLimited, at: now)
-            }
-        case .failed(let failure):
-            // A probe times out long after its round was judged.
-            if failure.isStaleConnection || isProbe && failure.isTimeout { return }
-            // Some firewalls close the connection for any method but POST; the handshake has proved the route.
-            if isProbe, failure.mayHaveBeenSent, origin.isSecure {
-                (lastError, lapse) = (nil, ProbeLapse())
-                return reachability.record(.answered, at: now)
-            }
-            lastError = failure.reason
+    package func requestEnded(_ result: OutboundResult, at now: Instant) {
+        if case .failed(let failure) = result, failure.isStaleConnection { return }
+        guard let step = failedStep(of: result) else {
+            return reachability.record(.answered, at: now)
         }
-        reachability.record(isProbe ? .probeFailed : .requestFailed, at: now)
+        if case .response(let response, _) = result, response.status == 503, mayLimitWith503 {
+            return reachability.record(.maybeLimited, at: now)
+        }
+        reachability.record(.requestFailed(step), at: now)
     }
 
-    /// Lets real requests try a service again that only probes say is unreachable.
-    func retryIfDue(peerReachesMore: Bool, isChecker: Bool, at now: Instant) {
-        guard reachability.isUnreachable,
-            lapse.takeRetry(peerReachesMore: peerReachesMore, isChecker: isChecker, at: now)
-        else { return }
-        reachability.record(.answered, at: now)
+    /// `result` is `nil` for a probe without a request that has got its connection.
+    package func probeEnded(_ result: OutboundResult?, hadRequest: Bool, at now: Instant) {
+        let probed: Reachability.Step = hadRequest ? .response : .connection
+        var result = result
+        if case .failed(let failure)? = result {
+            // A probe times out long after its round was judged.
+            if failure.isTimeout, !reachability.isUnreachable { return }
+            // Some firewalls close the connection for any method but POST; the handshake has proved the route.
+            if !failure.isTimeout, failure.mayHaveBeenSent, origin.isSecure { result = nil }
+        }
+        let failed = failedStep(of: result)
+        reachability.record(
+            failed.map { .probeFailed(probed, at: $0) } ?? .probePassed(probed),
+            at: now
+        )
+    }
+
+    func probeSoon(at now: Instant) { reachability.probeSoon(at: now) }
+
+    /// Also keeps the error for the log.
+    private func failedStep(of result: OutboundResult?) -> Reachability.Step? {
+        switch result {
+        case .failed(let failure):
+            lastError = failure.reason
+            return failure.mayHaveBeenSent ? .response : .connection
+        // A proxy without a route answers so, but asks for no pause.
+        case .response(let response, _)
+        where (502...504).contains(response.status) && response.headers.count("retry-after") == 0:
+            lastError = "status \(response.status)"
+            return .response
+        case .response, nil:
+            lastError = nil
+            return nil
+        }
     }
 
     /// For a name that has addresses from an earlier lookup, so that no request shows the error.
@@ -89,14 +102,18 @@ extension ServiceClient {
     /// Probes the service if that is due; call it a few times a second.
     ///
     /// A load balancer may route only the path of `target`. The query is left out, since it may hold a key.
-    func watch(_ target: String, failures: Int, log: Log, at now: Instant) {
+    func watch(_ target: String, asked: Set<Reachability.Step>, log: Log, at now: Instant) {
         expire(at: now)
         if let connectingSince, connectingSince.advanced(by: reachability.maxWait) <= now {
-            monitor.reachability.record(.requestFailed, at: now)
+            monitor.reachability.record(.slowToConnect, at: now)
         }
-        for _ in 0..<monitor.reachability.takeProbes(failures: failures, at: now) {
+        for step in monitor.reachability.takeProbes(asked: asked, at: now) {
             let request = OutboundRequest("HEAD", String(target.prefix { $0 != "?" }))
-            probe(request, at: now, until: now.advanced(by: Reachability.probeTimeout))
+            probe(
+                step == .response ? request : nil,
+                at: now,
+                until: now.advanced(by: Reachability.probeTimeout)
+            )
         }
         monitor.logChange(to: log)
     }

@@ -149,6 +149,11 @@ struct PeerSet {
         all[i].webhooksExpireAt = now.advanced(by: Self.webhooksLifetime)
     }
 
+    mutating func received(_ report: ServiceReport, from node: NodeID) {
+        guard let i = index(of: node) else { return }
+        all[i].services[report.kind] = report
+    }
+
     mutating func note(_ stage: DepartureStage, of node: NodeID) {
         if let i = index(of: node), all[i].departure != .ready { all[i].departure = stage }
     }

@@ -41,6 +41,8 @@ package struct PeerState: Hashable, Sendable {
     /// Its last announcement, and when that stops counting.
     var webhooks: [WebhookFilter] = []
     var webhooksExpireAt = Instant(nanoseconds: 0)
+    /// Its last report on each kind of service.
+    package internal(set) var services: [ServiceReport.Kind: ServiceReport] = [:]
 
     /// Set while it is being removed.
     var departure: DepartureStage?

@@ -1,5 +1,5 @@
 package import Raft
-import Verification
+package import Verification
 
 /// What one node has heard of another.
 package struct LinkView: Hashable, Sendable {
@@ -35,8 +35,14 @@ extension ReplicaNode {
     /// Announces this node's webhooks, so that whichever node leads registers them and keeps their items.
     package mutating func share(webhooks: [WebhookFilter]) {
         configuration.state.add(webhooks: webhooks)
-        for peer in peers.all where peer.announcedLevel ?? .one >= .eight {
-            output.send(.webhooks(webhooks), to: peer.node)
+        broadcast(.webhooks(webhooks), fromLevel: .eight)
+    }
+
+    /// An older node would close the link for a message that it does not know.
+    package mutating func broadcast(_ message: PeerMessage, fromLevel level: FeatureLevel) {
+        guard configuration.release.level >= level else { return }
+        for peer in peers.all where peer.announcedLevel ?? .one >= level {
+            output.send(message, to: peer.node)
         }
     }
 

@@ -131,6 +131,7 @@ extension ReplicaNode {
                 activation.peerRequested()
             }
         case .details(let details): peers.received(details, from: peer)
+        case .services(let report): peers.received(report, from: peer)
         case .webhooks(let filters):
             peers.received(filters, from: peer, at: now)
             configuration.state.add(webhooks: filters)

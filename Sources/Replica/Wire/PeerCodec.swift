@@ -96,6 +96,7 @@ extension PeerMessage {
         static let stopForRemoval: UInt8 = 31
         static let leaving: UInt8 = 32
         static let webhooks: UInt8 = 33
+        static let services: UInt8 = 34
     }
 
     func encode(into out: inout [UInt8]) {
@@ -160,6 +161,9 @@ extension PeerMessage {
             out.append(Tag.webhooks)
             out.append(littleEndian: UInt32(filters.count))
             for filter in filters { filter.encode(into: &out) }
+        case .services(let report):
+            out.append(Tag.services)
+            report.encode(into: &out)
         case .stopForRemoval(let term):
             out.append(Tag.stopForRemoval)
             out.append(littleEndian: term.number)
@@ -204,6 +208,7 @@ extension PeerMessage {
                 filters.append(try WebhookFilter(from: &reader))
             }
             self = .webhooks(filters)
+        case Tag.services: self = .services(try ServiceReport(from: &reader))
         case Tag.stopForRemoval: self = .stopForRemoval(term: Term(try reader.uint64()))
         default: throw .invalid(field: "message type")
         }

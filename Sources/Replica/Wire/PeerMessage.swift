@@ -38,6 +38,8 @@ package enum PeerMessage: Hashable, Sendable {
     case leaving(isReady: Bool)
     /// All of the sender's; sent only to a node that has announced level 8.
     case webhooks([WebhookFilter])
+    /// Sent only to a node that has announced level 8.
+    case services(ServiceReport)
     /// What one node fetches from another.
     case pull(PullMessage)
 }

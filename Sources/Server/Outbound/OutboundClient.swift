@@ -17,7 +17,8 @@ package final class OutboundClient: ServiceClient {
     private struct Job {
         /// Nil for a probe, which has no result.
         let id: UInt64?
-        let request: OutboundRequest
+        /// Nil for a probe that only connects.
+        let request: OutboundRequest?
         let startedAt: Instant
         let deadline: Instant
     }
@@ -122,13 +123,15 @@ package final class OutboundClient: ServiceClient {
         )
     }
 
-    package func probe(_ request: OutboundRequest, at now: Instant, until end: Instant) {
+    package func probe(_ request: OutboundRequest?, at now: Instant, until end: Instant) {
         start(Job(id: nil, request: request, startedAt: now, deadline: end), at: now)
     }
 
     private func start(_ job: Job, at now: Instant) {
         func refuse(_ reason: String) { end(job, .failed(.init(reason: reason)), at: now) }
-        guard job.request.isWellFormed else { return refuse("the request has an invalid head") }
+        guard job.request?.isWellFormed != false else {
+            return refuse("the request has an invalid head")
+        }
         if case .invalid(let variable) = route {
             return refuse("the proxy in \(variable) must be http://[USER:PASSWORD@]HOST:PORT")
         }
@@ -269,7 +272,12 @@ package final class OutboundClient: ServiceClient {
 
     private func write(on connection: Connection, at now: Instant) {
         guard let job = connection.job, let stream = connection.stream else { return }
-        let request = job.request
+        guard let request = job.request else {
+            // The server should see the end of the handshake.
+            _ = stream.flush()
+            close(connection)
+            return monitor.probeEnded(nil, hadRequest: false, at: now)
+        }
         connection.parser = LenientResponseParser(
             maxBodyBytes: limits.bodyBytes,
             headOnly: request.method == "HEAD"
@@ -420,11 +428,12 @@ package final class OutboundClient: ServiceClient {
     }
 
     private func end(_ job: Job, _ result: OutboundResult, at now: Instant) {
-        if let id = job.id {
-            results.append((id, result))
-            requestsInFlight -= 1
+        guard let id = job.id else {
+            return monitor.probeEnded(result, hadRequest: job.request != nil, at: now)
         }
-        monitor.record(result, isProbe: job.id == nil, at: now)
+        results.append((id, result))
+        requestsInFlight -= 1
+        monitor.requestEnded(result, at: now)
     }
 
     private func demote(_ connection: Connection) {

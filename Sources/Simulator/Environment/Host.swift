@@ -24,6 +24,8 @@ final class Process {
     var carriers = DialPlan.carriers.map { _ in Reachability() }
     /// By endpoint.
     var receivers: [Reachability] = []
+    var carrierEgress = Egress(.carriers)
+    var receiverEgress = Egress(.receivers)
     /// By context; looked up only.
     var blindRequests: [UInt64: BlindRequest] = [:]
     var erasures: [UInt64: ErasureRequest] = [:]
@@ -78,7 +80,7 @@ final class Host {
     var isPaused = false
     var slowness = LastingFaultPlan.Slowness()
     /// The services that it cannot connect to.
-    var lostEgress: [Egress] = []
+    var lostEgress: [ServiceReport.Kind] = []
     /// A starved process still completes a handshake within its time slices.
     var acceptsConnections: Bool { !isPaused || slowness.starvation > 0 }
     /// Turns in a row that were due at once and did nothing.

@@ -62,6 +62,7 @@ func describe(_ message: PeerMessage) -> String {
     case .roundTrips: "round trips"
     case .activationWanted(let level): "activate level \(level)"
     case .details: "details"
+    case .services: "services"
     case .webhooks: "webhooks"
     case .cosignRequest(let size): "cosign \(size) outcomes"
     case .cosignature: "cosignature"

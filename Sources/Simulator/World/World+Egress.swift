@@ -11,7 +11,7 @@ struct Connect {
         case delivery(UInt64)
     }
 
-    let kind: Egress
+    let kind: ServiceReport.Kind
     let service: Int
     let purpose: Purpose
     let succeeds: Bool
@@ -51,27 +51,35 @@ extension World {
     func watchEgress(_ host: Host, _ process: Process) {
         // Elsewhere every connection succeeds, and skipping this keeps runs fast.
         guard plan.regions != nil else { return }
-        func probe(_ kind: Egress, _ all: inout [Reachability]) {
-            let failures = kind.failures(knownTo: process.replica)
+        func probe(_ kind: ServiceReport.Kind, _ egress: Egress, _ all: inout [Reachability]) {
             for service in all.indices {
-                for _ in 0..<all[service].takeProbes(failures: failures, at: instant(of: process)) {
+                let asked = egress.asked(
+                    about: "\(service)",
+                    process.replica,
+                    at: instant(of: process)
+                )
+                for _ in all[service].takeProbes(asked: asked, at: instant(of: process)) {
                     connect(kind, service, for: .probe, host, timeout: Reachability.probeTimeout)
                 }
             }
         }
-        probe(.carriers, &process.carriers)
-        probe(.receivers, &process.receivers)
+        probe(.carriers, process.carrierEgress, &process.carriers)
+        probe(.receivers, process.receiverEgress, &process.receivers)
         reportEgress(process)
     }
 
     private func reportEgress(_ process: Process) {
-        Egress.carriers.report(process.carriers, to: &process.replica, at: instant(of: process))
-        Egress.receivers.report(process.receivers, to: &process.replica, at: instant(of: process))
+        func named(_ all: [Reachability]) -> [Egress.Service] {
+            all.enumerated().map { ("\($0)", $1) }
+        }
+        let time = instant(of: process)
+        process.carrierEgress.report(named(process.carriers), to: &process.replica, at: time)
+        process.receiverEgress.report(named(process.receivers), to: &process.replica, at: time)
         process.dialer.follow(process.carriers, process.replica)
     }
 
     func connect(
-        _ kind: Egress,
+        _ kind: ServiceReport.Kind,
         _ service: Int,
         for purpose: Connect.Purpose,
         _ host: Host,
@@ -89,8 +97,10 @@ extension World {
     func connectEnded(_ connect: Connect, _ host: Host, run: Int) {
         guard let process = host.process, process.run == run else { return }
         let failure: Reachability.Event =
-            if case .probe = connect.purpose { .probeFailed } else { .requestFailed }
-        let event = connect.succeeds ? .answered : failure
+            if case .probe = connect.purpose { .probeFailed(.connection, at: .connection) } else {
+                .requestFailed(.connection)
+            }
+        let event = connect.succeeds ? .probePassed(.connection) : failure
         trace.note(now, "n\(host.number + 1) → \(connect.kind) \(connect.service): \(event)")
         switch connect.kind {
         case .carriers: process.carriers[connect.service].record(event, at: instant(of: process))

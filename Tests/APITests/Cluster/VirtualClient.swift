@@ -9,6 +9,7 @@ final class VirtualClient: ServiceClient {
         let id: UInt64?
         let exchange: VirtualService.Exchange
         let deadline: Instant
+        var hasRequest = true
 
         var connects: Bool { exchange.failure?.arrives ?? true }
     }
@@ -40,8 +41,11 @@ final class VirtualClient: ServiceClient {
         start(request, id: id, at: now, until: end ?? now.advanced(by: limits.time))
     }
 
-    func probe(_ request: OutboundRequest, at now: Instant, until end: Instant) {
-        start(request, id: nil, at: now, until: end)
+    func probe(_ request: OutboundRequest?, at now: Instant, until end: Instant) {
+        if let request { return start(request, id: nil, at: now, until: end) }
+        let exchange = VirtualService.Exchange(OutboundRequest("", ""), from: node, at: now)
+        jobs.append(Job(id: nil, exchange: exchange, deadline: end, hasRequest: false))
+        service.connect(exchange)
     }
 
     func takeResults() -> [(id: UInt64, result: OutboundResult)] { exchange(&results, with: []) }
@@ -72,8 +76,12 @@ final class VirtualClient: ServiceClient {
         guard !jobs.isEmpty else { return }
         jobs.removeAll { job in
             guard let result = result(job) else { return false }
-            if let id = job.id { results.append((id, result)) }
-            monitor.record(result, isProbe: job.id == nil, at: now)
+            if let id = job.id {
+                results.append((id, result))
+                monitor.requestEnded(result, at: now)
+            } else {
+                monitor.probeEnded(result, hadRequest: job.hasRequest, at: now)
+            }
             return true
         }
     }

@@ -86,6 +86,22 @@ final class VirtualService {
 
     func answer(_ status: Int, _ body: String = "{}") { handle = { $0.answer(status, body) } }
 
+    func hasFailed(inARow count: Int) -> Bool {
+        Dictionary(grouping: exchanges, by: \.node).values.contains { ofNode in
+            ofNode.split { $0.failure == nil }.contains { $0.count >= count }
+        }
+    }
+
+    /// A probe without a request.
+    func connect(_ exchange: Exchange) {
+        if let failure = drawFailure(at: exchange.node), !failure.arrives {
+            exchange.fail(failure)
+        } else {
+            exchange.answer(200)
+        }
+        exchange.ending?.at = exchange.sentAt.advanced(by: responseTime / 4)
+    }
+
     func receive(_ exchange: Exchange, isProbe: Bool) {
         if isProbe { probes.append(exchange) } else { exchanges.append(exchange) }
         if let failure = drawFailure(at: exchange.node) ?? overload(at: exchange.sentAt) {

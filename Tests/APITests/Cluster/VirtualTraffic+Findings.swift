@@ -12,7 +12,7 @@ extension VirtualTraffic {
     /// What the gauges and `verdict status` show of other services now.
     var warnings: [String] {
         cluster.nodes.values.flatMap { node in
-            let webhook = node.webhooks.endpoints.first.flatMap {
+            let webhook = node.webhooks.endpoints.first { $0.settings.name == "crm" }.flatMap {
                 node.process.replica.machine.webhook($0.settings.stateName)
             }
             let signs = [

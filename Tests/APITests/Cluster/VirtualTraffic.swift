@@ -3,6 +3,7 @@ import API
 import HTTP
 import Raft
 import Testing
+import Verification
 
 /// Three nodes with production's timers, and overlapping calls of people who enter the right code once.
 final class VirtualTraffic {
@@ -49,9 +50,11 @@ final class VirtualTraffic {
         carriers: Int = 1,
         callsPerSecond: Int = 50,
         dialing: String = "max_calls_per_hour: 100000,",
-        maxInFlight: Int? = nil
+        maxInFlight: Int? = nil,
+        olderNodes: [Int] = []
     ) throws {
         (self.kinds, cluster) = (kinds, try VirtualCluster(nodes: 3, timers: ""))
+        if !olderNodes.isEmpty { cluster.supportedLevel = .seven }
         if kinds.contains(.carrier) {
             let all = (0..<carriers).map { _ in cluster.carrier(nil) }
             for carrier in all { carrier.handle = { [unowned self] in ring($0) } }
@@ -62,7 +65,7 @@ final class VirtualTraffic {
         if kinds.contains(.checker) { try cluster.configureChecker(timeout: 2000, settings: limit) }
         for kind in [Kind.checker, .receiver] {
             self[kind].handle = { [unowned self] in
-                note($0, at: kind)
+                if $0.text.contains("va_") { note($0, at: kind) }
                 $0.answer(right: true)
             }
         }
@@ -70,7 +73,46 @@ final class VirtualTraffic {
             flows:
                 "bulk: { kind: 'code' }, played: { kind: 'code', \(kinds.contains(.checker) ? "checker: 'bank'" : "") }"
         )
+        cluster.supportedLevel = .newest
+        for node in cluster.numbers where !olderNodes.isEmpty && !olderNodes.contains(node) {
+            try cluster.start(node)
+            try cluster.awaitReady()
+        }
         try wait(seconds: 2)
+    }
+
+    /// Adds a second checker or receiver, for the flow `bulk`, that has just failed a request and stays down.
+    func addFailingService(_ kind: Kind, _ failure: VirtualService.Failure, usedAt node: Int) throws
+    {
+        let service = cluster.service(port: 3)
+        service.faults = [.init(failure: failure)]
+        let section = kind == .checker ? "checkers: {" : "webhooks: {"
+        let secret = "whsec_" + String(repeating: "bcda", count: 8)
+        try cluster.edit(cluster.secretsFile) {
+            $0.replacingFirst(section, with: "\(section) spare: { secrets: ['\(secret)'] },")
+        }
+        let filter = kind == .checker ? "" : "flows: ['bulk']"
+        for number in cluster.numbers {
+            try cluster.edit(cluster.configuration(of: number)) {
+                $0.replacingFirst(
+                    section,
+                    with: "\(section) spare: { url: '\(service.url)/', \(filter) },"
+                )
+                .replacingFirst(
+                    "bulk: {",
+                    with: kind == .checker ? "bulk: { checker: 'spare'," : "bulk: {"
+                )
+            }
+            try cluster.reload(number)
+        }
+        try wait(seconds: 2)
+        let code = kind == .checker ? #""subject":"spare""# : #""challenge":{"digits":"482913"}"#
+        _ = try cluster.open("spare", at: node, body: #"{"flow":"bulk",\#(code)}"#)
+        let phone = Phone(cluster, "spare", call: "CAspare", at: node)
+        try expect(phone.send("?step=1", ["Digits": "482913"])) { _ in }
+        try play(perSecond: 5, seconds: 5)
+        try wait(seconds: 1)
+        #expect(!service.exchanges.isEmpty)
     }
 
     subscript(kind: Kind) -> VirtualService {
