@@ -7,22 +7,28 @@ package final class BlockingConnection {
         package var description: String
         /// Whether anything came back from the host, even a refusal.
         package var hasReachedHost: Bool
+        package var isTimeout = false
     }
 
     private let stream: ByteStream
     private let poller: Poller
-    private let deadline: UInt64
+    private let timeout: UInt64
+    private var deadline: UInt64
     private var buffer = [UInt8](repeating: 0, count: 128 * 1024)
 
-    /// Tries the host's addresses in turn; `timeout` covers the connection's whole life.
+    /// Tries the host's addresses in turn; `timeout` covers the connection's whole life after the lookup.
     package init(to address: HostPort, tls: TLSContext?, timeout: Duration) throws(Failure) {
-        deadline = Clock.monotonic() + UInt64(timeout / .nanoseconds(1))
+        let found = (try? ResolvedAddress.lookUp(address)) ?? []
+        self.timeout = UInt64(timeout / .nanoseconds(1))
+        deadline = Clock.monotonic() + self.timeout
         do { poller = try Poller() } catch {
             throw Failure(description: "\(error)", hasReachedHost: false)
         }
-        stream = try BlockingConnection.connect(to: address, poller, by: deadline)
+        stream = try BlockingConnection.connect(to: address, at: found, poller, by: deadline)
         if let tls { stream.startTLS(TLSSession(tls, as: .client(host: address.host))) }
     }
+
+    package func restartTimeout() { deadline = Clock.monotonic() + timeout }
 
     /// Queues bytes; `receive` sends them.
     package func send(_ bytes: [UInt8]) { stream.output.bytes += bytes }
@@ -40,20 +46,29 @@ package final class BlockingConnection {
                 throw Failure(description: reason, hasReachedHost: true)
             case .wouldBlock:
                 guard BlockingConnection.wait(poller, until: deadline) else {
-                    throw Failure(description: "no answer in time", hasReachedHost: true)
+                    throw Failure(
+                        description: "no answer in time",
+                        hasReachedHost: true,
+                        isTimeout: true
+                    )
                 }
             }
         }
     }
 
-    private static func connect(to address: HostPort, _ poller: Poller, by deadline: UInt64)
+    private static func connect(
+        to address: HostPort,
+        at found: [ResolvedAddress],
+        _ poller: Poller,
+        by deadline: UInt64
+    )
         throws(Failure) -> ByteStream
     {
         var failure = Failure(
             description: "\(address.host) cannot be resolved",
             hasReachedHost: false
         )
-        var left = ((try? ResolvedAddress.lookUp(address)) ?? [])[...]
+        var left = found[...]
         while let next = left.popFirst() {
             // A silent address must leave time for the others.
             let now = min(Clock.monotonic(), deadline)
@@ -74,8 +89,9 @@ package final class BlockingConnection {
             }
             guard !failure.hasReachedHost else { continue }
             failure = Failure(
-                description: reason(code),
-                hasReachedHost: SystemError.meansReset(code)
+                description: reason(code) + ResolvedAddress.advice(after: code, at: found),
+                hasReachedHost: SystemError.meansReset(code),
+                isTimeout: code == ETIMEDOUT
             )
         }
         throw failure

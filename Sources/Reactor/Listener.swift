@@ -26,7 +26,11 @@ package final class Listener {
             socklen_t(MemoryLayout<Int32>.size)
         )
         let bound = unsafe resolved.withPointer { unsafe bind(number, $0, $1) }
-        guard bound == 0 else { throw SystemError("bind \(address)", code: errno) }
+        guard bound == 0 else {
+            let code = errno
+            let advice = " (no address of this host; behind NAT, listen on 0.0.0.0:\(address.port))"
+            throw SystemError("bind \(address)" + (code == EADDRNOTAVAIL ? advice : ""), code: code)
+        }
         guard Glibc.listen(number, Int32(Listener.backlog)) == 0 else {
             throw SystemError("listen \(address)", code: errno)
         }

@@ -58,6 +58,14 @@ package struct ResolvedAddress: Hashable, Sendable {
         return found
     }
 
+    /// The end of the message about a failed connection to a host with these addresses; usually empty.
+    package static func advice(after code: Int32, at addresses: [ResolvedAddress]) -> String {
+        guard code == ECONNREFUSED, !addresses.isEmpty,
+            addresses.allSatisfy({ $0.family == AF_INET6 })
+        else { return "" }
+        return "; the host has only IPv6 addresses, so it must listen on [::], not 0.0.0.0"
+    }
+
     private init(storage: [UInt8], family: Int32) {
         self.storage = storage
         self.family = family

@@ -4,6 +4,9 @@ import Reactor
 struct PeerAddresses {
     /// The next one comes last.
     private var untried: [ResolvedAddress] = []
+    /// The name's last answer.
+    private(set) var resolved: [ResolvedAddress] = []
+    private var isSourceDue = false
     private var dialled: ResolvedAddress?
     private var lastWorking: ResolvedAddress?
     /// A lookup can outlast the connection attempt that began it.
@@ -14,16 +17,29 @@ struct PeerAddresses {
     var hasFallback: Bool { lastWorking != nil }
 
     /// Returns `nil` if the name must be looked up first.
-    mutating func next(for host: HostPort) -> ResolvedAddress? {
+    ///
+    /// After each lookup's addresses comes the `source` of the peer's own connection: DNS may not know yet that it has moved.
+    mutating func next(for host: HostPort, source: String?) -> ResolvedAddress? {
         dialled = ResolvedAddress.numeric(host) ?? untried.popLast()
+        if dialled == nil, isSourceDue, let source,
+            let address = ResolvedAddress.numeric(HostPort(host: source, port: host.port)),
+            !resolved.contains(address)
+        {
+            isSourceDue = false
+            dialled = address
+        }
         return dialled
     }
 
-    mutating func lookupBegan() { isLookingUp = true }
+    mutating func lookupBegan() {
+        isLookingUp = true
+        isSourceDue = true
+    }
 
     /// A late answer still serves the next attempt, since the peer may have moved.
     mutating func lookupEnded(with addresses: [ResolvedAddress]?) {
         isLookingUp = false
+        resolved = addresses ?? []
         if let addresses { untried = addresses.reversed() }
     }
 
@@ -35,6 +51,7 @@ struct PeerAddresses {
 
     mutating func handshakeSucceeded() {
         lastWorking = dialled
+        isSourceDue = false
         isFallingBack = false
     }
 }

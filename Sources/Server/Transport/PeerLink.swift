@@ -26,6 +26,7 @@ final class PeerLink {
     var addresses = PeerAddresses()
     /// When the peer last sent bytes while this link was up.
     var heardAt: Instant?
+    var delivery = DeliveryWatch(upSince: Instant(nanoseconds: 0))
     var state = State.down(until: Instant(nanoseconds: 0))
     var decoder = FrameDecoder()
     /// Grows with each failed try.

@@ -246,10 +246,29 @@ final class PeerTransport {
         fail(link, "the peer has sent nothing for \(now.nanoseconds(since: heard) / 1_000_000) ms")
     }
 
+    /// Redials a peer that is heard, but does not hear this node.
+    private func watchDelivery(_ message: PeerMessage, from peer: NodeID) {
+        switch message {
+        case .pong(let sentAt, _, _): link(to: peer)?.delivery.answered(pingSentAt: sentAt)
+        case .roundTrips(let report):
+            guard let link = link(to: peer), link.isUp,
+                let own = report.items.first(where: { $0.node == node }),
+                link.delivery.isLost(silence: .milliseconds(own.silence), at: now)
+            else { return }
+            fail(
+                link,
+                "the peer receives nothing over this connection; check any proxy or firewall between the nodes"
+            )
+        default: break
+        }
+    }
+
     /// Connects to the peer's next address; a host name is resolved again once all its addresses have been tried.
     private func connect(_ link: PeerLink) {
         do throws(SystemError) {
-            guard let address = link.addresses.next(for: link.address) else {
+            let source =
+                link.isProbe ? nil : connection(from: link.peer)?.stream.remoteAddress?.host
+            guard let address = link.addresses.next(for: link.address, source: source) else {
                 link.state = .resolving(since: now)
                 guard !link.addresses.isLookingUp else { return }
                 try Resolver.lookUp(link.address) { [mailbox, slot = link.slot] in
@@ -303,7 +322,8 @@ final class PeerTransport {
             guard event.isWritable else { return }
             let code = stream.connectionError
             guard code == 0 else {
-                return fail(link, SystemError("connect", code: code).description)
+                let advice = ResolvedAddress.advice(after: code, at: link.addresses.resolved)
+                return fail(link, SystemError("connect", code: code).description + advice)
             }
             if let session = tls.session(dialing: link.peer) { stream.startTLS(session) }
             link.state = .greeting(since: now)
@@ -360,6 +380,7 @@ final class PeerTransport {
         link.state = .up
         link.addresses.handshakeSucceeded()
         link.heardAt = nil
+        link.delivery = DeliveryWatch(upSince: now)
         link.backoff = PeerLink.firstBackoff
         link.loggedFailure = nil
         log.info(
@@ -374,7 +395,9 @@ final class PeerTransport {
         guard let link = link(to: envelope.to), link.isUp, let stream = link.stream,
             stream.output.count < PeerLink.maxQueuedBytes
         else { return }
+        let before = stream.output.count
         PeerFrame.message(envelope.message).encode(into: &stream.output.bytes)
+        link.delivery.sent(bytes: stream.output.count - before, at: now)
     }
 
     func flush() {
@@ -515,7 +538,9 @@ final class PeerTransport {
     private func decode(on connection: InboundPeer) -> Event? {
         do throws(WireError) {
             switch (try connection.decoder.next(), connection.peer) {
-            case (.message(let message), let peer?): return .message(message, from: peer)
+            case (.message(let message), let peer?):
+                watchDelivery(message, from: peer)
+                return .message(message, from: peer)
             case (.hello(let hello), nil):
                 if let reason = tls.objection(to: connection.stream.tls, speakingFor: hello.from) {
                     handshakeFailures += 1
