@@ -32,6 +32,8 @@ final class MemberRegistry {
     private var heard: [NodeID: [MemberTag]] = [:]
     /// Directories that knocked for a member that counts on another one.
     private(set) var knocks: [NodeID: DirectoryID] = [:]
+    /// The nodes that do not know this directory, as of their last handshake.
+    private var strangers: Set<NodeID> = []
     /// Why the cluster does not take this node, if it said so.
     private(set) var exclusion: String? {
         didSet { if exclusion != oldValue { isExclusionNews = exclusion != nil } }
@@ -157,6 +159,7 @@ final class MemberRegistry {
                 promisedTerm: record.promisedTerm
             )
         }
+        strangers.remove(peer)
         knocks[peer] = nil
         // Whoever said that this node is not in was behind.
         if greeting.isFormed, identity.isFormed, !isRemoved { exclusion = nil }
@@ -199,6 +202,17 @@ final class MemberRegistry {
         if voidsPromises, identity.directory != fresh { leaveCluster(as: fresh) }
     }
 
+    /// A peer counts on another directory for this node, but may itself belong to another cluster.
+    ///
+    /// A formed node gives up only if no majority is left for it. A real member's greeting tells it sooner.
+    func refusedAsUnknown(by peer: NodeID, _ reason: String, own: Membership) {
+        strangers.insert(peer)
+        guard
+            !identity.isFormed || own.voters.count(where: { !strangers.contains($0) }) < own.quorum
+        else { return }
+        refused(reason, voidsPromises: false)
+    }
+
     /// This directory is not, or not any more, the one that the cluster counts on.
     private func leaveCluster(as directory: DirectoryID) {
         if directory != identity.directory { file.identity.copiedFrom = identity.directory }
@@ -219,9 +233,13 @@ final class MemberRegistry {
 
     /// Whether a peer's word on the membership may be taken: a formed directory believes only its own cluster.
     func trusts(_ greeting: PeerIdentity) -> Bool {
-        greeting.isFormed
-            && (!identity.isFormed
-                || greeting.members.contains { member($0.node)?.directory == $0.directory })
+        greeting.isFormed && (!identity.isFormed || sharesDirectory(with: greeting))
+    }
+
+    func sharesDirectory(with greeting: PeerIdentity) -> Bool {
+        greeting.members.contains {
+            $0.directory != .none && member($0.node)?.directory == $0.directory
+        }
     }
 
     /// Gives up this directory's cluster if a greeting shows that the real one has gone on without it.
@@ -238,6 +256,11 @@ final class MemberRegistry {
         guard identity.isFormed, greeting.isFormed, let theirs = greeting.membership,
             theirs[node] != nil, theirs.index > own.index,
             trusts(greeting) ? own.voters == [node] : member(peer) == nil && !identity.wasRestored
+        else { return }
+        strangers.insert(peer)
+        // One node of an earlier cluster greets in the same way, but its majority no longer runs.
+        guard
+            own.voters == [node] || theirs.voters.count(where: strangers.contains) >= theirs.quorum
         else { return }
         leaveCluster(as: identity.directory)
         mayForm = false

@@ -87,6 +87,8 @@ package enum RefusalKind: UInt8, Hashable, Sendable, CaseIterable {
 package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
     /// Its directory is not the one that stands for it: it was emptied, or is a copy.
     case otherDirectory(NodeID, found: DirectoryID, known: DirectoryID)
+    /// Its cluster and this node's have no directory in common.
+    case otherCluster(NodeID)
     /// No more processes have started on it than are known, without this one: an older copy was put in its place.
     case olderCopy(NodeID, starts: UInt64, known: UInt64)
     /// It has less than it promised: an older copy was put in its place.
@@ -124,6 +126,11 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
             node \(node.number) comes with data directory \(found), but the cluster counts on \
             \(known): its directory was emptied or is a copy; put the right one back, or let it in \
             with: verdict readmit \(node.number)
+            """
+        case .otherCluster(let node):
+            """
+            node \(node.number) has the data directory of another cluster, such as an earlier one; put the right one \
+            back, or start it on an empty one and run: verdict readmit \(node.number)
             """
         case .olderCopy(let node, let starts, let known):
             """
@@ -199,7 +206,7 @@ package enum IdentityRefusal: Hashable, Sendable, CustomStringConvertible {
     package var kind: RefusalKind {
         switch self {
         case .olderCopy, .brokenPromise, .onlyVoterLostData: .lostPromises
-        case .otherDirectory, .otherRestore: .notMember
+        case .otherDirectory, .otherCluster, .otherRestore: .notMember
         case .removed: .removed
         case .beingReplaced, .secondProcess, .replaced, .excluded, .noIdentity, .otherDigestKey,
             .otherMembers, .notAMember, .secondCluster, .cannotFound:

@@ -126,7 +126,12 @@ extension ReplicaNode {
         at now: Instant
     ) -> IdentityRefusal? {
         guard registry != nil else { return nil }
-        guard !raft.committedMembership.removed.contains(peer) else { return .removed(peer) }
+        let isForeign =
+            greeting.map { $0.isFormed && registry?.sharesDirectory(with: $0) == false } ?? false
+        // In its own cluster that number may still be a member's.
+        guard !raft.committedMembership.removed.contains(peer) else {
+            return isForeign ? .otherCluster(peer) : .removed(peer)
+        }
         if let greeting, greeting.digestKeyMark == digestKeyMark {
             registry?.checkFounding(
                 against: greeting,
@@ -144,7 +149,10 @@ extension ReplicaNode {
         }
         guard peers[peer] != nil else { return .notAMember(peer) }
         var refusal: IdentityRefusal?
-        if let greeting, isOutdatedOnlyVoter(greeting, peer, run: run) {
+        if isForeign, registry?.identity.isFormed == true, greeting?.digestKeyMark == digestKeyMark
+        {
+            refusal = .otherCluster(peer)
+        } else if let greeting, isOutdatedOnlyVoter(greeting, peer, run: run) {
             refusal = .onlyVoterLostData(peer)
         } else if let greeting {
             // Before anything is learned of it: nodes of different keys never form a cluster.
@@ -192,7 +200,11 @@ extension ReplicaNode {
     ) {
         guard kind != .other, registry != nil else { return }
         if kind == .removed { registry?.removed() }
-        registry?.refused(reason, voidsPromises: kind == .lostPromises)
+        if kind == .notMember {
+            registry?.refusedAsUnknown(by: peer, reason, own: raft.membership)
+        } else {
+            registry?.refused(reason, voidsPromises: kind == .lostPromises)
+        }
         membersChanged(at: now)
     }
 

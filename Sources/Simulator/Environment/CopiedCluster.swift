@@ -89,7 +89,7 @@ final class CopiedCluster {
         other.replica.peerConnected(id(a), at: now)
     }
 
-    private func accepts(_ judge: Process, _ peer: Process) -> Bool {
+    func accepts(_ judge: Process, _ peer: Process) -> Bool {
         let refusal = judge.replica.refusal(
             of: peer.replica.greeting,
             from: peer.replica.node,

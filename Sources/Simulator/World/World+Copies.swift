@@ -94,7 +94,7 @@ extension World {
         statistics.restored += 1
     }
 
-    private func configurationOnCopy(of host: Host) -> ReplicaConfiguration {
+    func configurationOnCopy(of host: Host) -> ReplicaConfiguration {
         host.run += 1
         host.release = .current
         return configuration(of: host)

@@ -241,6 +241,7 @@ extension World {
         checkErasedBytes()
         checkDirectories()
         returnToCopies()
+        meetEarlierCluster()
         trace.note(now, "END")
         isDone = true
     }
