@@ -508,6 +508,10 @@ package final class FrontEnd {
             }
         }
         guard isSweep else { return }
+        // These callers have waited in silence since before the majority was known to be lost.
+        if replica.isWithoutQuorum(at: now) {
+            replica.endHolds(by: now) { exchanges[$0]?.platform?.received.wantsDocument == true }
+        }
         actions += calls.takeDueProbes(health, replica).map(Action.probe)
         for context in calls.takeDue(shutdown, at: now) {
             guard let exchange = exchanges[context], case .outcome(_, let step) = exchange.wait

@@ -112,10 +112,12 @@ package struct ReadTable {
         }
     }
 
-    /// Nobody waits longer than until `end`.
-    mutating func endHolds(by end: Instant) {
+    /// No chosen context waits longer than until `end`.
+    mutating func endHolds(by end: Instant, of isChosen: (UInt64) -> Bool) {
         func endHolds(_ waiters: inout [Waiter]) {
-            for i in waiters.indices { waiters[i].deadline = min(waiters[i].deadline, end) }
+            for i in waiters.indices where isChosen(waiters[i].context) {
+                waiters[i].deadline = min(waiters[i].deadline, end)
+            }
         }
         endHolds(&collecting)
         for i in rounds.indices { endHolds(&rounds[i].waiters) }

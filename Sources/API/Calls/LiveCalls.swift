@@ -72,7 +72,7 @@ package final class LiveCalls {
         case .decided(let decision) where checkers.isImpaired:
             moveBeforeEntry(decision, platform, replica)
         case .queued(nil) where platform.acknowledgement == nil:
-            hold(platform, .undecided, replica, clocks)
+            hold(platform, .undecided, exchange, replica, clocks)
         case .unavailable(.noChecker, mayHold: true):
             findChecker(
                 exchange.attempt.flatMap { replica.machine.flow(of: $0) }?.checker,
@@ -80,7 +80,8 @@ package final class LiveCalls {
                 replica,
                 clocks.now
             )
-        case .unavailable(let reason, mayHold: true): hold(platform, reason, replica, clocks)
+        case .unavailable(let reason, mayHold: true):
+            hold(platform, reason, exchange, replica, clocks)
         default: nil
         }
     }
@@ -136,20 +137,20 @@ package final class LiveCalls {
 
     // MARK: Holds
 
-    /// Whether a live call should leave at once, instead of waiting here for a quorum or for missing entries.
+    /// Whether a live call should get a hold or leave at once, instead of waiting here for a quorum or for missing entries.
     func shouldMove(_ exchange: Exchange, _ replica: borrowing ReplicaNode, at clocks: Clocks)
         -> Bool
     {
         guard let platform = exchange.platform, platform.received.wantsDocument else {
             return false
         }
-        let isCutOff = replica.isWithoutQuorum(at: clocks.now)
-        guard isCutOff || replica.lag(at: clocks.now) == .behind else { return false }
+        if replica.isWithoutQuorum(at: clocks.now) { return true }
+        guard replica.lag(at: clocks.now) == .behind else { return false }
         let called = platform.received.calledOrigin
         return switch failover.destination(from: called) {
         case .here: false
         // A shared load balancer may send the call straight back, and a node that is only behind can serve it.
-        case .node(let other): isCutOff || other != called
+        case .node(let other): other != called
         case .fallbackURL: isDueForFallback(platform, at: clocks.wall)
         }
     }
@@ -157,6 +158,7 @@ package final class LiveCalls {
     private func hold(
         _ platform: PlatformCallback,
         _ reason: Unavailability,
+        _ exchange: Exchange,
         _ replica: borrowing ReplicaNode,
         _ clocks: Clocks
     ) -> Action {
@@ -169,22 +171,47 @@ package final class LiveCalls {
         case .fallbackURL where isDueForFallback(platform, at: clocks.wall):
             metrics.movedCalls += 1
             return .refuse(reason)
+        case .fallbackURL
+        where replica.isWithoutQuorum(at: clocks.now) && hasOwnFallback(platform, exchange, replica):
+            // The hold has no pause: it only puts the digits' digest into the URL that will fail.
+            return received.hold == nil
+                ? .hold(movingTo: received.calledOrigin, else: reason) : .refuse(reason)
         case .here, .fallbackURL: return .hold(movingTo: nil, else: reason)
         }
     }
 
     /// Only a request that was held before may fail: its URL has the digits' digest, and the platform passes that URL on.
-    ///
-    /// Behind one shared origin the call may have no fallback URL, and a hold passes the same balancer anyway.
     private func isDueForFallback(_ platform: PlatformCallback, at wall: WallTime) -> Bool {
-        let (provider, received) = (platform.provider, platform.received)
-        guard provider.traits.hasFallbackURL, let hold = received.hold, !hold.hasUsedFallback,
-            !received.isLastResort, !origins.isShared(received.calledOrigin)
-        else {
-            return false
-        }
+        guard platform.provider.traits.hasFallbackURL, mayFallBack(platform.received),
+            let hold = platform.received.hold
+        else { return false }
         let waited = wall.milliseconds - min(wall.milliseconds, hold.since.milliseconds)
         return waited >= Self.fallbackAfterMilliseconds
+    }
+
+    /// Behind one shared origin the call may have no fallback URL, and a hold passes the same balancer anyway.
+    private func mayFallBack(_ received: NormalizedCallback) -> Bool {
+        received.hold?.hasUsedFallback != true && !received.isLastResort
+            && !origins.isShared(received.calledOrigin)
+    }
+
+    /// Whether Verdict has set the call's fallback URL, in a dial or in each document, so that it surely has one.
+    private func hasOwnFallback(
+        _ platform: PlatformCallback,
+        _ exchange: Exchange,
+        _ replica: borrowing ReplicaNode
+    ) -> Bool {
+        let received = platform.received
+        guard mayFallBack(received) else { return false }
+        if let fallback = received.fallbackOrigin { return fallback != received.calledOrigin }
+        guard platform.provider.traits.hasFallbackURL else { return false }
+        if received.dial != nil { return true }
+        guard let attempt = exchange.attempt, replica.machine.hasLoadedDials(attempt) else {
+            return false
+        }
+        return replica.machine.attempt(attempt)?.dialing?.dials.contains {
+            $0.call == received.call
+        } == true
     }
 
     // MARK: Checkers

@@ -118,7 +118,9 @@ struct Proposer: ~Copyable {
         requests.expire(at: now, retryAfter: forwardRetry, learnedThrough: learnedThrough)
     }
 
-    mutating func endHolds(by end: Instant) { requests.endHolds(by: end) }
+    mutating func endHolds(by end: Instant, of isChosen: (UInt64) -> Bool) {
+        requests.endHolds(by: end, of: isChosen)
+    }
 
     mutating func failAll() -> [Completion] { requests.giveUpAll() }
 

@@ -64,9 +64,14 @@ extension ReplicaNode {
     /// Whoever waits, or comes from now on, is told what has come of it by `end`: for an orderly stop.
     package mutating func endHolds(by end: Instant) {
         holdsEndAt = min(holdsEndAt, end)
-        proposer.endHolds(by: holdsEndAt)
-        reads.endHolds(by: holdsEndAt)
+        endHolds(by: holdsEndAt) { _ in true }
         loader.limitWaits(to: holdsEndAt)
+    }
+
+    /// Lets the commits and reads of the chosen contexts time out by `end`.
+    package mutating func endHolds(by end: Instant, of isChosen: (_ context: UInt64) -> Bool) {
+        proposer.endHolds(by: end, of: isChosen)
+        reads.endHolds(by: end, of: isChosen)
     }
 
     /// Requests of this node's own clients that wait for their entry.

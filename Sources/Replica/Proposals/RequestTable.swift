@@ -223,9 +223,9 @@ package struct RequestTable {
         return completions
     }
 
-    /// Nobody waits longer than until `end`.
-    mutating func endHolds(by end: Instant) {
-        for slot in head..<slots.count where slots[slot].context != nil {
+    /// No chosen context waits longer than until `end`.
+    mutating func endHolds(by end: Instant, of isChosen: (UInt64) -> Bool) {
+        for slot in head..<slots.count where slots[slot].context.map(isChosen) == true {
             slots[slot].deadline = min(slots[slot].deadline, end)
         }
     }

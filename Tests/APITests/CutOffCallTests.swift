@@ -1,0 +1,51 @@
+@testable import TestSupport
+import API
+import HTTP
+import Raft
+import Testing
+
+@Suite("a caller at a node that loses its majority")
+struct CutOffCallTests {
+    /// A call at its gather, with production's timers.
+    private func call(isDialled: Bool, in cluster: VirtualCluster) throws -> Phone {
+        let carrier = cluster.carrier(201, #"{"sid":"CA1"}"#)
+        try cluster.configure([carrier])
+        try cluster.startAll()
+        if isDialled {
+            _ = try cluster.dial("va_1")
+            try cluster.awaitDials(["placed"], [])
+        } else {
+            try cluster.begin("va_1")
+        }
+        cluster.replicas.run(for: .seconds(3))
+        let phone = Phone(cluster, "va_1", at: try cluster.leader() % 3 + 1)
+        try phone.post()
+        return phone
+    }
+
+    @Test(
+        "gets a hold early, and only a fallback URL that surely exists right after it",
+        arguments: [true, false],
+        [PeerHealth.unreachable, .notReady]
+    )
+    func cutOff(isDialled: Bool, peers: PeerHealth) throws {
+        let cluster = try VirtualCluster(nodes: 3, timers: "")
+        let phone = try call(isDialled: isDialled, in: cluster)
+        cluster.healthOfDeadNodes = peers
+        for node in cluster.numbers where node != phone.node { cluster.kill(node) }
+        let start = cluster.replicas.now
+        #expect(try phone.press(VirtualCluster.digits).isHold)
+        #expect(cluster.replicas.now < start.advanced(by: .seconds(3)))
+        #expect(try phone.follow().status == (isDialled && peers == .unreachable ? 503 : 200))
+    }
+
+    @Test("notices nothing of an election")
+    func election() throws {
+        let cluster = try VirtualCluster(nodes: 3, timers: "")
+        let phone = try call(isDialled: true, in: cluster)
+        cluster.healthOfDeadNodes = .unreachable
+        cluster.replicas.cutOff(try cluster.leader() - 1)
+        let response = try phone.press(VirtualCluster.digits)
+        #expect(response.status == 200 && !response.isHold)
+    }
+}
