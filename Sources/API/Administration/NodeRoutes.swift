@@ -97,6 +97,15 @@ struct NodeRoutes {
         _ replica: inout ReplicaNode,
         at now: Instant
     ) throws(Problem) -> Wait? {
+        // All writes would wait until the transfer has timed out.
+        if let leader = replica.raft.leader, leader == node || forwards,
+            replica.raft.membership.isVoter(target),
+            replica.link(from: leader, to: target, at: now)?.isUp == false
+        {
+            var problem = Self.notTransferred(to: target, replica)
+            problem.detail += "; the leader cannot reach it"
+            throw problem
+        }
         switch replica.transferLeadership(to: target, at: now) {
         case nil: return .transfer(target)
         case .alreadyLeader: return nil

@@ -113,6 +113,15 @@ package enum BenchCommand {
             return .done
         }
         let result = try BenchRun(file, settings).result()
+        // Such responses are right for their flow, but the workloads expect fixed bytes.
+        if let first = result.tally.firstWrong,
+            ["HTTP/1.1 429", "verdict_proof="].contains(where: { first.contains($0) })
+        {
+            throw CommandFailure(
+                .no,
+                "bench needs a flow login without proof and max_attempts; remove both on this test cluster, and reload its nodes"
+            )
+        }
         Terminal.print(
             arguments.has("--json") ? BenchReport.json(result) : BenchReport.text(result)
         )
