@@ -2300,6 +2300,14 @@ components:
         retention_delay_seconds:
           type: integer
           description: How far retention is behind while it waits after a leap of the date; absent otherwise.
+        snapshot:
+          type: object
+          description: The progress of this node's download of a snapshot; absent if there is none.
+          required: [bytes, total_bytes]
+          properties:
+            bytes: {type: integer}
+            total_bytes: {type: integer}
+            seconds_left: {type: integer, description: At the rate so far; absent until a chunk has arrived.}
         refused_reload:
           type: string
           description: Why this node refused its last reload; absent once one succeeds.

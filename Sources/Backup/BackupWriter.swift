@@ -101,6 +101,17 @@ package struct BackupWriter: Sendable {
         return .entries(from: chain.next)
     }
 
+    /// Cuts a chunk of the log down to `limit` entries, and returns how many it had.
+    package static func trim(_ chunk: inout [UInt8], toEntries limit: Int) throws(JournalError)
+        -> Int
+    {
+        let entries = try EntryRecords.entries(in: chunk, from: source)
+        guard entries.count > limit else { return entries.count }
+        chunk = []
+        for entry in entries.prefix(limit) { EntryRecords.append(entry, to: &chunk) }
+        return entries.count
+    }
+
     /// Takes what was wanted.
     package mutating func take(_ bytes: [UInt8], on disk: inout some Disk) throws(JournalError) {
         guard !bytes.isEmpty else { throw Self.wrong("it is empty") }

@@ -8,6 +8,7 @@ package enum HTTPClient {
     /// Why there is no reply.
     package struct Failure: Error, CustomStringConvertible {
         package var description: String
+        package var isTimeout = false
     }
 
     /// More than any reply to a command has.
@@ -23,20 +24,36 @@ package enum HTTPClient {
         var request = request
         request.keepsAlive = false
         do {
-            let tls = origin.isSecure ? try trust ?? .client(trusting: nil) : nil
-            let connection = try BlockingConnection(to: origin.address, tls: tls, timeout: timeout)
+            let connection = try connect(to: origin, trust: trust, within: timeout)
             connection.send(request.bytes(host: authority(of: origin)))
-            return try response(on: connection, isHead: request.method == .head)
+            var parser = ResponseParser(limits: limits)
+            return try response(&parser, isHead: request.method == .head) {
+                try connection.receive()
+            }
         } catch {
-            throw Failure(description: "\(error)")
+            throw Failure(
+                description: "\(error)",
+                isTimeout: (error as? BlockingConnection.Failure)?.isTimeout == true
+            )
         }
     }
 
-    private static func response(on connection: BlockingConnection, isHead: Bool) throws -> Response
+    static func connect(to origin: WebOrigin, trust: TLSContext?, within timeout: Duration) throws
+        -> BlockingConnection
     {
-        var parser = ResponseParser(limits: limits)
+        let tls = origin.isSecure ? try trust ?? .client(trusting: nil) : nil
+        return try BlockingConnection(to: origin.address, tls: tls, timeout: timeout)
+    }
+
+    static func response(
+        _ parser: inout ResponseParser,
+        isHead: Bool = false,
+        receive: () throws -> [UInt8]
+    ) throws -> Response {
+        // It may have arrived with the one before.
+        if case .response(let reply, _) = parser.next(headOnly: isHead) { return reply }
         while true {
-            let chunk = try connection.receive()
+            let chunk = try receive()
             if !chunk.isEmpty { parser.feed(chunk) }
             switch chunk.isEmpty ? parser.finish() : parser.next(headOnly: isHead) {
             case .response(let reply, _): return reply
@@ -51,7 +68,7 @@ package enum HTTPClient {
         }
     }
 
-    private static var limits: MessageLimits {
+    static var limits: MessageLimits {
         var limits = MessageLimits()
         limits.bodyBytes = maxReplyBytes
         return limits

@@ -16,7 +16,7 @@ struct DiskReads {
         case replication(LogRead)
         /// Entries for a gap in a peer's log, or in this node's.
         case pull(LogRead)
-        case snapshotChunk(for: NodeID)
+        case snapshotChunk(for: NodeID, offset: UInt64)
         case backup(Backups.Chunk)
         case logScrub, manifestScrub, stateScrub, indexScrub
         case load, merge, indexRewrite, repair, recordCopy, intake

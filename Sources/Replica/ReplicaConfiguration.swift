@@ -49,6 +49,8 @@ package struct ReplicaConfiguration: Sendable {
     package var logSeconds: UInt64?
     /// A follower without any entry gets a checkpoint that stands for so many, instead of the entries.
     package var snapshotLag: UInt64 = 200_000
+    /// Bounds the smallest window of a snapshot's download, and so the size of its chunks.
+    package var maxSnapshotRequestBytes = PieceSize.largest
 
     /// Whether the state as of an entry is sooner fetched from others than made from the log.
     func isLong(_ index: LogIndex) -> Bool { index.number >= snapshotLag }

@@ -33,7 +33,7 @@ extension ReplicaNode {
                 answer(wanted.peer, wanted.from, [])
                 readFailed(error)
             }
-        case .snapshotChunk(let peer):
+        case .snapshotChunk(let peer, _):
             // An unreadable file is reported as missing; the peer starts over.
             answerFile(read.file, UInt64(read.offset), try? result.get(), to: peer)
         case .backup(let chunk):

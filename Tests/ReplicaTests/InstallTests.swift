@@ -189,6 +189,37 @@ struct InstallTests {
         cluster.expectEqualStates()
     }
 
+    @Test("is requested several chunks at a time, survives lost ones, and reports its progress")
+    func readAhead() throws {
+        let cluster = try cluster { $0.maxSnapshotRequestBytes = 128 }
+        var inFlight = 0
+        var mostInFlight = 0
+        var answers = 0
+        cluster.intercept = { _, _, message in
+            if case .pull(.fileWanted) = message { inFlight += 1 }
+            guard case .pull(.file) = message else { return message }
+            mostInFlight = max(mostInFlight, inFlight)
+            inFlight -= 1
+            answers += 1
+            return answers.isMultiple(of: 100) ? nil : message
+        }
+        try cluster.start(2)
+        var seen: [SnapshotProgress] = []
+        let isInstalled = cluster.run(atMost: .seconds(60)) {
+            if case let progress?? = cluster.look(2, { $0.snapshotProgress(at: cluster.now) }) {
+                seen.append(progress)
+            }
+            return cluster.notices.contains {
+                if case .installed = $0.notice { true } else { false }
+            }
+        }
+        #expect(isInstalled && mostInFlight >= 4 && answers > 100)
+        #expect(seen.map(\.bytes) == seen.map(\.bytes).sorted())
+        #expect(seen.last?.bytes == seen.last?.totalBytes && seen.last?.secondsLeft == 0)
+        cluster.run(for: .seconds(3))
+        cluster.expectEqualStates()
+    }
+
     @Test("goes on where it was however often its node starts anew")
     func restarts() throws {
         let cluster = try behind()

@@ -114,7 +114,7 @@ private struct BackupTransfer {
     init(_ all: ClusterClient, allowsGap: Bool) throws(CommandFailure) {
         var failures: [String] = []
         var status = ExitStatus.unreachable
-        let nodes = Self.worthiestFirst(all)
+        let nodes = BackupSource.bestFirst(all)
         for hasGap in [false, true] where allowsGap || !hasGap {
             failures = []
             for node in nodes {
@@ -138,24 +138,6 @@ private struct BackupTransfer {
             failures.append("use --allow-gap to back up the state and the log after the gap")
         }
         throw CommandFailure(status, failures.joined(separator: "\n         "))
-    }
-
-    /// The nodes in the order in which their copies are worth most.
-    ///
-    /// Who is well comes before who is not, and of those who has applied most. Who takes no part may have a state of
-    /// weeks ago, and is asked only by its number.
-    private static func worthiestFirst(_ all: ClusterClient) -> [ClusterFile.Node] {
-        guard all.nodes.count > 1 else { return all.nodes }
-        let rows = ClusterSummary(asking: all.file, within: min(all.timeout, .seconds(2))).nodes
-        func worth(_ node: ClusterFile.Node) -> (isWell: Int, applied: UInt64) {
-            guard let row = rows.first(where: { $0.node == node.node }) else { return (0, 0) }
-            let isWell = row.condition == "healthy" && row.disk == "good"
-            return (isWell ? 1 : 0, row.applied_index ?? 0)
-        }
-        let members = all.nodes.filter { node in
-            !rows.contains { $0.node == node.node && $0.condition == "excluded" }
-        }
-        return (members.isEmpty ? all.nodes : members).sorted { worth($0) > worth($1) }
     }
 
     /// Says that nothing more is asked for; a node that does not hear it finds out by itself.
@@ -191,15 +173,9 @@ private struct BackupTransfer {
         let (plan, isCompared) = try plan()
         do {
             var writer = try BackupWriter(plan, on: &disk)
-            while let wanted = writer.wanted {
-                let bytes: [UInt8]
-                switch wanted {
-                case .file(let file, let offset):
-                    bytes = try get(.backupFile(name, file: file, offset: offset)).bytes()
-                case .entries(let from):
-                    bytes = try get(.backupLog(name, from: from.number)).bytes()
-                }
-                try writer.take(bytes, on: &disk)
+            let pipeline = RequestPipeline(client, to: source, patience: Self.silence)
+            try BackupDownload(name, of: node, plan, pipeline).run {
+                try writer.take($0, on: &disk)
             }
             // Reading all of it again takes a while, in which nobody asks the node for more.
             end()

@@ -26,7 +26,11 @@ package enum StatusCommand {
         let file = try ClusterFile.load(arguments)
         _ = try file.tokens.read
         let timeout = Duration.seconds(try arguments.integer("--timeout", 1...600) ?? 1)
-        var summary = ClusterSummary(asking: file, within: timeout)
+        var summary = ClusterSummary(
+            asking: file,
+            within: timeout,
+            timeoutAdvice: "; raise --timeout for a distant node"
+        )
         var webhooks: WebhookList?
         // A release without this route has no changes either.
         if let leader = file.nodes.first(where: { $0.node == summary.leader }) {
@@ -68,6 +72,7 @@ package struct ClusterSummary: Encodable, Sendable {
         var avoids_leading: [String]?
         var running_out: [String]?
         var refused_reload: String?
+        var snapshot: TransferProgress?
         /// What it says of itself: `healthy`, or what keeps it from doing all that it is there for.
         var condition: String?
         /// The data directory that stands for it, as it says itself or else as the leader does.
@@ -140,6 +145,7 @@ package struct ClusterSummary: Encodable, Sendable {
                 row.avoids_leading = own?.avoids_leading
                 row.running_out = answer.view.running_out
                 row.refused_reload = answer.view.refused_reload
+                row.snapshot = answer.view.snapshot
                 row.caught_up = own?.caught_up
                 row.condition = own?.condition
                 row.directory = own?.directory
@@ -188,7 +194,7 @@ package struct ClusterSummary: Encodable, Sendable {
     }
 
     /// Asks every node.
-    init(asking file: ClusterFile, within timeout: Duration) {
+    init(asking file: ClusterFile, within timeout: Duration, timeoutAdvice: String = "") {
         var answers: [(node: Int, view: ClusterView)] = []
         var failures: [Int: String] = [:]
         var refusingToken: Set<Int> = []
@@ -202,7 +208,7 @@ package struct ClusterSummary: Encodable, Sendable {
                 }
                 answers.append((node.node, view))
             } catch {
-                failures[node.node] = "\(error)"
+                failures[node.node] = "\(error)" + (error.isTimeout ? timeoutAdvice : "")
             }
         }
         self.init(file.nodes, answers: answers, failures: failures, refusingToken: refusingToken)
@@ -290,6 +296,9 @@ package struct ClusterSummary: Encodable, Sendable {
             if leader != nil, node.condition == "healthy", node.caught_up == false {
                 text += "\nnode \(node.node) is behind, and is not ready until it has caught up; "
                 text += "stop no other node"
+            }
+            if let snapshot = node.snapshot {
+                text += "\nnode \(node.node) downloads a snapshot: \(snapshot)"
             }
             if let time = node.slow_sync_ms {
                 text += "\nnode \(node.node) has a slow disk: a sync takes \(time) ms"

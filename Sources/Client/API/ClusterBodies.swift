@@ -56,6 +56,7 @@ package struct ClusterView: Decodable, Sendable {
     package var running_out: [String]?
     package var restored: Restored?
     package var refused_reload: String?
+    package var snapshot: TransferProgress?
     /// Fingerprints of its settings, by name.
     package var configuration: [String: String]?
     /// The node that would lead best, and the mean of a decision with this leader and that one.

@@ -1,5 +1,5 @@
 import Journal
-import Raft
+package import Raft
 import Store
 import Verification
 
@@ -7,6 +7,10 @@ import Verification
 extension ReplicaNode {
     /// A checkpoint is being fetched: what was committed since is not known here before it is in place.
     package var isFetchingCheckpoint: Bool { installer.isActive }
+
+    package func snapshotProgress(at now: Instant) -> SnapshotProgress? {
+        installer.progress(at: now)
+    }
 
     /// A leader has not got the entries that this node needs, but a checkpoint.
     mutating func receiveOffer(_ entry: EntryID, from peer: NodeID, at now: Instant) {
@@ -23,7 +27,7 @@ extension ReplicaNode {
         perform(installer.tick(&store, at: now), at: now)
     }
 
-    func installFacts(at now: Instant) -> SnapshotInstaller.Facts {
+    private func installFacts(at now: Instant) -> SnapshotInstaller.Facts {
         SnapshotInstaller.Facts(
             reachable: peers.voters(at: now),
             voterCount: raft.membership.voters.count,
@@ -36,8 +40,15 @@ extension ReplicaNode {
         for step in steps {
             switch step {
             case .requestChunk(let source):
-                let bytes = peers.chunkSize(from: source, at: now)
-                perform(installer.request(bytes: bytes, leader: raft.leader, at: now), at: now)
+                let link = SnapshotInstaller.Link(
+                    bytes: min(
+                        peers.chunkSize(from: source, at: now),
+                        configuration.maxSnapshotRequestBytes
+                    ),
+                    pipelines: peers[source]?.announcedLevel ?? .one >= .eight
+                )
+                let facts = installFacts(at: now)
+                perform(installer.request(over: link, leader: raft.leader, facts, at: now), at: now)
             case .send(let message, let peer): output.send(.pull(message), to: peer)
             case .manifestReceived(let manifest, let source):
                 let next = installer.begin(

@@ -80,10 +80,10 @@ extension ReplicaNode {
             return answerFile(file, offset, nil, to: peer)
         }
         // The answer is on its way, from a slow disk.
-        guard !diskReads.owners.contains(.snapshotChunk(for: peer)) else { return }
+        guard !diskReads.owners.contains(.snapshotChunk(for: peer, offset: offset)) else { return }
         pulling.offered[at].lastRun = offered.handles.first { store.run($0)?.file == file }
         let read = DiskRead(file, at: Int(offset), count: count)
-        diskReads.issue(read, for: .snapshotChunk(for: peer), into: &output)
+        diskReads.issue(read, for: .snapshotChunk(for: peer, offset: offset), into: &output)
     }
 
     /// Returns whether the checkpoint at `entry` may be sent; if not, its comparison is requested.

@@ -90,16 +90,10 @@ extension ReplicaNode {
         case .fileWanted(let file, let offset, let count):
             serveFile(file, offset: offset, count: count, to: peer, at: now)
         case .file(let file, let offset, let bytes):
-            let facts = installFacts(at: now)
-            let steps = installer.receive(
-                bytes,
-                of: file,
-                offset: offset,
-                from: peer,
-                facts,
+            perform(
+                installer.receive(bytes, of: file, offset: offset, from: peer, at: now),
                 at: now
             )
-            perform(steps, at: now)
         case .recordWanted(let trace): copies.enqueue(trace, from: peer)
         case .record(let trace, let payload):
             repairs.receive(payload, for: trace, from: peer, peers, at: now)

@@ -2,6 +2,14 @@ import Journal
 import Raft
 import Store
 
+/// How far this node's download of a snapshot has come.
+package struct SnapshotProgress: Hashable, Sendable {
+    package let bytes: Int
+    package let totalBytes: Int
+    /// At the rate so far; `nil` until a chunk has arrived.
+    package var secondsLeft: Int?
+}
+
 /// One attempt of `SnapshotInstaller`: its progress, and the disk batches that it needs.
 ///
 /// Nothing counts until the manifest replaces this node's, in one step. A process that ends earlier
@@ -27,8 +35,11 @@ struct SnapshotDownload {
     /// Names the new manifest until it is published; an abandoned attempt's may be in the way.
     var temporary = ""
     var askedAt: Instant
-    /// Bytes requested.
+    /// Bytes requested of the manifest.
     var asked = 0
+    var ahead = ReadAhead()
+    /// When the first run was due, and the bytes that earlier attempts had left.
+    var start: (at: Instant, bytes: Int)?
     /// Consecutive requests without a response.
     var unanswered = 0
     /// Verifies the current run; `nil` if that is accepted despite corruption.
@@ -58,6 +69,25 @@ struct SnapshotDownload {
     }
 
     var runs: [Run] { ours?.runs ?? [] }
+
+    var receivedBytes: Int {
+        let partial = if case .run(_, let offset) = phase { offset } else { 0 }
+        return here.reduce(partial + (rest?.run.count ?? 0)) { $0 + theirs[$1].bytes }
+    }
+
+    func progress(at now: Instant) -> SnapshotProgress? {
+        guard let start else { return nil }
+        let total = theirs.reduce(0) { $0 + $1.bytes }
+        var progress = SnapshotProgress(bytes: receivedBytes, totalBytes: total)
+        if progress.bytes > start.bytes {
+            let shareLeft = Double(total - progress.bytes) / Double(progress.bytes - start.bytes)
+            progress.secondsLeft = Int(
+                (Duration.nanoseconds(now.nanoseconds(since: start.at)) * shareLeft).components
+                    .seconds
+            )
+        }
+        return progress
+    }
 
     /// The runs that have no file yet.
     var uncreated: [Run] {

@@ -7,7 +7,7 @@ import Verification
 struct SnapshotInstaller: ~Copyable {
     /// What the node must do, in order.
     enum Action {
-        /// Call `request` with the link's chunk size.
+        /// Call `request`.
         case requestChunk(from: NodeID)
         case send(PullMessage, to: NodeID)
         /// Call `begin`.
@@ -29,6 +29,13 @@ struct SnapshotInstaller: ~Copyable {
         var voterCount: Int
         var isRebuilding: Bool
         var hasState: Bool
+    }
+
+    struct Link {
+        /// What may always be in flight.
+        let bytes: Int
+        /// A release before 0.8.0 drops a request while it reads for another.
+        let pipelines: Bool
     }
 
     private static let maxUnanswered = 10
@@ -77,6 +84,8 @@ struct SnapshotInstaller: ~Copyable {
     var isPublishing: Bool { if case .publishing = download?.phase { true } else { false } }
     var acceptsCorruptSource: Bool { refusedCopies < Self.maxRefusedCopies }
 
+    func progress(at now: Instant) -> SnapshotProgress? { download?.progress(at: now) }
+
     // MARK: Requests
 
     /// Starts a download unless one is active or the backoff lasts.
@@ -100,9 +109,44 @@ struct SnapshotInstaller: ~Copyable {
         return [.requestChunk(from: download.source)]
     }
 
-    mutating func request(bytes: Int, leader: NodeID?, at now: Instant) -> [Action] {
+    mutating func request(over link: Link, leader: NodeID?, _ facts: Facts, at now: Instant)
+        -> [Action]
+    {
+        guard case .run = download?.phase else {
+            return requestManifest(bytes: link.bytes, leader: leader, at: now)
+        }
+        let actions = writeArrivedChunks(facts, at: now)
+        if case .abandon = actions.last { return actions }
+        return actions + requestChunks(over: link, at: now)
+    }
+
+    private mutating func requestChunks(over link: Link, at now: Instant) -> [Action] {
+        guard var job = download, case .run(let at, let offset) = job.phase else { return [] }
+        if job.wanted != nil, job.ahead.isWaiting,
+            job.askedAt.advanced(by: ReplicaNode.pullPatience) <= now
+        {
+            job.unanswered += 1
+            guard job.unanswered < Self.maxUnanswered else {
+                return [.abandon("\(job.source) does not answer")]
+            }
+            job.ahead = ReadAhead()
+        }
+        let run = job.theirs[at]
+        let ranges = job.ahead.requests(for: offset..<run.bytes, of: run.file, over: link, at: now)
+        if !ranges.isEmpty { job.askedAt = now }
+        download = job
+        return ranges.map {
+            .send(
+                .fileWanted(run.file, offset: UInt64($0.lowerBound), count: UInt32($0.count)),
+                to: job.source
+            )
+        }
+    }
+
+    private mutating func requestManifest(bytes: Int, leader: NodeID?, at now: Instant) -> [Action]
+    {
         guard var job = download, let (file, offset) = job.wanted else { return [] }
-        if job.unanswered > 0, file == RunName.manifest, withheld?.by != job.source {
+        if job.unanswered > 0, withheld?.by != job.source {
             withheld = (job.source, job.askedAt)
         }
         job.askedAt = now
@@ -114,7 +158,7 @@ struct SnapshotInstaller: ~Copyable {
             return [.abandon("\(job.source) does not answer")]
         }
         // Nothing is lost yet, and the leader answers sooner.
-        if case .manifest = job.phase, let leader, leader != job.source {
+        if let leader, leader != job.source {
             return [.abandon("\(job.source) does not lead any more")]
         }
         return [
@@ -145,15 +189,13 @@ struct SnapshotInstaller: ~Copyable {
         of file: String,
         offset: UInt64,
         from peer: NodeID,
-        _ facts: Facts,
         at now: Instant
     ) -> [Action] {
         withheld = nil
-        guard var job = download, job.source == peer, let wanted = job.wanted, wanted.file == file,
-            UInt64(wanted.offset) == offset
-        else { return [] }
-        job.unanswered = 0
+        guard var job = download, job.source == peer else { return [] }
         if case .manifest(let before) = job.phase {
+            guard file == RunName.manifest, offset == before.count else { return [] }
+            job.unanswered = 0
             guard let bytes else {
                 return backOff(Self.stalePause, "the checkpoint is not there", at: now)
             }
@@ -171,9 +213,21 @@ struct SnapshotInstaller: ~Copyable {
                 return [.abandon("\(error)")]
             }
         }
-        guard case .run(let at, let done) = job.phase else { return [] }
+        guard job.ahead.store(bytes ?? [], of: file, offset: offset, at: now) else { return [] }
+        job.unanswered = 0
+        job.askedAt = now
+        download = job
+        return [.requestChunk(from: peer)]
+    }
+
+    /// Verifies and queues the next bytes, if they have arrived and the disk is free.
+    private mutating func writeArrivedChunks(_ facts: Facts, at now: Instant) -> [Action] {
+        guard var job = download, case .run(let at, _) = job.phase, let (file, done) = job.wanted,
+            let bytes = job.ahead.take(from: done, of: file)
+        else { return [] }
         let run = job.theirs[at]
-        guard let bytes, !bytes.isEmpty, done + bytes.count <= run.bytes else {
+        let peer = job.source
+        guard !bytes.isEmpty, done + bytes.count <= run.bytes else {
             // The source has forgotten its offer and is asked again. A second miss means that it
             // cannot read the file; prompt retries would never end.
             let isRepeat = missing?.file == file && missing?.offset == done
@@ -274,6 +328,7 @@ struct SnapshotInstaller: ~Copyable {
         job.theirs = manifest.runs
         job.ours = ours
         job.allocate(reserve: reserve, directory)
+        job.start = (now, job.receivedBytes)
         if job.isListed { fetched.listed() }
         download = job
         return [.require(level), .notify(.installBegun(manifest.entry, from: job.source))]

@@ -1,4 +1,5 @@
 internal import HTTP
+internal import Replica
 internal import Verification
 
 /// The body of `GET /v1/cluster`: the cluster as one node sees it.
@@ -138,6 +139,8 @@ package struct ClusterBody: Hashable, Sendable {
     var runningOut: [String] = []
     var restored: RestorePoint?
     var refusedReload: String?
+    /// Set while the answering node downloads one.
+    var snapshot: SnapshotProgress?
     /// The mean of a decision over all regions, in milliseconds of round trips: with the leader there
     /// is, and with the best one.
     package var decisionMilliseconds: Double?
@@ -248,6 +251,14 @@ package struct ClusterBody: Hashable, Sendable {
             json.beginArray()
             for warning in runningOut { json.string(warning) }
             json.endArray()
+        }
+        if let snapshot {
+            json.key("snapshot")
+            json.beginObject()
+            json.member("bytes", snapshot.bytes)
+            json.member("total_bytes", snapshot.totalBytes)
+            if let seconds = snapshot.secondsLeft { json.member("seconds_left", seconds) }
+            json.endObject()
         }
         if let restored { json.restored(restored) }
         if let refusedReload { json.member("refused_reload", refusedReload) }

@@ -84,6 +84,7 @@ extension NodeLoop {
             tls.warnings.map { "certificate \($0)" }
             + Headroom.warnings(configuration, secrets, replica, at: clusterTime)
         body.restored = replica.machine.restores.newest
+        body.snapshot = replica.snapshotProgress(at: now)
         body.refusedReload = refusedReload
         body.cluster = configuration.cluster
         body.links = clusterLinks()

@@ -45,6 +45,8 @@ extension World {
         replica.logSeconds = plan.upkeep?.logSeconds
         replica.journal.segmentSpan = plan.upkeep.map { 1000 * $0.segmentSeconds }
         if !plan.keepsLog { replica.snapshotLag = 30 }
+        // Simulated data files are small.
+        if host.run.isMultiple(of: 2) { replica.maxSnapshotRequestBytes = 8192 }
         replica.diskStall = .nanoseconds(Int64(plan.diskStall))
         replica.digestInterval = .nanoseconds(Int64(plan.digestInterval))
         replica.scrubInterval = .nanoseconds(Int64(plan.scrubInterval))
