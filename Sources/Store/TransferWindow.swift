@@ -1,13 +1,13 @@
 /// How many chunks of a snapshot or backup may be requested at once.
 ///
-/// As in TCP Vegas, it grows until the chunks begin to queue. Heartbeats and commits wait in that same queue.
+/// As in LEDBAT (RFC 6817), it aims at a short queueing delay. Heartbeats and commits wait in that same queue.
 package struct TransferWindow: Sendable {
-    /// A chunk has queued if it takes so many times as long as the fastest.
-    private static let queueingFactor = 1.3
+    /// The delay to aim at, as a share of the fastest chunk's time.
+    private static let targetShare = 0.2
     /// Covers the jitter of a short link, in nanoseconds.
     private static let slack = 2e6
-    /// For each chunk, so the window grows by half or halves in a round trip.
-    private static let step = 0.5
+    /// The most that it changes in a round trip; more would overshoot.
+    private static let gain = 0.2
 
     private let range: ClosedRange<Int>
     private var size: Double
@@ -22,8 +22,9 @@ package struct TransferWindow: Sendable {
 
     package mutating func arrived(afterNanoseconds latency: UInt64) {
         fastest = min(fastest, Double(latency))
-        let hasQueued = Double(latency) > fastest * Self.queueingFactor + Self.slack
-        size += hasQueued ? -Self.step : Self.step
+        let target = fastest * Self.targetShare + Self.slack
+        let delay = Double(latency) - fastest
+        size += Self.gain * max(-1, 1 - delay / target)
         size = min(max(size, Double(range.lowerBound)), Double(range.upperBound))
     }
 }

@@ -191,7 +191,10 @@ struct InstallTests {
 
     @Test("is requested several chunks at a time, survives lost ones, and reports its progress")
     func readAhead() throws {
-        let cluster = try cluster { $0.maxSnapshotRequestBytes = 128 }
+        let cluster = try cluster {
+            $0.maxSnapshotRequestBytes = 128
+            $0.release = .current
+        }
         var inFlight = 0
         var mostInFlight = 0
         var answers = 0
@@ -201,7 +204,7 @@ struct InstallTests {
             mostInFlight = max(mostInFlight, inFlight)
             inFlight -= 1
             answers += 1
-            return answers.isMultiple(of: 100) ? nil : message
+            return [50, 100].contains(answers) ? nil : message
         }
         try cluster.start(2)
         var seen: [SnapshotProgress] = []
@@ -213,7 +216,8 @@ struct InstallTests {
                 if case .installed = $0.notice { true } else { false }
             }
         }
-        #expect(isInstalled && mostInFlight >= 4 && answers > 100)
+        #expect(isInstalled && answers > 100)
+        #expect(mostInFlight >= 4)
         #expect(seen.map(\.bytes) == seen.map(\.bytes).sorted())
         #expect(seen.last?.bytes == seen.last?.totalBytes && seen.last?.secondsLeft == 0)
         cluster.run(for: .seconds(3))
