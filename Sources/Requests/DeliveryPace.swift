@@ -31,7 +31,7 @@ struct DeliveryPace {
         let since: Instant
         let isSlowStart: Bool
         /// Nothing was accepted, and no limit was stated; so the first delivery ends it.
-        let isOutage: Bool
+        var isOutage: Bool
     }
 
     /// The end of the pause that the receiver has asked for.
@@ -95,6 +95,9 @@ struct DeliveryPace {
         )
         nextSendAt = max(nextSendAt, now)
     }
+
+    /// The probes show that the failures do not depend on the rate.
+    mutating func noteOutage() { limit?.isOutage = true }
 
     mutating func pause(seconds: UInt64, at now: Instant) {
         pausedUntil = max(pausedUntil, now.advanced(by: .seconds(seconds)))

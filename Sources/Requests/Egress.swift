@@ -12,6 +12,7 @@ package struct Egress: Sendable {
     private static let conclusiveFailures = 5
 
     private var report: ServiceReport
+    private var reached = 0
     private var nextReportAt = Instant(nanoseconds: 0)
 
     package init(_ kind: ServiceReport.Kind) { report = ServiceReport(kind) }
@@ -20,7 +21,11 @@ package struct Egress: Sendable {
     package func asked(about name: String, _ replica: borrowing ReplicaNode, at now: Instant)
         -> Set<Reachability.Step>
     {
-        Set(peers(replica, now).compactMap { finding(on: name, of: $0, replica)?.fault })
+        let steps = peers(replica, now).compactMap { peer -> Reachability.Step? in
+            if hasNames(peer, replica) { return peer.services[report.kind]?.findings[name]?.fault }
+            return counts(of: peer)?.unreachable ?? 0 > 0 ? .connection : nil
+        }
+        return Set(steps)
     }
 
     /// For an unreachable service: the peers that are known to reach it, and whether others are still probing.
@@ -36,7 +41,12 @@ package struct Egress: Sendable {
         var reaching: [NodeID] = []
         var isComplete = true
         for peer in peers(replica, now) {
-            let finding = finding(on: service.name, of: peer, replica) ?? ServiceReport.Finding()
+            guard hasNames(peer, replica) else {
+                if counts(of: peer)?.reached ?? 0 > reached { reaching.append(peer.node) }
+                continue
+            }
+            let finding =
+                peer.services[report.kind]?.findings[service.name] ?? ServiceReport.Finding()
             guard finding.fault == nil else { continue }
             guard let passes = finding.passes[step] else {
                 isComplete = false
@@ -63,7 +73,7 @@ package struct Egress: Sendable {
             }
         }
         let lacking = current.findings.keys.count { name in !services.contains { $0.name == name } }
-        var reached = 0
+        reached = 0
         for (name, reachability) in services {
             let finding = reachability.finding(at: now)
             current.findings[name] = finding.fault != nil || !finding.passes.isEmpty ? finding : nil
@@ -101,23 +111,15 @@ package struct Egress: Sendable {
     }
 
     private func hasNames(_ peer: PeerState, _ replica: borrowing ReplicaNode) -> Bool {
-        min(peer.release?.level ?? .one, replica.configuration.release.level) >= .eight
+        peer.sharesServiceNames(with: replica.configuration.release)
     }
 
-    /// An older release reports only counts, so it is taken to reach all of its services or none.
-    private func finding(on name: String, of peer: PeerState, _ replica: borrowing ReplicaNode)
-        -> ServiceReport.Finding?
-    {
-        if hasNames(peer, replica) { return peer.services[report.kind]?.findings[name] }
-        let counts =
-            switch report.kind {
-            case .carriers: peer.vitals?.preference?.carriers
-            case .receivers: peer.vitals?.preference?.receivers
-            case .checkers: peer.vitals?.checkers
-            }
-        var finding = ServiceReport.Finding()
-        if counts?.unreachable ?? 0 > 0 { finding.fault = .connection }
-        for step in Reachability.Step.allCases { finding.passes[step] = counts?.reached ?? 0 > 0 }
-        return finding
+    /// An older release reports nothing else.
+    private func counts(of peer: PeerState) -> LeaderPreference.Services? {
+        switch report.kind {
+        case .carriers: peer.vitals?.preference?.carriers
+        case .receivers: peer.vitals?.preference?.receivers
+        case .checkers: peer.vitals?.checkers
+        }
     }
 }

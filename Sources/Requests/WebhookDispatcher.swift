@@ -162,6 +162,7 @@ package struct WebhookDispatcher {
         let time = WallTime(milliseconds: logTime.milliseconds)
         var current = takeSession(in: replica.raft.currentTerm, over: committed, now, time)
         current.clock = (now, time.milliseconds)
+        if isUnreachable { current.pace.noteOutage() }
         var deliveries: [Delivery] = []
         if !committed.isPaused, !current.isGone, !(isUnreachable && replica.isOutranked) {
             let end = min(committed.cursor + window, replica.machine.feed(stream).count)

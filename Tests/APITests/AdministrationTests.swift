@@ -95,6 +95,26 @@ struct AdministrationTests {
         }
     }
 
+    @Test(
+        "a transfer to a node that is known to be unreachable is refused at once",
+        arguments: [1, 2]
+    )
+    func transferToDeadNode(node: Int) throws {
+        try withLeader { cluster in
+            cluster.replicas.cutOff(2)
+            cluster.replicas.run(for: .seconds(3))
+            let refusal = try cluster.post(
+                "cluster/leader",
+                #"{"node":3,"forward":true}"#,
+                at: node
+            )
+            #expect(
+                refusal.problem?.name == "not-handed-over"
+                    && refusal.text.contains("cannot reach it")
+            )
+        }
+    }
+
     @Test("a learner that lags is refused within seconds, and promoted once it has caught up")
     func laggingLearner() throws {
         try withLeader(nodes: 4) { cluster in

@@ -213,8 +213,8 @@ struct ServiceFaultPropertyTests {
             seconds: seconds
         )
         let requests = service.exchanges.count - before + service.probes.count
-        // The pace needs three failures in a second, which such a receiver gives at five requests.
-        let allowed = draw.kind == .receiver && status == 503 ? max(5, 2 * limit) : 2 * limit
+        // A bare 503 lowers the rate only once two thirds of the tries fail.
+        let allowed = draw.kind == .receiver && status == 503 ? 7 * limit / 2 : 2 * limit
         #expect(requests < allowed * seconds, "no storm")
     }
 }

@@ -43,6 +43,14 @@ private struct Ends: ~Copyable {
 
 @Suite("sockets")
 struct SocketTests {
+    @Test("an address that only a NAT has gets its remedy")
+    func foreignAddress() {
+        let error = #expect(throws: SystemError.self) {
+            _ = try Listener(on: HostPort(host: "203.0.113.7", port: 9443))
+        }
+        #expect(error?.description.contains("0.0.0.0:9443") == true)
+    }
+
     @Test("bytes go both ways, and who has none would block", arguments: ["127.0.0.1", "::1"])
     func roundTrip(host: String) throws {
         let listener = try Listener(on: HostPort(host: host, port: 0))

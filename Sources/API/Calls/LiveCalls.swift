@@ -195,16 +195,14 @@ package final class LiveCalls {
             && !origins.isShared(received.calledOrigin)
     }
 
-    /// Whether Verdict has set the call's fallback URL, in a dial or in each document, so that it surely has one.
+    /// Whether Verdict has set the call's fallback URL in a dial, so that it surely has one.
     private func hasOwnFallback(
         _ platform: PlatformCallback,
         _ exchange: Exchange,
         _ replica: borrowing ReplicaNode
     ) -> Bool {
         let received = platform.received
-        guard mayFallBack(received) else { return false }
-        if let fallback = received.fallbackOrigin { return fallback != received.calledOrigin }
-        guard platform.provider.traits.hasFallbackURL else { return false }
+        guard platform.provider.traits.hasFallbackURL, mayFallBack(received) else { return false }
         if received.dial != nil { return true }
         guard let attempt = exchange.attempt, replica.machine.hasLoadedDials(attempt) else {
             return false

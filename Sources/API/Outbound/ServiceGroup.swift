@@ -49,7 +49,9 @@ struct ServiceGroup {
             if let tokens = member.tokens {
                 tokens.client.watch(tokens.target, asked: asked, log: log, at: now)
             }
-            guard member.reachability.isUnreachable else { continue }
+        }
+        report(to: &replica, at: now)
+        for member in members where member.reachability.isUnreachable {
             let found = egress.alternatives(
                 for: (member.name, member.reachability),
                 replica,
@@ -62,7 +64,6 @@ struct ServiceGroup {
                 down.insert(member.name)
             }
         }
-        report(to: &replica, at: now)
     }
 
     /// Tells the cluster what this node reaches.

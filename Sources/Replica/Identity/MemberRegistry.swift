@@ -258,9 +258,9 @@ final class MemberRegistry {
             trusts(greeting) ? own.voters == [node] : member(peer) == nil && !identity.wasRestored
         else { return }
         strangers.insert(peer)
-        // One node of an earlier cluster greets in the same way, but its majority no longer runs.
-        guard
-            own.voters == [node] || theirs.voters.count(where: strangers.contains) >= theirs.quorum
+        // One node of an earlier cluster greets in the same way, so it takes two.
+        let witnesses = strangers.count { member($0) == nil }
+        guard own.voters == [node] || theirs.voters == [peer] || witnesses > 1
         else { return }
         leaveCluster(as: identity.directory)
         mayForm = false

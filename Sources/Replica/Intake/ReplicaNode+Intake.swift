@@ -77,7 +77,7 @@ extension ReplicaNode {
 
     /// Whether no majority could be reached for so long that it is more than an election.
     package func isWithoutQuorum(at now: Instant) -> Bool {
-        guard let since = cannotCommitSince else { return false }
+        guard let since = cannotCommitSince, !canCommit else { return false }
         return since.advanced(nanoseconds: 4 * raft.timing.replyTimeout) <= now
     }
 

@@ -84,6 +84,12 @@ package struct PeerState: Hashable, Sendable {
     }
 
     var understandsLevelTwo: Bool { announcedLevel ?? .one >= .two }
+    var understandsLevelEight: Bool { announcedLevel ?? .one >= .eight }
+
+    /// Whether it and a node of this release tell each other the names of failing services.
+    package func sharesServiceNames(with own: Release) -> Bool {
+        min(release?.level ?? .one, own.level) >= .eight
+    }
 
     /// A peer heard from within this time counts as reachable.
     static let reachableWithin = Duration.seconds(2)

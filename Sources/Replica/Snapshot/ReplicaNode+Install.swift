@@ -45,7 +45,7 @@ extension ReplicaNode {
                         peers.chunkSize(from: source, at: now),
                         configuration.maxSnapshotRequestBytes
                     ),
-                    pipelines: peers[source]?.announcedLevel ?? .one >= .eight
+                    pipelines: peers[source]?.understandsLevelEight == true
                 )
                 let facts = installFacts(at: now)
                 perform(installer.request(over: link, leader: raft.leader, facts, at: now), at: now)

@@ -186,7 +186,13 @@ package final class OutboundClient: ServiceClient {
         addresses.resolved(answer, at: now)
         let error: String? = if case .failure(let error) = answer { error.operation } else { nil }
         if !addresses.addresses.isEmpty { monitor.lookupEnded(error: error) }
-        for connection in connections.values where connection.phase == .resolving {
+        for connection in connections.values {
+            // A slow answer may show that the name has moved.
+            let isAstray =
+                connection.phase == .connecting
+                && !connection.addresses.prefix(1).allSatisfy(addresses.addresses.contains)
+            guard connection.phase == .resolving || isAstray && error == nil else { continue }
+            connection.stream.take()?.close()
             if let error {
                 broke(connection, error, at: now)
             } else {

@@ -7,6 +7,7 @@ struct PeerAddresses {
     /// The name's last answer.
     private(set) var resolved: [ResolvedAddress] = []
     private var isSourceDue = false
+    private(set) var hasDialledSource = false
     private var dialled: ResolvedAddress?
     private var lastWorking: ResolvedAddress?
     /// A lookup can outlast the connection attempt that began it.
@@ -21,11 +22,13 @@ struct PeerAddresses {
     /// After each lookup's addresses comes the `source` of the peer's own connection: DNS may not know yet that it has moved.
     mutating func next(for host: HostPort, source: String?) -> ResolvedAddress? {
         dialled = ResolvedAddress.numeric(host) ?? untried.popLast()
+        hasDialledSource = false
         if dialled == nil, isSourceDue, let source,
             let address = ResolvedAddress.numeric(HostPort(host: source, port: host.port)),
             !resolved.contains(address)
         {
             isSourceDue = false
+            hasDialledSource = true
             dialled = address
         }
         return dialled

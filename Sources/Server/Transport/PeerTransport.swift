@@ -450,7 +450,9 @@ final class PeerTransport {
         link.stream?.close()
         link.stream = nil
         link.decoder = FrameDecoder()
-        if !link.isUp, link.addresses.isExhausted { link.candidates.reverse() }
+        if !link.isUp, link.addresses.isExhausted, !link.addresses.hasDialledSource {
+            link.candidates.reverse()
+        }
         link.state = .down(until: now.advanced(by: link.backoff))
         link.backoff = min(link.backoff * 2, PeerLink.longestBackoff)
     }
