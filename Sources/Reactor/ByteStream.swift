@@ -1,3 +1,4 @@
+import CLinux
 import Glibc
 package import TLS
 
@@ -37,6 +38,11 @@ package final class ByteStream {
 
     /// How an outgoing connection attempt ended: 0, or the error number.
     package var connectionError: Int32 { Socket.connectionError(descriptor) }
+    /// Whether the other end has closed or reset the connection, even if its bytes are still unread.
+    package var isHungUp: Bool {
+        var entry = pollfd(fd: descriptor.number, events: Int16(EPOLLRDHUP.rawValue), revents: 0)
+        return unsafe poll(&entry, 1, 0) > 0
+    }
     package var isHandshaking: Bool { tls?.isEstablished == false }
 
     /// Puts all further bytes through TLS; `output` waits until the other end is verified.

@@ -145,11 +145,11 @@ final class NodeLoop {
                 if PollToken.kind(event.token) == .http,
                     Clock.monotonic() >= now.nanoseconds + NodeLoop.requestTime
                 {
-                    http.postpone(event)
-                } else {
-                    dispatch(event)
+                    continue
                 }
+                dispatch(event)
             }
+            http.serveHandshakes(serve)
             if events.count == Poller.maxEvents { attendToConsensus() }
             turn()
             Allocator.useHugePages()
@@ -181,7 +181,7 @@ final class NodeLoop {
 
     private func timeout() -> UInt64 {
         let deadline = node.deadline
-        if deadline <= now || http.hasPipelined { return 0 }
+        if deadline <= now || http.hasPipelined || http.hasWaitingHandshakes { return 0 }
         return min(deadline, replica.nextDeadline(at: now, wall: wall), peers.deadline).nanoseconds(
             since: now
         )

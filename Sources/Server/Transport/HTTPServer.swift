@@ -105,7 +105,9 @@ final class HTTPServer: Connections {
 
     var port: UInt16 { acceptor?.port ?? 0 }
     var connectionCount: Int { connections.count }
-    var isOverloaded: Bool { handshakes.isLong }
+    var isOverloaded: Bool { handshakes.isLong(at: now) }
+    /// Whether `serveHandshakes` has work.
+    var hasWaitingHandshakes: Bool { !handshakes.isEmpty }
     /// Whether `servePipelined` has work.
     var hasPipelined: Bool { !ready.isEmpty }
 
@@ -117,7 +119,6 @@ final class HTTPServer: Connections {
     func setTime(_ now: Instant, wallMilliseconds: UInt64) {
         self.now = now
         spentOnHandshakes = 0
-        handshakes.beginIteration(at: now)
         let second = wallMilliseconds / 1000
         if second != date.second { date = (second, IMFFixdate.string(secondsSinceEpoch: second)) }
     }
@@ -164,11 +165,10 @@ final class HTTPServer: Connections {
                     token: context,
                     output: output
                 )
-                if connections.count < maxConnections, !handshakes.isFull {
+                if connections.count < maxConnections {
                     counters.accepted += 1
                     if let session = tls.httpSession() {
                         stream.startTLS(session)
-                        handshakes.add(context)
                     }
                     connections.insert(
                         HTTPConnection(stream, context: context, limits: limits, at: now)
@@ -216,15 +216,47 @@ final class HTTPServer: Connections {
     func handle(_ event: Poller.Event, _ sink: Sink) {
         guard let connection = connections.find(event.token) else { return }
         guard connection.stream.isHandshaking else { return handle(event, on: connection, sink) }
-        guard spentOnHandshakes < Self.handshakeTime else { return postpone(event) }
-        let start = Clock.monotonic()
-        handle(event, on: connection, sink)
-        spentOnHandshakes += Clock.monotonic() - start
-        if !connection.stream.isHandshaking { handshakes.remove(event.token) }
+        let hasTime = spentOnHandshakes < Self.handshakeTime
+        if connection.stream.tls?.hasReceived == false {
+            if closeIfGone(connection) { return }
+            guard hasTime, handshakes.isEmpty else {
+                handshakes.add(event.token, at: now)
+                return setReading(false, connection)
+            }
+        }
+        // The poller reports a begun handshake again, before any new one is served.
+        if hasTime { chargeToHandshakes { handle(event, on: connection, sink) } }
     }
 
-    /// Skips an event; the poller reports it again.
-    func postpone(_ event: Poller.Event) { handshakes.postpone(event.token) }
+    /// Begins waiting handshakes in the time that this iteration's events have left.
+    func serveHandshakes(_ sink: Sink) {
+        while spentOnHandshakes < Self.handshakeTime,
+            let context = handshakes.next(isGone: { connections.find($0).map(closeIfGone) ?? true }
+            ),
+            let connection = connections.find(context)
+        {
+            setReading(true, connection)
+            if !connection.isClosing { chargeToHandshakes { read(connection, sink) } }
+        }
+    }
+
+    private func chargeToHandshakes(_ work: () -> Void) {
+        let start = Clock.monotonic()
+        work()
+        spentOnHandshakes += Clock.monotonic() - start
+    }
+
+    /// Spends nothing on a client that has left before its handshake.
+    private func closeIfGone(_ connection: HTTPConnection) -> Bool {
+        guard connection.stream.isHandshaking, connection.stream.isHungUp else { return false }
+        // A load balancer's TCP check has sent nothing.
+        failHandshake(
+            connection,
+            "the client left before its turn",
+            isTimeout: connection.stream.peek() != nil
+        )
+        return true
+    }
 
     private func handle(_ event: Poller.Event, on connection: HTTPConnection, _ sink: Sink) {
         if event.isReadable {
@@ -535,7 +567,6 @@ final class HTTPServer: Connections {
         connection.stream.close()
         connection.isClosing = true
         connections.remove(connection)
-        handshakes.remove(connection.context)
     }
 
     /// Ends connections that are too slow or idle for too long.

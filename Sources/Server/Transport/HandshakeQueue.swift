@@ -1,51 +1,52 @@
 package import Raft
 
-/// Estimates how long a new client would wait for its TLS handshake.
+/// The clients whose TLS handshake waits for processor time.
 ///
-/// Handshakes cost ten times as much as requests. If clients give up before their turn, all of that work is wasted,
-/// and no call completes.
+/// They are served in order until one gives up. The older ones are then about to do so too, so for each lost
+/// client the newest goes next. That needs no guess at the clients' patience.
 package struct HandshakeQueue {
     /// A shorter burst, such as the reconnections after a failover, is served in full.
     private static let maxBurst = Duration.seconds(2)
-    /// A longer iteration means that the process was stopped.
-    private static let maxIteration = Duration.milliseconds(250)
-
-    /// If so few wait long, the process is starved, and refusing them would free no time.
+    private static let longWait = Duration.milliseconds(500)
+    /// If so few wait long, the process is starved, and refusing work would free no time.
     private static let minBacklog = 64
 
-    private var unfinished: Set<UInt64> = []
-    /// Since the last iteration that had time for all handshakes.
-    private var backlog = (time: Duration.zero, finished: 0)
-    private var hasPostponed = false
-    private var iterationAt = Instant(nanoseconds: 0)
+    private var waiting: ArraySlice<(connection: UInt64, since: Instant)> = []
+    private var behindSince = Instant(nanoseconds: 0)
+    private var newestTurns = 0
 
     package init() {}
 
+    package var isEmpty: Bool { waiting.isEmpty }
+
     /// New attempts should be refused.
-    package var isLong: Bool { wait > .milliseconds(500) }
-    /// New connections should be closed.
-    package var isFull: Bool { wait > .seconds(2) }
-
-    private var wait: Duration {
-        backlog.time < Self.maxBurst || unfinished.count < Self.minBacklog
-            ? .zero : backlog.time * unfinished.count / max(1, backlog.finished)
+    package func isLong(at now: Instant) -> Bool {
+        guard let oldest = waiting.first, waiting.count >= Self.minBacklog || newestTurns > 0 else {
+            return false
+        }
+        return behindSince.advanced(by: Self.maxBurst) <= now
+            && oldest.since.advanced(by: Self.longWait) <= now
     }
 
-    package mutating func beginIteration(at now: Instant) {
-        let elapsed = min(.nanoseconds(now.nanoseconds(since: iterationAt)), Self.maxIteration)
-        backlog = hasPostponed ? (backlog.time + elapsed, backlog.finished) : (.zero, 0)
-        (hasPostponed, iterationAt) = (false, now)
+    package mutating func add(_ connection: UInt64, at now: Instant) {
+        if waiting.isEmpty {
+            behindSince = now
+            newestTurns = 0
+        }
+        waiting.append((connection, now))
     }
 
-    package mutating func add(_ connection: UInt64) { unfinished.insert(connection) }
-
-    /// Call it when a handshake has finished, or its connection closes.
-    package mutating func remove(_ connection: UInt64) {
-        if unfinished.remove(connection) != nil { backlog.finished += 1 }
-    }
-
-    /// This iteration has no time for a connection that is ready.
-    package mutating func postpone(_ connection: UInt64) {
-        hasPostponed = hasPostponed || unfinished.contains(connection)
+    /// The client to serve; `isGone` also closes the connection of one that has left.
+    package mutating func next(isGone: (UInt64) -> Bool) -> UInt64? {
+        while let oldest = waiting.first, isGone(oldest.connection) {
+            waiting.removeFirst()
+            newestTurns += 1
+        }
+        guard newestTurns > 0 else { return waiting.popFirst()?.connection }
+        newestTurns -= 1
+        while let newest = waiting.popLast() {
+            if !isGone(newest.connection) { return newest.connection }
+        }
+        return nil
     }
 }
