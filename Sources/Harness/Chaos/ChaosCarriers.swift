@@ -16,7 +16,6 @@ final class ChaosCarriers {
 
     /// The most that a node accepts.
     static let callsPerSecond = 1000
-    private static let names = ["main", "spare"]
     /// Longer than a node waits for a carrier.
     private static let tooLateMilliseconds = 11_000
 
@@ -26,6 +25,8 @@ final class ChaosCarriers {
     private(set) var requests: [CarrierRequest] = []
     private(set) var problems: [String] = []
     var isFlaky = true
+    /// If set, each of these prefixes has a main carrier of its own.
+    var prefixes: [String] = []
     var maxCallsPerHour = 100_000
     var placed: (Call) -> Void = { _ in }
 
@@ -38,12 +39,17 @@ final class ChaosCarriers {
         }
     }
 
+    private var accounts: [(name: String, server: LoopbackServer, settings: String)] {
+        let own = prefixes.map { ("main\($0.dropFirst())", servers[0], "prefixes: [\"\($0)\"], ") }
+        return (own.isEmpty ? [("main", servers[0], "")] : own) + [("spare", servers[1], "")]
+    }
+
     /// Their section in a node's configuration, with limits that a run does not reach.
     var settings: String {
-        let carriers = zip(Self.names, servers).map { name, server in
+        let carriers = accounts.map { name, server, settings in
             """
             { name: "\(name)", provider: "twilio", from: "+15005550001", calls_per_second: \(Self.callsPerSecond), \
-            api: "\(server.origin)" }
+            \(settings)api: "\(server.origin)" }
             """
         }
         return """
@@ -57,7 +63,7 @@ final class ChaosCarriers {
     /// Their line in the secrets file.
     var secrets: String {
         let account = "AC" + String(repeating: "0", count: 32)
-        let entries = Self.names.map {
+        let entries = accounts.map(\.name).map {
             "\($0): { account: \"\(account)\", username: \"\(account)\", password: \"chaos-carrier-password\" }"
         }
         return "  carriers: { \(entries.joined(separator: ", ")) },"

@@ -55,6 +55,7 @@ final class RegionServices {
         try self.init(loop, nodes: nodes, hasRoutes: false)
         for server in servers { server.delayMilliseconds = milliseconds }
         (carriers.maxCallsPerHour, maxInFlight) = (10_000_000, 1024)
+        carriers.prefixes = CapacityRequests.prefixes
     }
 
     deinit { for route in routes { route.close() } }
@@ -65,7 +66,7 @@ final class RegionServices {
     var limits: String {
         let inFlight = maxInFlight.map { "\($0)" } ?? "at its default (this binary refuses more)"
         return
-            "max_calls_per_hour \(carriers.maxCallsPerHour), calls_per_second \(ChaosCarriers.callsPerSecond), "
+            "max_calls_per_hour \(carriers.maxCallsPerHour), calls_per_second \(ChaosCarriers.callsPerSecond) at each of \(carriers.prefixes.count) carriers, "
             + "max_in_flight of webhook and checker \(inFlight)"
     }
 

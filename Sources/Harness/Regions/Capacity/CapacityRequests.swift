@@ -13,6 +13,8 @@ struct CapacityRequests {
         case document(digits: String? = nil)
     }
 
+    /// The calls take turns at their carriers, so that no `calls_per_second` is the limit.
+    static let prefixes = ["+1500", "+1533", "+1544", "+1566"]
     private static let account = "AC" + String(repeating: "0", count: 32)
 
     let origins: [String]
@@ -31,7 +33,7 @@ struct CapacityRequests {
         let challenge = isChecked ? "" : #""challenge":{"digits":"\#(HonestCaller.code)"},"#
         let body = """
             {"flow":"\(flow)","subject":"\(attempt)",\(challenge)\
-            "targets":{"verified":"\(HonestCaller.target)"},"dial":{"to":"+1500\(5_000_000 + number)"}}
+            "targets":{"verified":"\(HonestCaller.target)"},"dial":{"to":"\(Self.prefixes[number % Self.prefixes.count])\(5_000_000 + number)"}}
             """
         let head = """
             PUT /v1/attempts/\(attempt) HTTP/1.1\r
