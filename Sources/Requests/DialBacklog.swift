@@ -9,6 +9,11 @@ struct DialBacklog {
         let attempt: AttemptID
         let dial: UInt8
 
+        init(_ attempt: AttemptID, dial: UInt8) {
+            self.attempt = attempt
+            self.dial = dial
+        }
+
         init(_ pending: PendingDial) { (attempt, dial) = (pending.attempt, pending.dial.number) }
     }
 
@@ -24,7 +29,7 @@ struct DialBacklog {
     private struct Queue {
         let flow: String
         let route: [Int]
-        /// Retries go last in their flow, so that numbers which the carrier keeps refusing hold up no others.
+        /// Repeated retries go last in their flow, so that numbers which the carrier keeps refusing hold up no others.
         let isRetry: Bool
         var entries: ArraySlice<Entry>
     }
@@ -38,7 +43,7 @@ struct DialBacklog {
     func contains(_ key: Key) -> Bool { keys.contains(key) }
     func isEmpty(at carrier: Int) -> Bool { queues[carrier].isEmpty }
 
-    mutating func append(_ dial: PendingDial, route: [Int], at now: Instant) {
+    mutating func append(_ dial: PendingDial, route: [Int], isRetry: Bool, at now: Instant) {
         let entry = Entry(
             key: Key(dial),
             route: route,
@@ -46,7 +51,7 @@ struct DialBacklog {
             askedAt: dial.askedAt,
             startBy: dial.startBy
         )
-        let (carrier, isRetry) = (route[0], !dial.dial.detail.isEmpty)
+        let carrier = route[0]
         keys.insert(entry.key)
         let place = queues[carrier].firstIndex {
             $0.flow == dial.flow && $0.route == route && $0.isRetry == isRetry

@@ -6,12 +6,12 @@ package import Verification
 ///
 /// The leader claims a dial in the log, and sends it once it has applied its own claim. Claims are remembered only in
 /// memory, and forgotten as they are used. So nothing sends a dial twice: to a new leader or process it is `unknown`.
+/// `DialState` tells a dial's steps.
 package struct DialDispatcher {
     package struct Carrier: Sendable {
         package let name: String
-        fileprivate let interval: Duration
-        fileprivate let maxInFlight: Int
-        fileprivate var account: Dial.Account?
+        let interval: Duration
+        let maxInFlight: Int
 
         /// `maxInFlight` bounds the open requests, together with the claims for them.
         package init(name: String, callsPerSecond: Int, maxInFlight: Int = 64) {
@@ -27,6 +27,8 @@ package struct DialDispatcher {
         package let carrier: Int
         package let pending: PendingDial
         fileprivate let route: [Int]
+        fileprivate let sentAt: Instant
+        fileprivate let isFirstTry: Bool
         /// When it could be tried again, and when it would be too late for that.
         fileprivate let retry: (at: Instant, by: Instant)
     }
@@ -38,6 +40,16 @@ package struct DialDispatcher {
         /// The destination is invalid or blocked; another carrier would only bypass that.
         case blocked
         case unknown
+    }
+
+    /// Why a request has placed no call, where that may pass.
+    package enum Obstacle: Sendable {
+        case noConnection
+        /// `isRefused`: the token endpoint has rejected the credentials.
+        case noToken(isRefused: Bool)
+        case changedAccount
+        /// Status 429.
+        case overload(retryAfterSeconds: UInt64)
     }
 
     package static let requestTimeout = Duration.seconds(10)
@@ -53,16 +65,6 @@ package struct DialDispatcher {
 
     private typealias Key = DialBacklog.Key
 
-    /// What this node has done about one pending dial.
-    private struct Progress {
-        /// Submitted and not used; each is for the first carrier of its route.
-        var claims: [(request: RequestID, route: [Int])] = []
-        /// Since when its applied claim has waited for the carrier's pace.
-        var readySince: Instant?
-        var result: DialCommand.Action?
-        var nextCommandAt = Instant(nanoseconds: 0)
-    }
-
     private struct Turn {
         let origin: Origin
         let now: Instant
@@ -71,19 +73,14 @@ package struct DialDispatcher {
         let feedOrigin: UInt64?
     }
 
-    private var carriers: [Carrier]
+    private var lanes: [CarrierLane]
     private let context: UInt64
-    private var paces: [DialPace]
-    /// By carrier: the requests in flight and the unused claims; lost claims count until the next scan.
-    private var load: [Int]
     /// By name, so that it outlasts a change of the carrier's settings.
     private var health: [String: CarrierHealth] = [:]
     /// Only the leader has one; without it, the next turn routes all waiting dials again.
     private var backlog: DialBacklog?
-    /// The dials that wait for something other than their turn.
-    private var progress: [Key: Progress] = [:]
-    /// Those of them that wait only to be sent.
-    private var ready: [AttemptID] = []
+    /// A dial has none while it waits for its first turn.
+    private var states: [AttemptID: DialState] = [:]
     private var inFlight: [UInt64: Order] = [:]
     /// The carriers that this node leaves to the next leader.
     private var deferred: [Int] = []
@@ -94,25 +91,24 @@ package struct DialDispatcher {
     private var nextScanAt = Instant(nanoseconds: 0)
     /// A turn is due then.
     package private(set) var deadline = Instant.distantFuture
+    /// How often a turn has looked at a dial; it must not grow with the queue.
+    package private(set) var examinedDials = 0
 
     /// Commands complete under `context`, and need no handling.
     package init(carriers: [Carrier], context: UInt64) {
-        (self.carriers, self.context) = (carriers, context)
-        paces = carriers.map { DialPace(interval: $0.interval) }
-        load = carriers.map { _ in 0 }
+        self.context = context
+        lanes = carriers.map(CarrierLane.init)
     }
 
     /// Call it when `route` has changed; earlier carriers keep their indexes, and finish the dials that they have.
     package mutating func reconfigure(adding more: [Carrier]) {
-        carriers += more
-        paces += more.map { DialPace(interval: $0.interval) }
-        load += more.map { _ in 0 }
+        lanes += more.map(CarrierLane.init)
         (backlog, seenChanges) = (nil, nil)
     }
 
     /// Further claims name this account, so that no other can act as their calls.
     package mutating func use(_ account: Dial.Account, for carrier: Int) {
-        carriers[carrier].account = account
+        lanes[carrier].account = account
     }
 
     /// Whether the carrier's circuit breaker is open.
@@ -123,23 +119,15 @@ package struct DialDispatcher {
     /// While another voter is about to take over, a dial waits for it if this node reaches none of its carriers.
     package mutating func follow(_ carriers: [Reachability], _ replica: borrowing ReplicaNode) {
         deferred = replica.isOutranked ? carriers.indices.filter { carriers[$0].isUnreachable } : []
-    }
-
-    /// Gives back the claim of a request of which no byte was sent, if the next leader should have the dial.
-    ///
-    /// - Returns: false if the request still needs its `finish`.
-    package mutating func release(_ id: UInt64) -> Bool {
-        guard let order = inFlight[id], order.route.allSatisfy(deferred.contains) else {
-            return false
+        for (lane, reachability) in zip(lanes.indices, carriers) {
+            lanes[lane].reachability = reachability
         }
-        record(.notSent, of: order, detail: "")
-        return true
     }
 
     /// Whether a claim is still to be used, or a result to come or to be committed.
     package var isBusy: Bool {
         !inFlight.isEmpty || !results.isEmpty
-            || progress.values.contains { $0.result != nil || !$0.claims.isEmpty }
+            || states.values.contains { $0.result != nil || !$0.unusedClaims.isEmpty }
     }
 
     package func isDue(_ replica: borrowing ReplicaNode, at now: Instant) -> Bool {
@@ -164,8 +152,9 @@ package struct DialDispatcher {
         }
         for (key, result) in results where !replica.isErased(key.attempt) {
             submit(result, for: key, origin, &replica, now)
-            progress[key]?.result = result
-            progress[key]?.nextCommandAt = now.advanced(by: Self.retryInterval)
+            guard states[key.attempt]?.dial == key.dial else { continue }
+            states[key.attempt]?.report(result)
+            states[key.attempt]?.nextCommandAt = now.advanced(by: Self.retryInterval)
         }
         results = []
         let time = replica.logTime(at: now, wall: origin.receivedAt)
@@ -189,8 +178,13 @@ package struct DialDispatcher {
             replica.machine.pendingDial(of: $0.attempt)
         }
         let orders = (due + overdue).compactMap { advance($0, turn, &replica, route) }
-        for carrier in carriers.indices where turn.feedOrigin != nil {
-            claim(for: carrier, turn, &replica)
+        examinedDials += due.count + overdue.count
+        for carrier in lanes.indices {
+            lanes[carrier].dropFinished { [states] in
+                states[$0].map { $0.isReady && $0.unusedClaims[0].route[0] == carrier } ?? false
+            }
+            deadline = min(deadline, lanes[carrier].deadline)
+            if turn.feedOrigin != nil { claim(for: carrier, turn, &replica) }
         }
         return orders
     }
@@ -205,29 +199,40 @@ package struct DialDispatcher {
     {
         let changed = seenChanges.flatMap(machine.dialChanges.attempts)
         seenChanges = machine.dialChanges.count
-        var attempts = Set(exchange(&ready, with: []) + (changed ?? []))
+        var attempts = Set(changed ?? ArraySlice(states.keys))
+        for attempt in attempts {
+            guard let dial = states[attempt]?.dial,
+                machine.pendingDial(of: attempt)?.dial.number != dial
+            else { continue }
+            states[attempt] = nil
+        }
         if now >= nextScanAt || changed == nil || !machine.hasPendingDials {
             scan(machine, at: now)
-            attempts.formUnion(progress.keys.map(\.attempt))
+            for (attempt, state) in states where state.nextCommandAt <= now || state.isClaiming {
+                if state.isWaiting, backlog?.contains(Key(attempt, dial: state.dial)) == true {
+                    continue
+                }
+                attempts.insert(attempt)
+            }
         }
         if isLeader, backlog == nil || changed == nil {
-            backlog = DialBacklog(carriers: carriers.count)
+            backlog = DialBacklog(carriers: lanes.count)
             return machine.pendingDials
         }
-        return attempts.compactMap { machine.pendingDial(of: $0) }
-            .filter { isLeader || progress[Key($0)] != nil }
-            .sorted { $0.askedAt < $1.askedAt }
+        for carrier in lanes.indices { attempts.formUnion(lanes[carrier].due(at: now)) }
+        let due = attempts.compactMap {
+            isLeader || states[$0] != nil ? machine.pendingDial(of: $0) : nil
+        }
+        // A dial is costly to move.
+        return due.indices.sorted { due[$0].askedAt < due[$1].askedAt }.map { due[$0] }
     }
 
-    /// Forgets the dials that are no longer pending, and updates each carrier's load and health.
+    /// Updates each carrier's load and health.
     private mutating func scan(_ machine: borrowing StateMachine, at now: Instant) {
         nextScanAt = now.advanced(by: Self.scanInterval)
-        progress = progress.filter {
-            machine.pendingDial(of: $0.key.attempt).map(Key.init) == $0.key
-        }
-        load = carriers.map { _ in 0 }
-        for order in inFlight.values { load[order.carrier] += 1 }
-        for claim in progress.values.flatMap(\.claims) { load[claim.route[0]] += 1 }
+        for carrier in lanes.indices { lanes[carrier].load = 0 }
+        for order in inFlight.values { lanes[order.carrier].load += 1 }
+        for claim in states.values.flatMap(\.unusedClaims) { lanes[claim.route[0]].load += 1 }
         for (name, before) in health {
             health[name]?.update(at: now) { machine.result(ofDial: $0.dial, of: $0.attempt) }
             if health[name]?.status != before.status { backlog = nil }
@@ -242,21 +247,21 @@ package struct DialDispatcher {
         _ route: (PendingDial) -> [Int]
     ) -> Order? {
         let (key, claim) = (Key(pending), pending.dial.claim)
-        var own = progress[key] ?? Progress()
+        var own = states[key.attempt] ?? DialState(dial: key.dial)
         var isQueued = false
-        defer { progress[key] = isQueued && own.claims.isEmpty ? nil : own }
+        defer { states[key.attempt] = isQueued && own.isWaiting && own.tries == 0 ? nil : own }
         let order = send(pending, &own, turn)
         guard turn.now >= own.nextCommandAt else { return order }
         if own.result != nil, claim == nil || own.result?.claim != claim?.request {
-            own.result = nil
-            own.nextCommandAt = turn.now.advanced(by: pending.retryDelay(at: turn.time))
+            own.claimReturned()
+            own.nextCommandAt = turn.now.advanced(by: own.retryDelay(of: pending, at: turn.time))
             return order
         }
         var action = own.result ?? ending(of: pending, turn)
         if action == nil, claim == nil, turn.feedOrigin != nil {
-            isQueued = enqueue(pending, route, at: turn.now)
+            isQueued = enqueue(pending, route, goesLast: own.keepsFailing, at: turn.now)
             // While `dialing` is rolled out, the dial waits for a leader that has it.
-            if !isQueued, !carriers.isEmpty,
+            if !isQueued, !lanes.isEmpty,
                 turn.time >= pending.askedTime.advanced(bySeconds: Self.rolloutSeconds)
             {
                 action = pending.finish(
@@ -276,15 +281,16 @@ package struct DialDispatcher {
     private mutating func enqueue(
         _ pending: PendingDial,
         _ route: (PendingDial) -> [Int],
+        goesLast: Bool,
         at now: Instant
     ) -> Bool {
         if backlog?.contains(Key(pending)) == true { return true }
-        let ranks = carriers.map { health[$0.name]?.rank(at: now) ?? .working }
+        let ranks = lanes.indices.map { health[lanes[$0].name]?.rank(at: now) ?? .working }
         let ranked = route(pending).sorted { ranks[$0] < ranks[$1] }
-        let route = pending.route(among: ranked) { carriers[$0].name }
+        let route = pending.route(among: ranked) { lanes[$0].name }
         guard let first = route.first else { return false }
-        health[carriers[first].name]?.noteChosen(at: now)
-        backlog?.append(pending, route: route, at: now)
+        health[lanes[first].name]?.noteChosen(at: now)
+        backlog?.append(pending, route: route, isRetry: goesLast, at: now)
         return true
     }
 
@@ -308,9 +314,8 @@ package struct DialDispatcher {
 
     /// Claims as many of a carrier's waiting dials as its pace and its load allow.
     private mutating func claim(for carrier: Int, _ turn: Turn, _ replica: inout ReplicaNode) {
-        while load[carrier] < carriers[carrier].maxInFlight, backlog?.isEmpty(at: carrier) == false
-        {
-            let (pace, deferred) = (paces[carrier], deferred)
+        while lanes[carrier].hasRoom, backlog?.isEmpty(at: carrier) == false {
+            let (pace, deferred) = (lanes[carrier].pace, deferred)
             let next = backlog?.popNext(at: carrier) {
                 turn.now >= pace.nextClaimAt(canFailOver: $0.count > 1)
                     && !$0.allSatisfy(deferred.contains)
@@ -323,12 +328,13 @@ package struct DialDispatcher {
                 Key(pending) == next.key
             else { continue }
             // The next scan takes care of a dial that has changed or become overdue in the backlog.
-            var own = progress[next.key] ?? Progress()
-            defer { progress[next.key] = own }
+            var own = states[pending.attempt] ?? DialState(dial: next.key.dial)
+            defer { states[pending.attempt] = own }
+            examinedDials += 1
             guard pending.dial.claim == nil, own.result == nil, turn.now >= own.nextCommandAt,
                 turn.time < pending.startBy
             else { continue }
-            paces[carrier].claimed(
+            lanes[carrier].pace.claimed(
                 canFailOver: next.route.count > 1,
                 readySince: next.queuedAt,
                 at: turn.now
@@ -336,84 +342,100 @@ package struct DialDispatcher {
             own.nextCommandAt = turn.now.advanced(by: Self.retryInterval)
             let action = DialCommand.Action.claim(
                 dial: next.key.dial,
-                carrier: carriers[carrier].name,
-                account: pending.rules.bindsCallsToAccounts ? carriers[carrier].account : nil
+                carrier: lanes[carrier].name,
+                account: pending.rules.bindsCallsToAccounts ? lanes[carrier].account : nil
             )
             guard let request = submit(action, for: next.key, turn.origin, &replica, turn.now)
             else {
                 return
             }
-            own.claims.append((request, next.route))
-            load[carrier] += 1
+            own.claimed(.init(request: request, route: next.route))
+            lanes[carrier].load += 1
         }
     }
 
     /// Uses this node's claim, if the log has it.
-    private mutating func send(_ pending: PendingDial, _ own: inout Progress, _ turn: Turn)
+    private mutating func send(_ pending: PendingDial, _ own: inout DialState, _ turn: Turn)
         -> Order?
     {
         guard let claim = pending.dial.claim else { return nil }
-        guard let route = own.claims.first(where: { $0.request == claim.request })?.route else {
-            own.claims = []
-            return nil
-        }
-        let (carrier, now) = (route[0], turn.now)
-        let readySince = own.readySince.take() ?? now
+        let now = turn.now
+        let wasReady = own.isReady
+        own.claimApplied(claim.request, at: now)
+        guard case .ready(let applied, let readySince) = own.phase else { return nil }
+        let carrier = applied.route[0]
         guard turn.time < claim.time.advanced(bySeconds: Self.claimSeconds) else {
-            (own.result, own.claims, own.nextCommandAt) = (pending.finish(.notSent, ""), [], now)
+            own.report(pending.finish(.notSent, ""))
+            own.nextCommandAt = now
             return nil
         }
-        guard now >= paces[carrier].nextSendAt else {
-            (deadline, own.readySince) = (min(deadline, paces[carrier].nextSendAt), readySince)
-            ready.append(pending.attempt)
+        guard now >= lanes[carrier].pace.nextSendAt else {
+            if !wasReady { lanes[carrier].addReady(pending) }
             return nil
         }
-        paces[carrier].sent(readySince: readySince, at: now)
-        own.claims = []
+        lanes[carrier].pace.sent(readySince: readySince, at: now)
+        own.useClaim(inPause: lanes[carrier].pace.isPaused(at: now))
         lastID += 1
         let retry = (
-            at: now.advanced(by: Self.retryInterval + pending.retryDelay(at: turn.time)),
+            at: now.advanced(by: Self.retryInterval + own.retryDelay(of: pending, at: turn.time)),
             by: now.advanced(by: .milliseconds(pending.startBy.milliseconds(since: turn.time)))
         )
         let order = Order(
             id: lastID,
             carrier: carrier,
             pending: pending,
-            route: route,
+            route: applied.route,
+            sentAt: now,
+            isFirstTry: own.tries == 1,
             retry: retry
         )
         inFlight[order.id] = order
         return order
     }
 
-    /// Call it before the `finish` of a request that got 429.
-    package mutating func slowDown(after id: UInt64, retryAfterSeconds: UInt64, at now: Instant) {
-        guard let order = inFlight[id] else { return }
-        paces[order.carrier].slowDown(retryAfterSeconds: retryAfterSeconds, at: now)
-    }
-
     /// Records how a request has ended; `detail` goes into the log.
     ///
-    /// If the last carrier has declined it for a reason that `isTransient`, the dial waits for another try.
+    /// If the last carrier has declined it for an obstacle that may pass, the dial waits for another try.
+    ///
+    /// - Returns: `nil` if the dial is left to the next leader, which is no failure of its carrier.
     @discardableResult
     package mutating func finish(
         _ id: UInt64,
         _ outcome: Outcome,
+        after obstacle: Obstacle? = nil,
         detail: String,
-        isTransient: Bool = false
+        _ machine: borrowing StateMachine,
+        at now: Instant
     ) -> DialResult? {
         guard let order = inFlight[id] else { return nil }
         let route = order.route
+        switch obstacle {
+        case .noConnection, .noToken:
+            guard route.allSatisfy(deferred.contains) else { break }
+            record(.notSent, of: order, detail: "")
+            return nil
+        case .overload(let seconds):
+            // A number that is always refused must not pause the others again and again.
+            lanes[order.carrier].pace.slowDown(
+                retryAfterSeconds: order.isFirstTry ? seconds : 0,
+                at: now
+            )
+        case .changedAccount, nil: break
+        }
+        // A decided attempt needs no retry, but the true result.
+        let isTransient =
+            obstacle?.mayPass(lanes[order.carrier].reachability) == true
+            && machine.pendingDial(of: order.pending.attempt) != nil
         // A failure may open the circuit breaker.
         if case .placed = outcome {
-            paces[order.carrier].placed()
+            lanes[order.carrier].pace.placed(sentAt: order.sentAt, at: now)
         } else {
             nextScanAt = Instant(nanoseconds: 0)
         }
         // Without time for another try the refusal is final, so that the attempt names the carrier.
         let mayRetry =
             route.count == 1
-            && max(order.retry.at, paces[order.carrier].pausedUntil) < order.retry.by
+            && max(order.retry.at, lanes[order.carrier].pace.pausedUntil) < order.retry.by
         let result: DialResult =
             switch outcome {
             case .placed(let call): .placed(call: call)
@@ -423,7 +445,7 @@ package struct DialDispatcher {
             case .unknown: .unknown
             }
         let dial = order.pending.dial
-        health[carriers[order.carrier].name, default: CarrierHealth()].record(
+        health[lanes[order.carrier].name, default: CarrierHealth()].record(
             outcome,
             of: .init(
                 attempt: order.pending.attempt,
@@ -437,7 +459,7 @@ package struct DialDispatcher {
 
     private mutating func record(_ result: DialResult, of order: Order, detail: String) {
         inFlight[order.id] = nil
-        load[order.carrier] -= 1
+        lanes[order.carrier].load -= 1
         results.append((Key(order.pending), order.pending.finish(result, detail)))
     }
 
@@ -454,6 +476,16 @@ package struct DialDispatcher {
             return nil
         }
         return id
+    }
+}
+
+extension DialDispatcher.Obstacle {
+    fileprivate func mayPass(_ carrier: Reachability) -> Bool {
+        switch self {
+        case .noConnection: !carrier.cannotConnect
+        case .noToken(let isRefused): !isRefused && !carrier.isUnreachable
+        case .changedAccount, .overload: true
+        }
     }
 }
 

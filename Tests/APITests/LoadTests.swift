@@ -2,7 +2,9 @@
 import API
 import HTTP
 import Raft
+import Replica
 import Testing
+import Verification
 
 @Suite("the busiest hour")
 struct LoadTests {
@@ -36,6 +38,40 @@ struct LoadTests {
         try #require(times.count == 300)
         let shortest = zip(times, times.dropFirst(105)).map { $1.nanoseconds(since: $0) }.min()
         #expect(shortest ?? 0 >= 1_000_000_000)
+    }
+
+    @Test("the dispatcher examines as few dials with 10,000 waiting as with 100")
+    func longQueue() throws {
+        func examined(waiting: Int) throws -> Int {
+            let traffic = try VirtualTraffic([.carrier], callsPerSecond: 100)
+            let leader = try #require(traffic.cluster.nodes[traffic.cluster.leader()])
+            for _ in 0..<(waiting + 200) / 100 {
+                try traffic.burst(100)
+                traffic.cluster.replicas.run(for: .milliseconds(10))
+            }
+            try traffic.wait(seconds: 1)
+            let before = leader.dialer.examinedDials
+            try traffic.wait(seconds: 1)
+            let left = leader.process.replica.machine.pendingDialCount
+            #expect(left > waiting * 8 / 10)
+            return leader.dialer.examinedDials - before
+        }
+        let few = try examined(waiting: 100)
+        let many = try examined(waiting: 10_000)
+        #expect(few >= 100 && many < few * 12 / 10)
+    }
+
+    @Test("claims that a slow commit has bunched are not examined while they wait")
+    func bunchedClaims() throws {
+        let traffic = try VirtualTraffic([.carrier], callsPerSecond: 1000)
+        let leader = try #require(traffic.cluster.nodes[traffic.cluster.leader()])
+        leader.turnTime = .milliseconds(100)
+        try traffic.burst(600)
+        traffic.cluster.replicas.run(for: .milliseconds(700))
+        leader.turnTime = .zero
+        try traffic.wait(seconds: 3)
+        #expect(traffic.calls.allSatisfy { $0.rings == 1 })
+        #expect(leader.dialer.examinedDials < 6 * 600)
     }
 
     @Test("an overloaded node refuses new attempts, but serves repeats and begun calls")

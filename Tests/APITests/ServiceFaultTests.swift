@@ -213,10 +213,10 @@ struct ServiceFaultTests {
     }
 
     @Test(
-        "only a full carrier is asked again, as seldom as it says",
-        arguments: [(429, "{}", 4), (429, #"{"code":21216}"#, 1), (401, "{}", 1)]
+        "only a full carrier is asked again, and ever more seldom",
+        arguments: [(429, "{}", 10...18), (429, #"{"code":21216}"#, 1...1), (401, "{}", 1...1)]
     )
-    func lastingRefusal(status: Int, body: String, requests: Int) throws {
+    func lastingRefusal(status: Int, body: String, requests: ClosedRange<Int>) throws {
         try withCluster(nodes: 1, starts: false) { cluster in
             let carrier = cluster.carrier(nil)
             carrier.handle = { $0.answer(status, body, headers: [("Retry-After", "30")]) }
@@ -225,7 +225,7 @@ struct ServiceFaultTests {
             _ = try cluster.dial("va_1")
             cluster.replicas.run(for: .seconds(121))
             #expect(try cluster.awaitDials(["refused"], []).outcome?.reason == "not_placed")
-            #expect(carrier.exchanges.count == requests)
+            #expect(requests.contains(carrier.exchanges.count))
             #expect(try cluster.get("/v1/attempts/va_1", at: 1).text.contains("status \(status)"))
         }
     }

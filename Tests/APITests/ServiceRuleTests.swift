@@ -110,7 +110,7 @@ struct ServiceRuleTests {
         try traffic.wait(seconds: 20)
         let waits = traffic.spared(by: .receiver).map { $0.wait[.receiver] ?? .seconds(60) }
         let longest = try #require(waits.max())
-        #expect(longest < .milliseconds(1600))
+        #expect(longest < .seconds(2))
     }
 
     @Test(

@@ -125,6 +125,7 @@ package final class Dialer {
     }
 
     package var deadline: Instant { dispatcher.deadline }
+    package var examinedDials: Int { dispatcher.examinedDials }
     package var isBusy: Bool { dispatcher.isBusy }
 
     package func isDue(_ replica: borrowing ReplicaNode, at now: Instant) -> Bool {
@@ -142,28 +143,28 @@ package final class Dialer {
         for slot in slots.indices where !sent.isEmpty {
             let client = slots[slot].client
             client.expire(at: now)
-            if client.hasResults { reportEgress(to: &replica, at: now) }
+            if client.hasResults, client.reachability.isUnreachable || !services.wereAllReached {
+                reportEgress(to: &replica, at: now)
+            }
             for (id, result) in client.takeResults() {
                 guard let (carrier, attempt, token) = sent.removeValue(forKey: id) else { continue }
-                var isTransient = false
+                var obstacle: DialDispatcher.Obstacle?
                 if case .failed(let failure) = result, !failure.mayHaveBeenSent {
-                    if dispatcher.release(id) { continue }
-                    isTransient = !client.reachability.cannotConnect
+                    obstacle = .noConnection
                 } else if case .response(let response, _) = result {
                     if let token, response.status == 401 { slots[slot].tokens?.discard(token) }
                     if response.status == 429 {
-                        isTransient = true
                         let pause = response.retryAfterSeconds(at: origin().receivedAt) ?? 0
-                        dispatcher.slowDown(after: id, retryAfterSeconds: pause, at: now)
+                        obstacle = .overload(retryAfterSeconds: pause)
                     }
                 }
                 finish(
                     id,
                     Self.read(result, from: carrier),
-                    // A decided attempt needs no retry, but the true result.
-                    isTransient: isTransient && replica.machine.pendingDial(of: attempt) != nil,
+                    after: obstacle,
                     of: attempt,
                     slot: slot,
+                    replica.machine,
                     at: now
                 )
             }
@@ -171,7 +172,13 @@ package final class Dialer {
         // An attempt may have been decided while its dial waited for a token, which is no fault of the carrier.
         for (order, _) in orders
         where replica.machine.pendingDial(of: order.pending.attempt)?.dial != order.pending.dial {
-            dispatcher.finish(order.id, .blocked, detail: Dial.unsentDetail)
+            dispatcher.finish(
+                order.id,
+                .blocked,
+                detail: Dial.unsentDetail,
+                replica.machine,
+                at: now
+            )
             orders.removeAll { $0.order.id == order.id }
         }
         guard dispatcher.isDue(replica, at: now) else { return }
@@ -233,14 +240,14 @@ package final class Dialer {
         orders = []
         for (order, since) in due {
             let (slot, pending) = (slots[order.carrier], order.pending)
-            func decline(_ detail: String, isTransient: Bool = false) {
-                let result = CarrierResult(.declined, detail: detail)
+            func decline(_ detail: String, after obstacle: DialDispatcher.Obstacle? = nil) {
                 finish(
                     order.id,
-                    result,
-                    isTransient: isTransient,
+                    CarrierResult(.declined, detail: detail),
+                    after: obstacle,
                     of: pending.attempt,
                     slot: order.carrier,
+                    replica.machine,
                     at: now
                 )
             }
@@ -253,11 +260,17 @@ package final class Dialer {
             }
             // A reload may have blocked the number since the dial was claimed.
             guard settings.problem(with: callee) == nil else {
-                dispatcher.finish(order.id, .blocked, detail: "the number is blocked")
+                dispatcher.finish(
+                    order.id,
+                    .blocked,
+                    detail: "the number is blocked",
+                    replica.machine,
+                    at: now
+                )
                 continue
             }
             guard pending.dial.claim?.account ?? slot.account == slot.account else {
-                decline("a reload has changed the carrier's account", isTransient: true)
+                decline("a reload has changed the carrier's account", after: .changedAccount)
                 continue
             }
             var token: Secret?
@@ -267,8 +280,10 @@ package final class Dialer {
                 case .token(let granted, _)?: token = granted
                 case .failed(let reason)?:
                     reportEgress(to: &replica, at: now)
-                    if dispatcher.release(order.id) { continue }
-                    decline("no OAuth token: \(reason)", isTransient: source.isWorthRetrying)
+                    decline(
+                        "no OAuth token: \(reason)",
+                        after: .noToken(isRefused: source.wasRefused)
+                    )
                     continue
                 case nil:
                     orders.append((order, since))
@@ -317,9 +332,10 @@ package final class Dialer {
     private func finish(
         _ id: UInt64,
         _ result: CarrierResult,
-        isTransient: Bool,
+        after obstacle: DialDispatcher.Obstacle?,
         of attempt: AttemptID,
         slot: Int,
+        _ machine: borrowing StateMachine,
         at now: Instant
     ) {
         let (outcome, status): (DialDispatcher.Outcome, Dial.Status) =
@@ -329,7 +345,10 @@ package final class Dialer {
             case .blocked: (.blocked, .refused)
             case .unknown: (.unknown, .unknown)
             }
-        dispatcher.finish(id, outcome, detail: result.detail, isTransient: isTransient)
+        guard
+            dispatcher.finish(id, outcome, after: obstacle, detail: result.detail, machine, at: now)
+                != nil
+        else { return }
         counts[slots[slot].settings.name, default: [:]][status, default: 0] += 1
         guard status != .placed, failureLines.allows(at: now) else { return }
         host.log.warning(

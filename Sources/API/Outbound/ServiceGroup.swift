@@ -23,6 +23,8 @@ struct ServiceGroup {
     private(set) var alternatives: [String: [NodeID]] = [:]
     /// The unreachable services that no peer reaches either.
     private var down: Set<String> = []
+    /// As of the last report; while that holds, a success changes nothing.
+    private(set) var wereAllReached = true
     private var egress: Egress
     private let log: Log
     private var members: [Member] = []
@@ -68,6 +70,7 @@ struct ServiceGroup {
 
     /// Tells the cluster what this node reaches.
     mutating func report(to replica: inout ReplicaNode, at now: Instant) {
+        wereAllReached = !members.contains(where: \.reachability.isFailing)
         egress.report(members.map { ($0.name, $0.reachability) }, to: &replica, at: now)
     }
 }

@@ -2,7 +2,6 @@ import Configuration
 import HTTP
 import Providers
 import Raft
-import Requests
 
 /// Gets and keeps one carrier's OAuth token, with one request at a time and only when a dial asks.
 final class TokenSource {
@@ -15,16 +14,14 @@ final class TokenSource {
     private var owner: OAuthClient?
     private var cached: (grant: OAuthClient.Grant, renewAt: Instant, usableUntil: Instant)?
     private var requestedAt: Instant?
-    private var wasRefused = false
+    /// The endpoint has refused the last request for good.
+    private(set) var wasRefused = false
     /// What the last `poll` has brought, for the dials that have waited.
     private var arrived: OAuthClient.Grant?
 
     init(target: String, client: any ServiceClient) {
         (self.target, self.client) = (target, client)
     }
-
-    /// False if the endpoint is unreachable, or has refused the last request for good.
-    var isWorthRetrying: Bool { !wasRefused && !client.reachability.isUnreachable }
 
     /// Call it once in each iteration, before `grant`.
     func poll(at now: Instant) {

@@ -92,7 +92,13 @@ extension World {
 
     func dialEnded(_ node: Int, run: Int, id: UInt64, _ outcome: DialDispatcher.Outcome) {
         guard let process = hosts[node].process, process.run == run else { return }
-        process.dialer.finish(id, outcome, detail: "")
+        process.dialer.finish(
+            id,
+            outcome,
+            detail: "",
+            process.replica.machine,
+            at: instant(of: process)
+        )
         wake(node, after: plan.turnDelay)
     }
 

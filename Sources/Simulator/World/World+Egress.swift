@@ -115,15 +115,15 @@ extension World {
             let failure = WebhookDispatcher.Outcome.failed(.unavailable, reason: "no connection")
             process.dispatchers[connect.service].finish(id, failure, at: instant(of: process))
         case .dial(let order):
-            guard !process.dialer.release(order.id) else { return }
-            let isTransient = !process.carriers[connect.service].isUnreachable
             let result = process.dialer.finish(
                 order.id,
                 .declined,
+                after: .noConnection,
                 detail: "",
-                isTransient: isTransient
+                process.replica.machine,
+                at: instant(of: process)
             )
-            guard result != .notSent else { return }
+            guard let result, result != .notSent else { return }
             if let wrong = telephony.oracle.check(order, from: host, .declined, checker.model) {
                 checker.fail("dials", "\(order.pending.attempt): \(wrong)", at: now)
             }
