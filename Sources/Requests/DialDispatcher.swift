@@ -63,6 +63,9 @@ package struct DialDispatcher {
     private static let retryInterval = Duration.seconds(3)
     private static let scanInterval = Duration.milliseconds(250)
 
+    /// A busy leader's turns get longer, so new dials wait while begun calls and their webhooks go on.
+    private static let maxClaimsPerTurn = 16
+
     private typealias Key = DialBacklog.Key
 
     private struct Turn {
@@ -178,13 +181,15 @@ package struct DialDispatcher {
             replica.machine.pendingDial(of: $0.attempt)
         }
         let orders = (due + overdue).compactMap { advance($0, turn, &replica, route) }
+        let busyLanes = lanes.indices.count { backlog?.isEmpty(at: $0) == false }
+        let claimsPerLane = max(1, Self.maxClaimsPerTurn / max(1, busyLanes))
         examinedDials += due.count + overdue.count
         for carrier in lanes.indices {
             lanes[carrier].dropFinished { [states] in
                 states[$0].map { $0.isReady && $0.unusedClaims[0].route[0] == carrier } ?? false
             }
             deadline = min(deadline, lanes[carrier].deadline)
-            if turn.feedOrigin != nil { claim(for: carrier, turn, &replica) }
+            if turn.feedOrigin != nil { claim(atMost: claimsPerLane, for: carrier, turn, &replica) }
         }
         return orders
     }
@@ -224,7 +229,8 @@ package struct DialDispatcher {
             isLeader || states[$0] != nil ? machine.pendingDial(of: $0) : nil
         }
         // A dial is costly to move.
-        return due.indices.sorted { due[$0].askedAt < due[$1].askedAt }.map { due[$0] }
+        let ages = due.map(\.askedAt)
+        return ages.indices.sorted { ages[$0] < ages[$1] }.map { due[$0] }
     }
 
     /// Updates each carrier's load and health.
@@ -313,8 +319,15 @@ package struct DialDispatcher {
     }
 
     /// Claims as many of a carrier's waiting dials as its pace and its load allow.
-    private mutating func claim(for carrier: Int, _ turn: Turn, _ replica: inout ReplicaNode) {
+    private mutating func claim(
+        atMost limit: Int,
+        for carrier: Int,
+        _ turn: Turn,
+        _ replica: inout ReplicaNode
+    ) {
+        let maxLoad = lanes[carrier].load + limit
         while lanes[carrier].hasRoom, backlog?.isEmpty(at: carrier) == false {
+            guard lanes[carrier].load < maxLoad else { return deadline = turn.now }
             let (pace, deferred) = (lanes[carrier].pace, deferred)
             let next = backlog?.popNext(at: carrier) {
                 turn.now >= pace.nextClaimAt(canFailOver: $0.count > 1)

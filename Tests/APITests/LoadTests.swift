@@ -65,13 +65,23 @@ struct LoadTests {
     func bunchedClaims() throws {
         let traffic = try VirtualTraffic([.carrier], callsPerSecond: 1000)
         let leader = try #require(traffic.cluster.nodes[traffic.cluster.leader()])
-        leader.turnTime = .milliseconds(100)
         try traffic.burst(600)
-        traffic.cluster.replicas.run(for: .milliseconds(700))
-        leader.turnTime = .zero
+        traffic.cluster.replicas.run(for: .milliseconds(50))
+        for node in 0..<3 { traffic.cluster.replicas.members[node].holdsDisk = true }
+        traffic.cluster.replicas.run(for: .milliseconds(200))
+        for node in 0..<3 { traffic.cluster.replicas.releaseDisk(node) }
         try traffic.wait(seconds: 3)
         #expect(traffic.calls.allSatisfy { $0.rings == 1 })
         #expect(leader.dialer.examinedDials < 6 * 600)
+    }
+
+    @Test("a leader with long turns starts few calls in each")
+    func longTurns() throws {
+        let traffic = try VirtualTraffic([.carrier], callsPerSecond: 1000)
+        try traffic.cluster.nodes[traffic.cluster.leader()]?.turnTime = .milliseconds(50)
+        try traffic.burst(600)
+        try traffic.wait(seconds: 1)
+        #expect((100...320).contains(traffic[.carrier].exchanges.count))
     }
 
     @Test("an overloaded node refuses new attempts, but serves repeats and begun calls")
