@@ -44,8 +44,10 @@ package enum PercentEncoding {
         let hex = Array("0123456789ABCDEF".utf8)
         var bytes: [UInt8] = []
         bytes.reserveCapacity(2 * text.underestimatedCount)
-        for byte in text {
-            if byte.isDigit || byte.isLetter || "-._~".utf8.contains(byte) {
+        let marks = Array("-._~".utf8)
+        // Other modules call it unspecialised, where a generic iterator is slow.
+        for byte in Array(text) {
+            if byte.isDigit || byte.isLetter || marks.contains(byte) {
                 bytes.append(byte)
             } else {
                 bytes.append(UInt8(ascii: "%"))

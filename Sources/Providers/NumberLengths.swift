@@ -66,6 +66,10 @@ enum NumberLengths {
         13: [631, 641, 908, 91180, 91186],
     ]
 
+    private static let prefixedMaxima = maxima.map {
+        (length: $0.key, prefixes: $0.value.map { "+\($0)" })
+    }
+
     /// The spellings of one phone that differ in length.
     private static let exact = ["+521": 11, "+549": 11, "+3780": 10, "+3788": 6, "+3789": 6]
 
@@ -75,7 +79,7 @@ enum NumberLengths {
         if let length = exact[String(number.prefix(4))] ?? exact[String(number.prefix(5))] {
             return length...length
         }
-        let maximum = maxima.first { $1.contains { number.hasPrefix("+\($0)") } }?.key
+        let maximum = prefixedMaxima.first { $1.contains(where: number.hasPrefix) }?.length
         return lengths.lowerBound...(maximum ?? lengths.upperBound)
     }
 }

@@ -16,12 +16,15 @@ extension AttemptRecord {
             return servedCallRecord == nil
                 ? dialing.deadline(graceSeconds: grace, attemptRules) : nil
         }
-        let calls = dialing.dials.dropFirst(Int(dialing.current?.number ?? 1) - 1).map {
-            DialledCall($0, in: callbacks)
+        var end: LogTime?
+        for dial in dialing.dials.dropFirst(Int(dialing.current?.number ?? 1) - 1) {
+            let call = DialledCall(dial, in: callbacks)
+            // Only another ring presumes the end of such a call: an outage may be holding it.
+            if call.mayBeOnTheLine { return nil }
+            let own = call.endsAt(in: flow.definition)
+            end = max(end ?? own, own)
         }
-        // Only another ring presumes the end of such a call: an outage may be holding it.
-        guard !calls.contains(where: \.mayBeOnTheLine) else { return nil }
-        return calls.map { $0.endsAt(in: flow.definition) }.max()?.advanced(bySeconds: grace)
+        return end?.advanced(bySeconds: grace)
     }
 
     var pendingDial: PendingDial? {

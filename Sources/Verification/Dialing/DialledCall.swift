@@ -10,12 +10,13 @@ struct DialledCall {
     private var lastHeardAt: LogTime?
     private var endedAt: LogTime?
     private var wasAnswered = false
-    private let result: CallResult
+    private let callbacks: [CallbackRecord]
 
     init(_ dial: Dial, in callbacks: [CallbackRecord]) {
         self.dial = dial
-        result = dial.call.map { CallResult(of: $0, in: callbacks) } ?? .unknown
-        for line in callbacks where dial.call != nil && line.call == dial.call && endedAt == nil {
+        self.callbacks = callbacks
+        guard let call = dial.call else { return }
+        for line in callbacks where endedAt == nil && line.call == call {
             guard line.event.isOfCall, line.disposition != .mismatched else { continue }
             lastHeardAt = line.at
             if line.event == .ended || line.status != nil || line.reply == .turnedAway {
@@ -26,6 +27,10 @@ struct DialledCall {
         }
     }
 
+    /// Deadlines, which every entry computes, do not need it.
+    private var result: CallResult {
+        dial.call.map { CallResult(of: $0, in: callbacks) } ?? .unknown
+    }
     var hasReported: Bool { lastHeardAt != nil }
     var mayBeOnTheLine: Bool { wasAnswered && endedAt == nil }
 
