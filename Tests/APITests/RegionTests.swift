@@ -143,6 +143,16 @@ struct RegionTests {
         }
     }
 
+    @Test("the holds of a long outage do not end a call that can move to the checker")
+    func afterManyHolds() throws {
+        try withCluster(starts: false) { cluster in
+            let phone = try cluster.askForPIN()
+            try cluster.cutChecker(at: [1])
+            #expect(try phone.post("?poll=0&held=40-1-0").isHold)
+            #expect(try phone.follow().text.contains("<Gather") && phone.node != 1)
+        }
+    }
+
     @Test("if no node that takes calls reaches the checker, the call ends after its failed checks")
     func checkerDown() throws {
         try withCluster(starts: false) { cluster in

@@ -246,12 +246,16 @@ package final class LiveCalls {
         _ now: Instant
     ) -> Action {
         let holds = received.hold?.count ?? 0
-        guard holds < Self.maxHoldsForChecker else { return .apologize }
+        let substitutes = checker.flatMap { checkers.substitutes[$0] }
         let next = origins.next(
-            among: checker.flatMap { checkers.substitutes[$0] }
+            among: substitutes
                 ?? origins.servingPeers(replica, at: now),
             besides: received.calledOrigin
         )
+        // An outage may have caused those holds, so they do not end a call that has a place to go.
+        guard holds < Self.maxHoldsForChecker || substitutes != nil && next != nil else {
+            return .apologize
+        }
         return .hold(movingTo: holds % 3 == 2 ? nil : next, else: .noChecker)
     }
 
