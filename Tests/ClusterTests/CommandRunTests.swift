@@ -37,6 +37,27 @@ extension ClusterTests {
             }
         }
 
+        @Test("bench says what it needs of a flow with limits")
+        func benchOnLimitedFlow() throws {
+            try withCluster(nodes: 1, starts: false) { cluster in
+                try cluster.edit(cluster.configuration(of: 1)) {
+                    $0.replacing(
+                        "login: {",
+                        with: "login: { max_attempts: { count: 1, seconds: 600 },"
+                    )
+                }
+                try cluster.start(1)
+                try cluster.awaitReady()
+                let result = try cluster.command([
+                    "bench", "--workload", "call", "--seconds", "2", "--warmup", "0", "--cluster",
+                    cluster.clusterFile,
+                ])
+                #expect(
+                    result.status == 1 && result.errors.contains("without proof and max_attempts")
+                )
+            }
+        }
+
         @Test("output that finds no room is no success")
         func lostOutput() throws {
             let errors =

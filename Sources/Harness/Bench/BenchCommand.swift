@@ -115,11 +115,13 @@ package enum BenchCommand {
         let result = try BenchRun(file, settings).result()
         // Such responses are right for their flow, but the workloads expect fixed bytes.
         if let first = result.tally.firstWrong,
-            ["HTTP/1.1 429", "verdict_proof="].contains(where: { first.contains($0) })
+            ["HTTP/1.1 429", "verdict_proof=", "allowed targets"].contains(where: {
+                first.contains($0)
+            })
         {
             throw CommandFailure(
                 .no,
-                "bench needs a flow login without proof and max_attempts; remove both on this test cluster, and reload its nodes"
+                "bench needs a flow login without proof and max_attempts, and https://bank.example/ in allowed_targets; set that up on this test cluster, and reload its nodes"
             )
         }
         Terminal.print(
