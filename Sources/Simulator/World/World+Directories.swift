@@ -230,7 +230,11 @@ extension World {
                 at: startInstant
             )
             checker.observe(node, &process.replica, at: now)
-            if !hosts[node].isOut, !hosts[peer].isOut, refusal.kind != .other,
+            // A removed node that has missed the replacement of all others looks like one of an earlier cluster.
+            let isEstranged =
+                refusal == .otherCluster(hosts[node].id)
+                && [node, peer].contains { hosts[$0].standing == .removed }
+            if !hosts[node].isOut, !hosts[peer].isOut, refusal.kind != .other, !isEstranged,
                 refusal.kind != .removed || ![.leaving, .removed].contains(hosts[node].standing)
             {
                 checker.fail(
