@@ -2,6 +2,8 @@
 
 import http.client
 import json
+import re
+import signal
 import subprocess
 import urllib.parse
 from contextlib import ExitStack, closing
@@ -93,6 +95,9 @@ def main() -> None:
         for node in (1, 2):
             cluster.stop(node, 9)
         returns(1, 'ALERTS{alertname="VerdictNoMajority"}')
+        configuration.write_text(re.sub(r"targets: \[.*\]", "targets: []", configuration.read_text()))
+        cluster.processes["prometheus"].send_signal(signal.SIGHUP)
+        returns(1, 'ALERTS{alertname="VerdictNotMonitored", job="verdict"}')
 
 
 if __name__ == "__main__":

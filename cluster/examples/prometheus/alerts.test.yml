@@ -4,19 +4,171 @@
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
-  - name: "VerdictNoMajority: two of three nodes are enough, one is not"
+  - name: "VerdictNobodyVerifies: two flows share a page, and a working flow or unanswered calls give none"
     interval: 1m
     input_series:
-      - {series: 'verdict_ready{job="verdict",instance="a"}', values: 1x5}
-      - {series: 'verdict_ready{job="verdict",instance="b"}', values: 1 1 0x3}
-      - {series: 'verdict_ready{job="verdict",instance="c"}', values: 0x5}
-      - {series: 'verdict_cluster_nodes{job="verdict",instance="a"}', values: 3x5}
+      - series: 'verdict_outcome_causes_total{cause="no_call",flow="login",job="verdict",instance="a"}'
+        values: 0+2x20
+      - series: 'verdict_outcome_causes_total{cause="wrong_code",flow="pin",job="verdict",instance="a"}'
+        values: 0+2x20
+      - series: 'verdict_outcome_causes_total{cause="no_answer",flow="otp",job="verdict",instance="a"}'
+        values: 0+9x20
+      - series: 'verdict_outcome_causes_total{cause="wrong_code",flow="app",job="verdict",instance="a"}'
+        values: 0+9x20
+      - {series: 'verdict_flow_outcomes_total{state="verified",flow="app",job="verdict",instance="b"}', values: 0+1x20}
     promql_expr_test:
-      - eval_time: 1m
-        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNoMajority", alertstate="firing"})'
+      - eval_time: 4m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictNobodyVerifies", alertstate="firing"})'
         exp_samples: []
-      - {eval_time: 2m, expr: *firing, exp_samples: []}
-      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{}', value: 1}]}
+      - {eval_time: 8m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: VerdictNobodyVerifies
+        exp_alerts:
+          - exp_labels: {job: verdict, severity: critical}
+            exp_annotations:
+              summary: "Callers fail and nobody verifies, in these flows: login pin."
+              runbook_url: docs/operate/troubleshoot-calls.md#nobody-verifies
+
+  - name: "VerdictNobodyVerifies: it outlasts a restart of the leader and a lull, and ends with a success"
+    interval: 1m
+    input_series:
+      - series: 'verdict_outcome_causes_total{cause="no_call",flow="login",job="verdict",instance="a"}'
+        values: 0+1x6 stale 0x60
+      - series: 'verdict_outcome_causes_total{cause="no_call",flow="login",job="verdict",instance="b"}'
+        values: 0x6 1+1x5 6x55
+      - series: 'verdict_flow_outcomes_total{state="verified",flow="login",job="verdict",instance="b"}'
+        values: 0x59 1x5
+    promql_expr_test:
+      - eval_time: 8m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictNobodyVerifies", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 13m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+      - {eval_time: 59m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+      - {eval_time: 60m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictNobodyVerifies: a failing checker pages instead, but only for its own flow"
+    interval: 1m
+    input_series:
+      - series: 'verdict_outcome_causes_total{cause="check_failed",flow="pin",job="verdict",instance="a"}'
+        values: 0+2x30
+      - {series: 'verdict_checks_total{checker="bank",result="failed",job="verdict",instance="a"}', values: 0+2x30}
+      - series: 'verdict_outcome_causes_total{cause="no_call",flow="login",job="verdict",instance="a"}'
+        values: 0x15 2+2x14
+    promql_expr_test:
+      - eval_time: 15m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictNobodyVerifies", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 25m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+
+  - name: "VerdictOpensRefused: refusals count only while no node accepts an open"
+    interval: 1m
+    input_series:
+      - series: 'verdict_http_requests_total{route="open_attempt",status="401",job="verdict",instance="a"}'
+        values: 0+2x30
+      - series: 'verdict_http_requests_total{route="open_attempt",status="201",job="verdict",instance="b"}'
+        values: 0+1x10 10x14 11x4
+    promql_expr_test:
+      - eval_time: 15m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictOpensRefused", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 22m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+      - {eval_time: 26m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictOpensRefused: a lost majority pages instead, also just after its return"
+    interval: 1m
+    input_series:
+      - series: 'verdict_http_requests_total{route="open_attempt",status="503",job="verdict",instance="a"}'
+        values: 0+4x15 60x10
+      - {series: 'verdict_ready{job="verdict",instance="a"}', values: 0x15 1x10}
+      - {series: 'up{job="verdict",instance="a"}', values: 1x25}
+      - series: 'verdict_http_requests_total{route="open_attempt",status="201",job="verdict",instance="a"}'
+        values: 0x19 1x5
+    promql_expr_test:
+      - eval_time: 25m
+        expr: &firing 'count by (alertname) (count_over_time(ALERTS{severity="critical", alertstate="firing"}[1h]))'
+        exp_samples: [{labels: '{alertname="VerdictNoMajority"}', value: 1}]
+
+  - name: "VerdictOutcomesUndelivered: a receiver is down, paused or asks to wait, but does not just refuse one item"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_webhook_lag{webhook="crm",job="down",instance="a"}', values: 0x30}
+      - {series: 'verdict_webhook_retries{webhook="crm",job="down",instance="a"}', values: 0+2x30}
+      - {series: 'verdict_webhook_dead_letters{webhook="crm",job="down",instance="a"}', values: 0x30}
+      - {series: 'verdict_webhook_paused{webhook="crm",job="down",instance="a"}', values: 0x30}
+      - series: 'verdict_webhook_deliveries_total{result="failed",webhook="crm",job="down",instance="a"}'
+        values: 0+4x30
+      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="down",instance="a"}'
+        values: 0x30
+      - {series: 'verdict_webhook_lag{webhook="crm",job="paused",instance="a"}', values: 0+2x30}
+      - {series: 'verdict_webhook_retries{webhook="crm",job="paused",instance="a"}', values: 0x30}
+      - {series: 'verdict_webhook_dead_letters{webhook="crm",job="paused",instance="a"}', values: 0x30}
+      - {series: 'verdict_webhook_paused{webhook="crm",job="paused",instance="a"}', values: 1x30}
+      - series: 'verdict_webhook_deliveries_total{result="failed",webhook="crm",job="paused",instance="a"}'
+        values: 0x30
+      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="paused",instance="a"}'
+        values: 0x30
+      - {series: 'verdict_webhook_lag{webhook="crm",job="waits",instance="a"}', values: 0+2x30}
+      - {series: 'verdict_webhook_retries{webhook="crm",job="waits",instance="a"}', values: 1x30}
+      - {series: 'verdict_webhook_dead_letters{webhook="crm",job="waits",instance="a"}', values: 0x30}
+      - {series: 'verdict_webhook_paused{webhook="crm",job="waits",instance="a"}', values: 0x30}
+      - series: 'verdict_webhook_deliveries_total{result="failed",webhook="crm",job="waits",instance="a"}'
+        values: 1x30
+      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="waits",instance="a"}'
+        values: 0x30
+      - {series: 'verdict_webhook_lag{webhook="crm",job="one",instance="a"}', values: 0x30}
+      - {series: 'verdict_webhook_retries{webhook="crm",job="one",instance="a"}', values: 1x30}
+      - {series: 'verdict_webhook_dead_letters{webhook="crm",job="one",instance="a"}', values: 0x30}
+      - {series: 'verdict_webhook_paused{webhook="crm",job="one",instance="a"}', values: 0x30}
+      - series: 'verdict_webhook_deliveries_total{result="failed",webhook="crm",job="one",instance="a"}'
+        values: 0+4x30
+      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="one",instance="a"}'
+        values: 0x30
+      - {series: 'verdict_webhook_lag{webhook="crm",job="busy",instance="a"}', values: 50x30}
+      - {series: 'verdict_webhook_retries{webhook="crm",job="busy",instance="a"}', values: 1x30}
+      - {series: 'verdict_webhook_dead_letters{webhook="crm",job="busy",instance="a"}', values: 0x30}
+      - {series: 'verdict_webhook_paused{webhook="crm",job="busy",instance="a"}', values: 0x30}
+      - series: 'verdict_webhook_deliveries_total{result="failed",webhook="crm",job="busy",instance="a"}'
+        values: 0+4x30
+      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="busy",instance="a"}'
+        values: 0+900x30
+    promql_expr_test:
+      - eval_time: 4m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 20m, expr: *firing, exp_samples: [{labels: '{job="down"}', value: 1}, {labels: '{job="paused"}', value: 1}, {labels: '{job="waits"}', value: 1}]}
+
+  - name: "VerdictNotMonitored: one of two clusters loses its targets"
+    interval: 1m
+    input_series:
+      - {series: 'up{job="verdict",instance="a"}', values: 1 1 stale}
+      - {series: 'up{job="verdict-2",instance="b"}', values: 1x9}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictNotMonitored", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+
+  - name: "VerdictNotMonitored: there never was a target"
+    interval: 1m
+    input_series:
+      - {series: 'up{job="other",instance="a"}', values: 1x5}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictNotMonitored", alertstate="firing"})'
+        exp_samples: [{labels: '{}', value: 1}]
+
+  - name: "VerdictNoMajority: one ready voter proves a majority, though the others do not respond"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_ready{job="verdict",instance="a"}', values: 1x2 0x2}
+      - {series: 'up{job="verdict",instance="a"}', values: 1x5}
+      - {series: 'up{job="verdict",instance="b"}', values: 0x5}
+    promql_expr_test:
+      - eval_time: 3m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictNoMajority", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 4m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
 
   - name: "VerdictNoMajority: learners do not count"
     interval: 1m
@@ -24,8 +176,6 @@ tests:
       - {series: 'verdict_ready{job="verdict",instance="a"}', values: 1 1 0x3}
       - {series: 'verdict_ready{job="verdict",instance="b"}', values: 0 0 1x3}
       - {series: 'verdict_learner{job="verdict",instance="b"}', values: 1x5}
-      - {series: 'verdict_cluster_nodes{job="verdict",instance="a"}', values: 2x5}
-      - {series: 'verdict_cluster_voters{job="verdict",instance="a"}', values: 1x5}
     promql_expr_test:
       - eval_time: 1m
         expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNoMajority", alertstate="firing"})'
@@ -37,6 +187,7 @@ tests:
     input_series:
       - {series: 'up{job="verdict",instance="a"}', values: 0x2}
       - {series: 'up{job="verdict",instance="b"}', values: 1 1 0 0}
+      - {series: 'verdict_ready{job="verdict",instance="b"}', values: 1 1 stale}
     promql_expr_test:
       - eval_time: 1m
         expr: &firing 'count by (instance) (ALERTS{alertname="VerdictNoMajority", alertstate="firing"})'
@@ -115,28 +266,28 @@ tests:
     interval: 1m
     input_series:
       - {series: 'verdict_http_requests_total{route="callback",status="200",job="verdict",instance="a"}', values: 0+90x9}
-      - {series: 'verdict_http_requests_total{route="callback",status="200",job="verdict",instance="b"}', values: 0+99x9}
+      - {series: 'verdict_http_requests_total{route="callback",status="200",job="verdict-2",instance="b"}', values: 0+99x9}
       - {series: 'verdict_http_requests_total{route="callback",status="503",job="verdict",instance="a"}', values: 0+10x9}
-      - {series: 'verdict_http_requests_total{route="callback",status="503",job="verdict",instance="b"}', values: 0+1x9}
-      - {series: 'verdict_http_requests_total{route="readyz",status="503",job="verdict",instance="b"}', values: 0+60x9}
+      - {series: 'verdict_http_requests_total{route="callback",status="503",job="verdict-2",instance="b"}', values: 0+1x9}
+      - {series: 'verdict_http_requests_total{route="readyz",status="503",job="verdict-2",instance="b"}', values: 0+60x9}
     promql_expr_test:
       - eval_time: 4m
-        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictRequestsFailing", alertstate="firing"})'
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictRequestsFailing", alertstate="firing"})'
         exp_samples: []
-      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
 
   - name: "VerdictSignaturesFailing: a stray forgery is tolerated"
     interval: 1m
     input_series:
       - {series: 'verdict_http_requests_total{route="platform_callback",status="200",job="verdict",instance="a"}', values: 0x9}
-      - {series: 'verdict_http_requests_total{route="platform_callback",status="200",job="verdict",instance="b"}', values: 0+50x9}
+      - {series: 'verdict_http_requests_total{route="platform_callback",status="200",job="verdict-2",instance="b"}', values: 0+50x9}
       - {series: 'verdict_http_requests_total{route="platform_callback",status="403",job="verdict",instance="a"}', values: 0+5x9}
-      - {series: 'verdict_http_requests_total{route="platform_callback",status="403",job="verdict",instance="b"}', values: 0+1x9}
+      - {series: 'verdict_http_requests_total{route="platform_callback",status="403",job="verdict-2",instance="b"}', values: 0+1x9}
     promql_expr_test:
-      - eval_time: 4m
-        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictSignaturesFailing", alertstate="firing"})'
+      - eval_time: 3m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictSignaturesFailing", alertstate="firing"})'
         exp_samples: []
-      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+      - {eval_time: 7m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
 
   - name: "VerdictCommitsSlow: a tenth of the commits is slow"
     interval: 1m
@@ -182,17 +333,17 @@ tests:
   - name: "VerdictLogTimeWrong: a lead or a leap lasts, but d was only off for a long weekend"
     interval: 1m
     input_series:
-      - {series: 'verdict_log_time_lead_seconds{job="verdict",instance="a"}', values: 0 3600x5}
-      - {series: 'verdict_retention_delay_seconds{job="verdict",instance="b"}', values: 0 900000x5}
-      - {series: 'verdict_log_time_lead_seconds{job="verdict",instance="c"}', values: 0 3600 0x5}
-      - {series: 'verdict_retention_delay_seconds{job="verdict",instance="d"}', values: 0 400000x5}
+      - {series: 'verdict_log_time_lead_seconds{job="a"}', values: 0 3600x5}
+      - {series: 'verdict_retention_delay_seconds{job="b"}', values: 0 900000x5}
+      - {series: 'verdict_log_time_lead_seconds{job="c"}', values: 0 3600 0x5}
+      - {series: 'verdict_retention_delay_seconds{job="d"}', values: 0 400000x5}
     promql_expr_test:
       - eval_time: 1m
-        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictLogTimeWrong", alertstate="firing"})'
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictLogTimeWrong", alertstate="firing"})'
         exp_samples: []
       - eval_time: 3m
         expr: *firing
-        exp_samples: [{labels: '{instance="a"}', value: 1}, {labels: '{instance="b"}', value: 1}]
+        exp_samples: [{labels: '{job="a"}', value: 1}, {labels: '{job="b"}', value: 1}]
 
   - name: "VerdictDiskFull: the reserve is in use"
     interval: 1m
@@ -348,12 +499,12 @@ tests:
     interval: 1m
     input_series:
       - {series: 'verdict_digest_disputes_total{job="verdict",instance="a"}', values: 0x4 1x100}
-      - {series: 'verdict_digest_disputes_total{job="verdict",instance="b"}', values: 7x99}
+      - {series: 'verdict_digest_disputes_total{job="verdict-2",instance="b"}', values: 7x99}
     promql_expr_test:
       - eval_time: 4m
-        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictStateDisputed", alertstate="firing"})'
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictStateDisputed", alertstate="firing"})'
         exp_samples: []
-      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
       - {eval_time: 25m, expr: *firing, exp_samples: []}
 
   - name: "VerdictClockSkew: against the majority"
@@ -382,23 +533,23 @@ tests:
     interval: 1m
     input_series:
       - {series: 'verdict_certificate_expiry_timestamp_seconds{use="peer",job="verdict",instance="a"}', values: 1814520x5}
-      - {series: 'verdict_certificate_expiry_timestamp_seconds{use="peer",job="verdict",instance="b"}', values: 7776000x5}
+      - {series: 'verdict_certificate_expiry_timestamp_seconds{use="peer",job="verdict-2",instance="b"}', values: 7776000x5}
     promql_expr_test:
       - eval_time: 1m
-        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictCertificateExpiring", alertstate="firing"})'
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictCertificateExpiring", alertstate="firing"})'
         exp_samples: []
-      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
 
   - name: "VerdictCertificateExpiryImminent: it is renewed after four minutes"
     interval: 1m
     input_series:
       - {series: 'verdict_certificate_expiry_timestamp_seconds{use="http",job="verdict",instance="a"}', values: 259320x3 7776000}
-      - {series: 'verdict_certificate_expiry_timestamp_seconds{use="http",job="verdict",instance="b"}', values: 864000x5}
+      - {series: 'verdict_certificate_expiry_timestamp_seconds{use="http",job="verdict-2",instance="b"}', values: 864000x5}
     promql_expr_test:
       - eval_time: 1m
-        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictCertificateExpiryImminent", alertstate="firing"})'
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictCertificateExpiryImminent", alertstate="firing"})'
         exp_samples: []
-      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+      - {eval_time: 3m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
       - {eval_time: 4m, expr: *firing, exp_samples: []}
 
   # Test time starts at 0, so the files date from before 1970: by 30 days, and by 22 days at c.
@@ -437,6 +588,28 @@ tests:
         expr: &firing 'count by (instance) (ALERTS{alertname="VerdictReloadFailed", alertstate="firing"})'
         exp_samples: []
       - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictRestartNeeded: a prompt restart is tolerated"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_settings_awaiting_restart{job="verdict",instance="a"}', values: 2x30}
+      - {series: 'verdict_settings_awaiting_restart{job="verdict",instance="b"}', values: 2x20 0x9}
+    promql_expr_test:
+      - eval_time: 29m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictRestartNeeded", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 30m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
+
+  - name: "VerdictMayMoveLeftOn: a move is tolerated"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_may_move{job="verdict",instance="a"}', values: 1x60}
+      - {series: 'verdict_may_move{job="verdict",instance="b"}', values: 1x40 0x19}
+    promql_expr_test:
+      - eval_time: 59m
+        expr: &firing 'count by (instance) (ALERTS{alertname="VerdictMayMoveLeftOn", alertstate="firing"})'
+        exp_samples: []
+      - {eval_time: 60m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
 
   - name: "VerdictConfigurationDiffers: a rollout is tolerated, and clusters may differ"
     interval: 1m
@@ -744,6 +917,17 @@ tests:
         exp_samples: []
       - {eval_time: 25m, expr: *firing, exp_samples: [{labels: '{checker="bank"}', value: 1}]}
       - {eval_time: 45m, expr: *firing, exp_samples: []}
+
+  - name: "VerdictCheckerFailing: it goes on while the few checks of a night fail"
+    interval: 1m
+    input_series:
+      - series: 'verdict_checks_total{checker="bank",result="failed",job="verdict",instance="a"}'
+        values: 0+2x5 10x5 11x5 12x5
+    promql_expr_test:
+      - eval_time: 6m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictCheckerFailing", alertstate="firing"})'
+        exp_samples: [{labels: '{job="verdict"}', value: 1}]
+      - {eval_time: 22m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
 
   - name: "VerdictCheckerSlow: lasting slowness counts, and a small share or a single slow check does not"
     interval: 1m

@@ -2,18 +2,123 @@
 #
 # Each runbook_url is relative to Verdict's repository. To make it a link, put the address of your copy in front:
 #   sed -i 's|runbook_url: docs/|runbook_url: https://git.example/verdict/docs/|' alerts.yml
+#
+# A critical alert is a page. One cause should give one page, so most pages are for a whole cluster, and a symptom stays
+# quiet while its cause pages.
 groups:
+  - name: verdict-symptoms
+    rules:
+      # The failures and successes of three kinds of work. The sums keep `instance`, because each node's counters restart.
+      # Other causes, such as no_answer, are the person's choice and count as neither.
+      - record: instance_work:verdict_failures:sum
+        expr: |
+          sum by (job, instance, flow) (verdict_outcome_causes_total{cause=~
+            "wrong_code|check_failed|no_input|call_failed|not_placed|no_callback|no_call|outage|not_confirmed|code_not_entered"})
+        labels: {work: attempt}
+      - record: instance_work:verdict_successes:sum
+        expr: sum by (job, instance, flow) (verdict_flow_outcomes_total{state="verified"})
+        labels: {work: attempt}
+
+      - record: instance_work:verdict_failures:sum
+        expr: sum by (job, instance) (verdict_http_requests_total{route="open_attempt", status=~"[45].."})
+        labels: {work: open}
+      - record: instance_work:verdict_successes:sum
+        expr: sum by (job, instance) (verdict_http_requests_total{route="open_attempt", status=~"2.."})
+        labels: {work: open}
+
+      - record: instance_work:verdict_failures:sum
+        expr: sum by (job, instance, webhook) (verdict_webhook_deliveries_total{result="failed"})
+        labels: {work: delivery}
+      - record: instance_work:verdict_successes:sum
+        expr: sum by (job, instance, webhook) (verdict_webhook_deliveries_total{result="delivered"})
+        labels: {work: delivery}
+
+      # Work is failing after ten failures and no success, within 10 minutes or within 30. It stays so until a success,
+      # or an hour without a failure, so that a page does not flap while calls are few.
+      - record: work:verdict_failing:present
+        expr: |
+          group without (instance) (
+            (
+              sum without (instance) (increase(instance_work:verdict_failures:sum[10m])) >= 10
+              or sum without (instance) (increase(instance_work:verdict_failures:sum[30m])) >= 10
+                unless sum without (instance) (increase(instance_work:verdict_successes:sum[30m])) > 0
+              or sum without (instance) (increase(instance_work:verdict_failures:sum[1h])) > 0
+                and work:verdict_failing:present
+            )
+            unless sum without (instance) (increase(instance_work:verdict_successes:sum[10m])) > 0
+          )
+
+      # After an outage, the first success can take a few minutes.
+      - alert: VerdictNobodyVerifies
+        expr: |
+          count by (job) (
+            work:verdict_failing:present{work="attempt"}
+            unless on (job, flow) (
+              increase(verdict_outcome_causes_total{cause="check_failed"}[1h]) > 0
+              and on (job) ALERTS{alertname="VerdictCheckerFailing", alertstate="firing"}
+            )
+          )
+          unless on (job) max_over_time(ALERTS{alertname="VerdictNoMajority", alertstate="firing"}[10m])
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            Callers fail and nobody verifies, in these flows:
+            {{- range printf "work:verdict_failing:present{work='attempt', job=%q}" $labels.job | query }}
+            {{ .Labels.flow }}{{ end }}.
+          runbook_url: docs/operate/troubleshoot-calls.md#nobody-verifies
+
+      - alert: VerdictOpensRefused
+        expr: |
+          count by (job) (work:verdict_failing:present{work="open"})
+          unless on (job) max_over_time(ALERTS{
+            alertname=~"VerdictNoMajority|VerdictRequestsFailing|VerdictDialLimitReached", alertstate="firing"}[10m])
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Every open is refused, so no verification can begin."
+          runbook_url: docs/operate/troubleshoot-calls.md#opens-are-refused
+
+      # One refused item can fail ten times, so ten must wait. An endpoint that is paused, also by Retry-After, gets no
+      # tries, and only its lag shows.
+      - alert: VerdictOutcomesUndelivered
+        expr: |
+          count by (job) (count by (job, webhook) (
+            verdict_webhook_lag + verdict_webhook_retries + verdict_webhook_dead_letters >= 10
+              and on (job, webhook) work:verdict_failing:present{work="delivery"}
+            or min_over_time(verdict_webhook_lag[10m]) >= 10
+              and verdict_webhook_paused + verdict_webhook_retries > 0
+              unless on (job, webhook) increase(verdict_webhook_deliveries_total{result="delivered"}[10m]) > 0
+          ))
+          unless on (job) max_over_time(ALERTS{alertname="VerdictNoMajority", alertstate="firing"}[10m])
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Nothing is delivered to {{ $value }} of the webhooks, and items wait. Run verdict webhook list."
+          runbook_url: docs/operate/troubleshoot-calls.md#webhooks
+
+      # Without targets, every other alert resolves. Silence this one for a day when you retire a cluster.
+      - alert: VerdictNotMonitored
+        expr: |
+          group by (job) (max_over_time(up{job=~"verdict.*"}[1d])) unless on (job) up{job=~"verdict.*"}
+          or on () absent(up{job=~"verdict.*"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus has no node of the cluster among its targets, so no other alert can fire."
+          runbook_url: docs/operate/troubleshoot-nodes.md#no-node-is-monitored
+
   - name: verdict-availability
     rules:
+      # A voter is ready only while it can commit, so one proves a majority, even if Prometheus reaches no other.
       - alert: VerdictNoMajority
         expr: |
-          sum by (job) (verdict_ready * (1 - (verdict_learner or verdict_ready * 0))) * 2
-            <= max by (job) (verdict_cluster_voters or verdict_cluster_nodes)
-          or max by (job) (up{job=~"verdict.*"}) == 0
+          group by (job) (verdict_ready or up{job=~"verdict.*"})
+          unless on (job) (verdict_ready == 1 unless verdict_learner == 1)
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Fewer than a majority of the voters are ready, so nothing new may be decided."
+          summary: "Prometheus reaches no voter that is ready, so nothing new may be decided."
           runbook_url: docs/operate/troubleshoot-calls.md#requests-fail
 
       - alert: VerdictNodeDown
@@ -74,25 +179,30 @@ groups:
     rules:
       - alert: VerdictRequestsFailing
         expr: |
-          sum by (job, instance) (rate(verdict_http_requests_total{
-            route=~"open_attempt|show_attempt|callback|platform_callback|timeline", status=~"5.."}[5m]))
-          / sum by (job, instance) (rate(verdict_http_requests_total{
-            route=~"open_attempt|show_attempt|callback|platform_callback|timeline"}[5m])) > 0.05
+          max by (job) (
+            sum by (job, instance) (rate(verdict_http_requests_total{
+              route=~"open_attempt|show_attempt|callback|platform_callback|timeline", status=~"5.."}[5m]))
+            / sum by (job, instance) (rate(verdict_http_requests_total{
+              route=~"open_attempt|show_attempt|callback|platform_callback|timeline"}[5m])) > 0.05
+          )
+          unless on (job) ALERTS{alertname="VerdictNoMajority", alertstate="firing"}
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its requests."
+          summary: "A node fails {{ $value | humanizePercentage }} of its requests."
           runbook_url: docs/operate/troubleshoot-calls.md#requests-fail
 
+      # Anybody can send a bad signature, so this does not page. If callers fail, VerdictNobodyVerifies does.
       - alert: VerdictSignaturesFailing
         expr: |
-          sum by (job, instance) (rate(verdict_http_requests_total{route="platform_callback", status="403"}[5m]))
-          / sum by (job, instance) (rate(verdict_http_requests_total{route="platform_callback"}[5m])) > 0.1
-        for: 5m
-        labels: {severity: critical}
+          sum by (job) (increase(verdict_http_requests_total{route="platform_callback", status="403"}[30m]))
+            / sum by (job) (increase(verdict_http_requests_total{route="platform_callback"}[30m])) > 0.1
+          and sum by (job) (increase(verdict_http_requests_total{route="platform_callback", status="403"}[30m])) >= 20
+        for: 2m
+        labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses the signature of {{ $value | humanizePercentage }} of platform callbacks."
-          runbook_url: docs/operate/troubleshoot-calls.md#requests-fail
+          summary: "The signatures of {{ $value | humanizePercentage }} of platform callbacks are refused."
+          runbook_url: docs/operate/troubleshoot-calls.md#a-signature-is-refused
 
       - alert: VerdictCommitsSlow
         expr: histogram_quantile(0.99, rate(verdict_commit_duration_seconds_bucket[5m])) > 1
@@ -214,19 +324,22 @@ groups:
             / sum by (job, carrier) (increase(verdict_dials_total[15m])) > 0.05
           and sum by (job, carrier) (increase(verdict_dials_total{status="unknown"}[15m])) >= 3
         for: 2m
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the dials through {{ $labels.carrier }} may have placed no call."
           runbook_url: docs/operate/troubleshoot-calls.md#calls-are-not-placed
 
   - name: verdict-checkers
     rules:
-      # One caller can have four failed checks, so it takes more than one.
+      # One caller can have four failed checks, so it takes more than one. The share alone keeps it firing.
       - alert: VerdictCheckerFailing
         expr: |
           sum by (job, checker) (increase(verdict_checks_total{result="failed"}[10m]))
             / sum by (job, checker) (increase(verdict_checks_total[10m])) > 0.1
-          and sum by (job, checker) (increase(verdict_checks_total{result="failed"}[10m])) >= 5
+          and on (job, checker) (
+            sum by (job, checker) (increase(verdict_checks_total{result="failed"}[10m])) >= 5
+            or ALERTS{alertname="VerdictCheckerFailing", alertstate="firing"}
+          )
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -334,7 +447,7 @@ groups:
           runbook_url: docs/operate/troubleshoot-nodes.md#a-node-has-diverged
 
       - alert: VerdictStateDisputed
-        expr: increase(verdict_digest_disputes_total[15m]) > 0
+        expr: max by (job) (increase(verdict_digest_disputes_total[15m])) > 0
         labels: {severity: critical}
         annotations:
           summary: "No majority of the nodes agrees on the state."
@@ -342,11 +455,11 @@ groups:
 
       # Retention also waits after a few days without running. A longer leap may be a wrong date, which deletes data.
       - alert: VerdictLogTimeWrong
-        expr: verdict_log_time_lead_seconds > 0 or verdict_retention_delay_seconds > 7 * 86400
+        expr: max by (job) (verdict_log_time_lead_seconds > 0 or verdict_retention_delay_seconds > 7 * 86400)
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Log time and the clocks differ at {{ $labels.instance }}. Check the clocks, then verdict status."
+          summary: "Log time and the clocks differ. Check the clocks, then verdict status."
           runbook_url: docs/operate/troubleshoot-nodes.md#clocks
 
       - alert: VerdictClockSkew
@@ -359,18 +472,19 @@ groups:
 
   - name: verdict-credentials
     rules:
+      # A cluster's certificates are usually issued together, so they share one alert.
       - alert: VerdictCertificateExpiring
-        expr: verdict_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        expr: 3 * 86400 <= min by (job) (verdict_certificate_expiry_timestamp_seconds) - time() < 21 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} has less than 21 days left."
+          summary: "A certificate has {{ $value | humanizeDuration }} left; verdict status names it."
           runbook_url: docs/operate/troubleshoot-calls.md#certificates-and-clients
 
       - alert: VerdictCertificateExpiryImminent
-        expr: verdict_certificate_expiry_timestamp_seconds - time() < 3 * 86400
+        expr: min by (job) (verdict_certificate_expiry_timestamp_seconds) - time() < 3 * 86400
         labels: {severity: critical}
         annotations:
-          summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} has less than 3 days left."
+          summary: "A certificate has less than 3 days left; verdict status names it."
           runbook_url: docs/operate/troubleshoot-calls.md#certificates-and-clients
 
       - alert: VerdictClientExpiring
@@ -387,6 +501,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refused its new settings, secrets or certificates, and may fail to restart."
           runbook_url: docs/operate/troubleshoot-calls.md#certificates-and-clients
+
+      - alert: VerdictRestartNeeded
+        expr: verdict_settings_awaiting_restart > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has changed settings that only a restart applies."
+          runbook_url: docs/operate/troubleshoot-nodes.md#settings
+
+      - alert: VerdictMayMoveLeftOn
+        expr: verdict_may_move == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} still has journal.may_move on, so it would accept an outdated copy of its data."
+          runbook_url: docs/operate/troubleshoot-nodes.md#settings
 
       - alert: VerdictConfigurationDiffers
         # A tie-breaker has no carriers or webhooks.
