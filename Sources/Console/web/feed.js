@@ -1,4 +1,5 @@
 // A stream of outcomes or alerts, live or from a chosen time.
+import { keepInAddress } from "./address.js";
 import { statusOf } from "./api.js";
 import { causeInWords } from "./causes.js";
 import { html, show } from "./dom.js";
@@ -23,8 +24,12 @@ function offer(select, values, label) {
  * @param {Record<string, string>} only
  * @returns {HTMLElement}
  */
-function selection({ until, cause = "", flow }) {
-  const parts = [`the cause “${causeInWords(cause)}”`, flow && `flow ${flow}`, until && `before ${dayAndClock(until)}`];
+function selection({ until, cause, flow }) {
+  const parts = [
+    cause && `the cause “${causeInWords(cause)}”`,
+    flow && `flow ${flow}`,
+    until && `before ${dayAndClock(until)}`,
+  ];
   return html("p", {}, `Only ${parts.filter(Boolean).join(", ")}. `, html("a", { href: "#/outcomes" }, "Show all"));
 }
 
@@ -33,14 +38,15 @@ function selection({ until, cause = "", flow }) {
  * @param {HTMLElement} view
  * @param {AbortSignal} signal
  * @param {import("./streams.js").Stream<Item>} stream
- * @param {string} query from a cause in the summary
+ * @param {string} query `cause`, `flow` and `until` come from a link to a cause, and select what is loaded.
+ *   The other parameters are the controls.
  */
 export function showFeed(view, signal, stream, query = "") {
   const plural = `${stream.noun}s`;
-  /** @type {Record<string, string>} */
-  const only = {};
   const asked = new URLSearchParams(query);
-  asked.forEach((value, name) => name !== "since" && (only[name] = value));
+  /** @type {Record<string, string>} */
+  const only = Object.fromEntries(["until", "cause", "flow"].map((name) => [name, asked.get(name) || ""]));
+  const isSelection = Object.values(only).some(Boolean);
   let feed = new FeedWindow(stream, asked.get("since") || "", only);
   /** @type {Item[] | null} what is shown while paused */
   let frozen = null;
@@ -48,15 +54,22 @@ export function showFeed(view, signal, stream, query = "") {
   signal.addEventListener("abort", () => pending.abort());
 
   const content = html("div");
-  const all = () => html("option", { value: "" }, "all");
-  const kind = html(
-    "select",
-    { change: draw },
-    all(),
-    stream.kinds.map((name) => html("option", {}, name)),
-  );
-  const flow = html("select", { change: draw }, all());
-  const cause = html("select", { change: draw }, all());
+  /**
+   * @param {string} parameter
+   * @param {string[]} choices
+   * @param {(value: string) => string} label
+   */
+  function filter(parameter, choices, label) {
+    const select = html("select", { change: applyFilters }, html("option", { value: "" }, "all"));
+    const value = asked.get(parameter) || "";
+    // No loaded item may have the value yet.
+    offer(select, new Set([...choices, value]), label);
+    select.value = value;
+    return select;
+  }
+  const kind = filter("show", stream.kinds, String);
+  const flow = filter("show_flow", [], String);
+  const cause = filter("show_cause", [], causeInWords);
   const causeOf = stream.cause || (() => "");
   const first = new Date(feed.since);
   const since = html("input", {
@@ -67,6 +80,15 @@ export function showFeed(view, signal, stream, query = "") {
     change: () => restart(""),
   });
   const pause = html("button", { click: () => setPaused(!frozen) }, "Pause");
+
+  function remember() {
+    keepInAddress({ since: feed.since, ...only, show: kind.value, show_flow: flow.value, show_cause: cause.value });
+  }
+
+  function applyFilters() {
+    remember();
+    draw();
+  }
 
   /** @param {boolean} isPaused */
   function setPaused(isPaused) {
@@ -82,6 +104,7 @@ export function showFeed(view, signal, stream, query = "") {
     feed = new FeedWindow(stream, start, only);
     if (where === "later") Object.assign(feed, { items: [last], last, origin });
     pending.abort();
+    remember();
     setPaused(false);
   }
 
@@ -112,7 +135,7 @@ export function showFeed(view, signal, stream, query = "") {
     show(
       content,
       html("p", { class: "muted" }, items.length ? `${mode}: ${share}the ${scope}.` : `${mode}.`),
-      query && selection(only),
+      isSelection && selection(only),
       rows.length
         ? [stream.summary && stream.summary(matching), html("div", { class: "card" }, table(headings, rows))]
         : mode !== "Searching" && empty(items.length ? `None of these ${plural} matches the filters.` : nothing),
@@ -127,7 +150,7 @@ export function showFeed(view, signal, stream, query = "") {
       "div",
       { class: "controls" },
       html("label", {}, stream.kindHeading, kind),
-      stream.cause && !query && html("label", {}, "Cause", cause),
+      stream.cause && !isSelection && html("label", {}, "Cause", cause),
       html("label", {}, "Flow", flow),
       html("label", {}, "Start at", since),
       pause,

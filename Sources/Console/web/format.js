@@ -52,6 +52,15 @@ export function count(number, one, many = `${one}s`) {
 }
 
 /**
+ * @param {number} part
+ * @param {number} whole
+ * @returns {string}
+ */
+export function percent(part, whole) {
+  return `${Number(((100 * part) / whole).toFixed(1))}%`;
+}
+
+/**
  * @param {string} id
  * @returns {string}
  */

@@ -17,7 +17,7 @@ const areas = [
   ["", showCluster],
   ["summary", showSummary],
   ["outcomes", (view, signal, query) => showFeed(view, signal, outcomes, query)],
-  ["alerts", (view, signal) => showFeed(view, signal, alerts)],
+  ["alerts", (view, signal, query) => showFeed(view, signal, alerts, query)],
   ["webhooks", showWebhooks],
   ["attempts", showAttempt],
   ["search", showSearch],
@@ -121,7 +121,9 @@ function route(reason = "") {
   const open = views.get(area);
   if (open) open(view, current.signal, name);
   else view.append(html("h1", {}, "Not found"), empty("The console has no such page."));
-  document.title = `${(area !== "outcomes" && name) || (view.querySelector("h1") || view).textContent} · Verdict`;
+  // After a tab's address come filters, which make no title.
+  const isTab = tabs.some((tab) => tab.hash === `#/${area}`);
+  document.title = `${(!isTab && name) || (view.querySelector("h1") || view).textContent} · Verdict`;
   main.focus({ preventScroll: true });
 }
 
