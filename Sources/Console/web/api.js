@@ -69,7 +69,7 @@
  */
 
 /** @typedef {{sequence: number, attempt: string, flow: string, reason?: string}} FeedItem */
-/** @typedef {FeedItem & Grounds & {state: string, decided_at: string}} Outcome */
+/** @typedef {FeedItem & Grounds & {state: string, index: number, decided_at: string}} Outcome */
 /** @typedef {FeedItem & {type: string, at: string}} Alert */
 /** @typedef {{reason: "fraud" | "failures", flow?: string, until?: string}} Lock */
 
@@ -90,16 +90,10 @@
  * @property {string} condition
  * @property {boolean} reachable
  * @property {?string} disk
- * @property {string[]} [avoids_leading] its reasons, if it has any
  * @property {number} [slow_sync_ms] present while its disk is slow
- * @property {boolean} [caught_up]
  * @property {?string} version
- * @property {?string} refused
- * @property {?number} supported_level
  * @property {?number} commit_index
  * @property {?number} applied_index
- * @property {?number} clock_correction_ms
- * @property {?number} log_missing_entries
  * @property {?{records: number, oldest_seconds: number}} intake
  * @property {?{use: string, expires_at: string}[]} certificates
  */
@@ -111,17 +105,19 @@
  * @property {number} node the node that answers
  * @property {?number} leader
  * @property {number} term
- * @property {number} level
  * @property {Member[]} nodes
  * @property {Link[]} links
  * @property {{as_of: string, sequence: number, open_attempts: number, last_expires_at?: string}} [restored]
- * @property {number} [retention_delay_seconds]
- * @property {string} [refused_reload] why the node that answers refused its last reload
+ * @property {Finding[]} [findings] the worst first; an older release has none
  */
 
 /**
- * @typedef {object} Membership
- * @property {?number} changing the node of a change in progress
+ * @typedef {object} Finding
+ * @property {string} code
+ * @property {"critical" | "warning" | "note"} severity
+ * @property {string} text a lower-case phrase, as is `remedy`
+ * @property {string} remedy
+ * @property {string} [command]
  */
 
 /**
@@ -129,11 +125,15 @@
  * @property {string} name
  * @property {string} destination
  * @property {"outcomes" | "alerts"} stream
+ * @property {string[]} [states] of the outcomes that it is sent
+ * @property {string[]} [flows] present if it is limited to them
  * @property {boolean} registered
  * @property {boolean} paused
  * @property {?string} paused_until
+ * @property {number} cursor every item below this sequence has been tried or left out
  * @property {number} lag
  * @property {number} retries
+ * @property {number[]} [retry_sequences]
  * @property {number} dead_letters
  * @property {number[]} dead_letter_sequences
  * @property {?string} last_error
@@ -145,10 +145,6 @@
  * @property {string} name
  * @property {string} provider
  * @property {number} calls_per_second
- * @property {number} [unreported_calls]
- * @property {boolean} [failing] its circuit breaker is open; only the leader says
- * @property {number} [failed_dials] present while it is failing, or many of `recent_dials` are refused or unknown
- * @property {number} [recent_dials]
  * @property {number} [waiting_dials] present while dials wait for their turn
  * @property {number} [wait_seconds] their longest wait
  * @property {{at: string, status: string, detail?: string}[]} results newest first

@@ -1,10 +1,12 @@
-// The cluster as this node sees it, which needs no majority.
+// The first page: the findings, each flow's last hour, and the nodes. Only the last hour needs a majority.
 import { request } from "./api.js";
 import { carrierSection } from "./carriers.js";
 import { diagram } from "./diagram.js";
 import { html, show } from "./dom.js";
-import { count, day, dayAndClock, duration } from "./format.js";
-import { findings, isLearner, lag, serviceFindings } from "./problems.js";
+import { findingNotices } from "./findings.js";
+import { count, day, dayAndClock } from "./format.js";
+import { watchLastHour } from "./hour.js";
+import { isLearner, lag } from "./members.js";
 import { facts, keepUpdated, notice, operation } from "./widgets.js";
 
 /** @typedef {import("./api.js").Cluster} Cluster */
@@ -45,24 +47,18 @@ function card(member, cluster) {
 }
 
 /**
- * Facts that need no action.
  * @param {Cluster} cluster
- * @returns {HTMLElement[]}
+ * @returns {HTMLElement | null}
  */
-function notes({ restored, retention_delay_seconds: delay = 0 }) {
-  const found = [];
-  if (restored) {
-    const { as_of: time, sequence, open_attempts: open, last_expires_at: expiry } = restored;
-    found.push([
-      `This cluster was restored or recovered from data as of ${dayAndClock(time)}.`,
-      ` From feed sequence ${sequence} on, the outcomes are its own.`,
-      expiry && ` ${count(open, "attempt was", "attempts were")} open then, until ${dayAndClock(expiry)} at most.`,
-    ]);
-  }
-  // A night without running is not worth a note.
-  if (delay >= 86400)
-    found.push([`The date has leapt by about ${duration(delay * 1000)}, so retention waits for up to 3 h.`]);
-  return found.map((sentences) => notice("note", ...sentences));
+function restoreNotice({ restored }) {
+  if (!restored) return null;
+  const { as_of: time, sequence, open_attempts: open, last_expires_at: expiry } = restored;
+  return notice(
+    "note",
+    `This cluster was restored or recovered from data as of ${dayAndClock(time)}.`,
+    ` From feed sequence ${sequence} on, the outcomes are its own.`,
+    expiry && ` ${count(open, "attempt was", "attempts were")} open then, until ${dayAndClock(expiry)} at most.`,
+  );
 }
 
 /**
@@ -70,43 +66,36 @@ function notes({ restored, retention_delay_seconds: delay = 0 }) {
  * @param {AbortSignal} signal
  */
 export function showCluster(view, signal) {
+  let draw = () => {};
+  const lastHour = watchLastHour(signal, () => draw());
   view.append(html("h1", {}, "Cluster"));
   keepUpdated(view, signal, async (content) => {
-    /** @type {[Cluster, import("./api.js").Membership, {carriers: import("./api.js").Carrier[]}]} */
-    const [cluster, { changing }, { carriers }] = await Promise.all([
+    /** @type {[Cluster, {carriers: import("./api.js").Carrier[]}]} */
+    const [cluster, { carriers }] = await Promise.all([
       request("cluster", { signal, seconds: 5 }),
-      request("cluster/members", { signal, seconds: 5 }),
-      // A node that does not serve refuses this, and its problems matter more.
+      // A node that does not serve refuses this, and its findings matter more.
       request("carriers", { signal, seconds: 5 }).catch(() => ({ carriers: [] })),
     ]);
-    // This route may wait for a majority, so the view does not wait long for it.
-    /** @type {{webhooks: import("./api.js").Webhook[]}} */
-    const { webhooks } = await request("webhooks", { signal, seconds: 1 }).catch(() => ({ webhooks: [] }));
-    const ofNodes = findings(cluster, changing);
-    const found = [...ofNodes, ...serviceFindings(carriers, webhooks)];
-    const problems = found.map(({ tone, text, remedy, command }) =>
-      notice(tone, html("strong", {}, text), " ", remedy, command && " ", command && html("code", {}, command)),
-    );
-    const leader = cluster.nodes.find((member) => member.node === cluster.leader);
-    const fine =
-      leader &&
-      notice("good", html("strong", {}, "All nodes are healthy."), ` Node ${leader.node} (${leader.region}) leads.`);
-    show(
-      content,
-      html("p", { class: "muted" }, `${cluster.cluster} as node ${cluster.node} sees it, in term ${cluster.term}.`),
-      html("div", {}, problems, ofNodes.length ? null : fine, notes(cluster)),
-      html(
-        "div",
-        { class: "overview" },
-        html("div", { class: "card" }, diagram(cluster)),
+    draw = () =>
+      show(
+        content,
+        html("p", { class: "muted" }, `${cluster.cluster} as node ${cluster.node} sees it, in term ${cluster.term}.`),
+        html("div", {}, findingNotices(cluster), restoreNotice(cluster)),
+        lastHour(),
+        html("h2", {}, "Nodes"),
         html(
           "div",
-          {},
-          cluster.nodes.map((member) => card(member, cluster)),
+          { class: "overview" },
+          html("div", { class: "card" }, diagram(cluster)),
+          html(
+            "div",
+            {},
+            cluster.nodes.map((member) => card(member, cluster)),
+          ),
         ),
-      ),
-      carrierSection(carriers),
-    );
+        carrierSection(carriers),
+      );
+    draw();
     return 1000;
   });
 }

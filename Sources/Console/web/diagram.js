@@ -1,7 +1,7 @@
 // The regions on a circle, with their links.
 import { svg } from "./dom.js";
 import { duration } from "./format.js";
-import { isLearner, pairs } from "./problems.js";
+import { isLearner, pairs } from "./members.js";
 
 /**
  * @param {import("./api.js").Cluster} cluster

@@ -5,6 +5,9 @@ import { html, show } from "./dom.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
+/** Milliseconds between looks at whether a hidden tab is shown again. */
+const hiddenPause = 500;
+
 /** The outcomes, each with a sign, so that colour is never the only difference. */
 export const outcomeSigns = new Map([
   ["verified", "✓"],
@@ -147,16 +150,28 @@ export function sleep(milliseconds) {
 }
 
 /**
+ * Runs a step again and again until the view is left, but not while the tab is hidden.
+ * @param {AbortSignal} signal
+ * @param {() => Promise<number>} step returns the milliseconds until the next one
+ */
+export async function repeat(signal, step) {
+  while (!signal.aborted) {
+    await sleep(await step());
+    while (document.hidden && !signal.aborted) await sleep(hiddenPause);
+  }
+}
+
+/**
  * Fills a view again and again until it is left. After an error the last content stays, below the error.
  * @param {HTMLElement} view
  * @param {AbortSignal} signal
  * @param {(content: HTMLElement) => Promise<number>} update returns the milliseconds until the next update
  */
-export async function keepUpdated(view, signal, update) {
+export function keepUpdated(view, signal, update) {
   const loading = empty("Loading…");
   const [status, content] = [html("div"), html("div", {}, loading)];
   view.append(status, content);
-  while (!signal.aborted) {
+  repeat(signal, async () => {
     let pause = 2000;
     try {
       pause = await update(content);
@@ -167,9 +182,8 @@ export async function keepUpdated(view, signal, update) {
       show(status, failure(error));
       content.classList.add("outdated");
     }
-    do await sleep(pause);
-    while (document.hidden && !signal.aborted);
-  }
+    return pause;
+  });
 }
 
 /**

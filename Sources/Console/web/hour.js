@@ -1,0 +1,77 @@
+// Whether callers get through: each flow's last hour.
+import { read } from "./api.js";
+import { html, svg } from "./dom.js";
+import { clock, percent } from "./format.js";
+import { causeLink, failures, lengths, splitBy, sum } from "./summary.js";
+import { repeat, table } from "./widgets.js";
+
+/** @typedef {import("./summary.js").Group} Group */
+
+/** A summary reads every outcome of its period, so it is repeated only after so many milliseconds. */
+const refreshPause = 15000;
+
+/**
+ * @param {Group[]} groups of one flow, one for each cause
+ * @param {string} since
+ * @returns {import("./dom.js").Child[]}
+ */
+function row(groups, since) {
+  const { flow = "" } = groups[0];
+  const all = sum(groups, "count");
+  const share = percent(sum(groups, "verified"), all);
+  const [commonest] = failures(groups);
+  return [
+    flow,
+    all.toLocaleString("en"),
+    html("span", {}, svg("svg", { "aria-hidden": "true" }, svg("rect", { width: share, height: "100%" })), share),
+    commonest
+      ? html("span", {}, causeLink(commonest.cause, flow, { since }), ` (${commonest.number.toLocaleString("en")})`)
+      : html("span", { class: "muted" }, "none"),
+  ];
+}
+
+/**
+ * @param {Group[]} groups one for each flow and cause
+ * @param {string} since
+ * @returns {HTMLElement}
+ */
+function flowTable(groups, since) {
+  if (!groups.length) return html("p", {}, "No outcomes in the last hour.");
+  const rows = splitBy(groups, "flow").map((own) => row(own, since));
+  return table(["Flow", "Outcomes", "Verified", "Commonest cause"], rows);
+}
+
+/**
+ * @param {HTMLElement} content
+ * @param {number} [time] when it was counted
+ * @returns {HTMLElement}
+ */
+function section(content, time) {
+  const heading = html("h2", {}, "Last hour ", time && html("small", {}, `as of ${clock(time)}`));
+  return html("section", { class: "hour" }, heading, html("div", { class: "card" }, content));
+}
+
+/**
+ * Counts on its own schedule, so that a slow or refused summary holds up nothing else.
+ * @param {AbortSignal} signal
+ * @param {() => void} changed
+ * @returns {() => HTMLElement} draws the latest result
+ */
+export function watchLastHour(signal, changed) {
+  let draw = () => section(html("p", { class: "muted" }, "Counting…"));
+  repeat(signal, async () => {
+    const now = Date.now();
+    const since = new Date(now - lengths.hour).toISOString();
+    try {
+      /** @type {{groups: Group[]}} */
+      const { groups } = await read("summary", { since, by: "flow,cause" }, signal);
+      draw = () => section(flowTable(groups, since), now);
+    } catch (error) {
+      const reason = error instanceof Error && error.message;
+      draw = () => section(html("p", {}, "The last hour is unavailable. ", html("span", { class: "muted" }, reason)));
+    }
+    changed();
+    return refreshPause;
+  });
+  return () => draw();
+}
