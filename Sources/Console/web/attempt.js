@@ -1,5 +1,6 @@
 // One attempt: its outcome in a sentence, its facts and its timeline.
 import { read, request, statusOf } from "./api.js";
+import { deliveryNotice, watchDelivery } from "./delivery.js";
 import { html, show } from "./dom.js";
 import { dayAndClock } from "./format.js";
 import { lockNotice, readIfLocked } from "./locks.js";
@@ -127,6 +128,9 @@ export function showAttempt(view, signal, id) {
   let loaded;
   /** @type {import("./api.js").Subject | null} */
   let locked = null;
+  /** @type {import("./delivery.js").Undelivered[]} */
+  let undelivered = [];
+  const readUndelivered = watchDelivery(signal);
   /** @type {unknown} */
   let refusal;
 
@@ -154,6 +158,7 @@ export function showAttempt(view, signal, id) {
         disputeNotice(attempt),
         restoreNotice(attempt),
         locked && lockNotice(locked),
+        undelivered.map(deliveryNotice),
       ),
       html("p", { class: "sentence", role: "status" }, sentence(attempt, entries)),
       about(attempt, kind),
@@ -183,12 +188,14 @@ export function showAttempt(view, signal, id) {
       return 5000;
     }
     draw(content);
-    const { subject } = loaded.attempt;
-    // Without a majority or an answer, the last known lock stays.
-    const found = loaded.isLocal ? undefined : await readIfLocked(subject, signal).catch(() => undefined);
-    if (found !== undefined && (found || locked)) {
-      locked = found;
-      draw(content);
+    // Without a majority or an answer, the last known lock and deliveries stay.
+    if (!loaded.isLocal) {
+      const hadNotices = locked || undelivered.length;
+      await Promise.allSettled([
+        readIfLocked(loaded.attempt.subject, signal).then((found) => (locked = found)),
+        readUndelivered(loaded.attempt).then((found) => (undelivered = found)),
+      ]);
+      if (hadNotices || locked || undelivered.length) draw(content);
     }
     // Late callbacks keep arriving after the decision.
     return loaded.attempt.terminal ? 3000 : 700;
