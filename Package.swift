@@ -83,6 +83,7 @@ let package = Package(
         room("Audio", flags: []),
         room("Providers", ["Verification", "HTTP", "Digest"]),
         room("Chaos", flags: unoptimized),
+        room("Findings", flags: []),
 
         // Wiring: still sans-I/O.
         room("Journal", ["Raft", "Digest"]),
@@ -155,7 +156,7 @@ let package = Package(
                 "API", "Configuration", "Raft", "Verification", "Journal", "Store", "Replica",
                 "Digest",
                 "HTTP",
-                "Providers", "Reactor", "Requests", "TLS", "Console",
+                "Providers", "Reactor", "Requests", "TLS", "Console", "Findings",
             ],
             flags: unchecked
         ),
@@ -165,7 +166,7 @@ let package = Package(
             "Client",
             [
                 "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS",
-                "CLinux",
+                "CLinux", "Findings",
             ],
             flags: unoptimized
         ),
@@ -182,7 +183,7 @@ let package = Package(
             "CLI",
             [
                 "Client", "Configuration", "Backup", "Raft", "Verification", "Journal", "Store",
-                "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux", "Calls",
+                "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux", "Calls", "Findings",
             ],
             flags: unoptimized
         ),
@@ -260,6 +261,7 @@ let package = Package(
         tests(of: "Simulator", ["Simulator"]),
         tests(of: "Explorer", ["Explorer", "Verification"]),
         tests(of: "Chaos", ["Chaos"]),
+        tests(of: "Findings", ["Findings"]),
         tests(of: "TLS", ["TLS"]),
         tests(of: "Reactor", ["Reactor", "CLinux", "Journal", "Raft"]),
         tests(
@@ -280,7 +282,7 @@ let package = Package(
             of: "Server",
             [
                 "API", "TestSupport", "Server", "Configuration", "HTTP", "Providers", "Raft",
-                "Requests", "Verification",
+                "Requests", "Verification", "Findings",
             ]
         ),
 
@@ -302,7 +304,7 @@ let package = Package(
                 "Program", "API", "CLI", "Calls", "Client", "Harness", "Server", "Configuration",
                 "HTTP",
                 "Providers", "Verification", "Replica", "Simulator", "SimulatorCommands",
-                "TLS",
+                "TLS", "Findings",
             ]
         ),
     ]

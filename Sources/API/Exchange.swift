@@ -2,7 +2,7 @@ import Configuration
 import HTTP
 package import Raft
 import Requests
-import Verification
+package import Verification
 
 /// An HTTP request that has no response yet.
 package final class Exchange {
@@ -28,7 +28,7 @@ package final class Exchange {
     /// Set once a bearer token is accepted.
     var client: APIClient? { didSet { flows = client?.flows ?? .all } }
     /// Those that the sender may touch, by its token or its platform's secret.
-    var flows = FlowFilter.all
+    package internal(set) var flows = FlowFilter.all
     /// Set once a platform's signature is accepted; other requests get JSON.
     var platform: PlatformCallback?
     /// The route's; at a platform's fixed URL, set once the call's attempt is found.

@@ -20,7 +20,7 @@ package struct Health {
     let shutdown: Shutdown
     let clocks: Clocks
     /// This node cannot connect to a checker, and another one can.
-    let lacksChecker: Bool
+    package let lacksChecker: Bool
 
     /// Why no request should be sent here, with or without a quorum.
     private func outOfService(_ replica: borrowing ReplicaNode) -> Problem? {

@@ -110,6 +110,8 @@ extension NodeConfiguration {
         for member in members { settings[member.name] = member.value.canonical }
         // A reload applies `placement.lead`.
         settings["placement"] = "\(movesLeader) \(leaderStableFor)"
+        // Only the next start reads `journal.may_move`.
+        settings["journal"] = "\(journalSegmentBytes) \(journalReserveBytes)"
         // The canonical form ignores order, which is a preference among carriers.
         if let dialing { settings["dialing"]? += "\(dialing.carriers.map(\.name))" }
     }

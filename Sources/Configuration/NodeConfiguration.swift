@@ -176,6 +176,7 @@ package struct NodeConfiguration: Sendable {
         )
         applied.webhooks = newer.webhooks
         applied.prefersToLead = newer.prefersToLead
+        applied.dataMayMove = newer.dataMayMove
         return applied
     }
 

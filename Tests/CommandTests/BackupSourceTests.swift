@@ -1,3 +1,4 @@
+import Findings
 import CLI
 import Client
 import Testing

@@ -1,5 +1,6 @@
 import CLI
 import Client
+import Findings
 import FoundationEssentials
 import Testing
 
@@ -18,6 +19,29 @@ struct StatusTests {
     }
     private func view(_ text: String) throws -> ClusterView {
         try JSONDecoder().decode(ClusterView.self, from: Data(text.utf8))
+    }
+
+    private func texts(_ summary: ClusterSummary, _ codes: FindingCode...) -> [String] {
+        summary.findings.filter { codes.map(\.rawValue).contains($0.code) }.map(\.text)
+    }
+
+    @Test("what only nodes can see is taken from them once, also with a code of a later release")
+    func adopted() throws {
+        func finding(_ code: String, node: Int? = nil) -> String {
+            let place = node.map { #""node":\#($0),"# } ?? ""
+            return #"{\#(place)"code":"\#(code)","severity":"warning","text":"t","remedy":"r"}"#
+        }
+        let findings = [
+            finding("later"), finding("restart_needed", node: 2), finding("no_majority"),
+            finding("may_move_on", node: 3),
+        ]
+        let rows = (1...3).map { #"{"node":\#($0),"reachable":true}"# }.joined(separator: ",")
+        let view = try view(
+            #"{"leader":1,"term":4,"nodes":[\#(rows)],"findings":[\#(findings.joined(separator: ","))]}"#
+        )
+        let summary = ClusterSummary(members, answers: [(1, view), (2, view)], failures: [:])
+        #expect(summary.findings.map(\.code) == ["later", "may_move_on", "restart_needed"])
+        #expect(summary.status == .done)
     }
 
     @Test("a region with most of the voters is named, and the exit status stays")
@@ -69,6 +93,12 @@ struct StatusTests {
 
                 best leader: unknown while node 3 is unreachable
                 node 3: no answer in time
+
+                warnings:
+                node 1 has a stalled disk; it resumes by itself, but look for the cause: run sudo dmesg [disk_stalled]
+                node 2 is out of disk space; free some [disk_full]
+                node 3 cannot be reached; stop no other node, check its host and the network, and start it: \
+                run cluster/start 3 --data DIR [node_unreachable]
                 """
         )
     }
@@ -89,13 +119,11 @@ struct StatusTests {
         ]
         let summary = ClusterSummary(members, answers: answers, failures: [:])
         #expect(
-            summary.table.hasSuffix(
-                """
-                node 2 has a slow disk: a sync takes 1500 ms
-                node 3 is behind, and is not ready until it has caught up; stop no other node
-                the link between nodes 2 and 3 is broken; check the network and the peer port's firewall
-                """
-            )
+            summary.findings.map(\.text) == [
+                "node 2 has a slow disk: a sync takes 1500 ms",
+                "node 3 is behind, and is not ready until it has caught up",
+                "the link between nodes 2 and 3 is broken",
+            ]
         )
         #expect(summary.table.contains("  slow\n") && summary.status == .done)
     }
@@ -125,7 +153,7 @@ struct StatusTests {
         let odd = #"{"allowed_targets":"x","flows.new":"b","peers":"c"}"#
         let summary = try compared(usual, odd, usual)
         #expect(
-            summary.table.hasSuffix(
+            summary.table.contains(
                 "\nnode 2: its configuration differs from other nodes' in "
                     + "allowed_targets, flows.app, flows.new"
             )
@@ -228,17 +256,14 @@ struct StatusTests {
         let well = try ClusterSummary(members, answers: [own(1, 0, 0)], failures: [:]).table
         #expect(!well.contains("clock") && !well.contains("entries"), "\(well)")
         let answers = try [own(1, 3_600_250, 0), own(2, -1500, 1), own(3, 0, 120)]
-        let table = ClusterSummary(members, answers: answers, failures: [:]).table
+        let summary = ClusterSummary(members, answers: answers, failures: [:])
         #expect(
-            table.hasSuffix(
-                """
-                node 1: its clock is 3600.2 s behind the majority
-                node 2: its clock is 1.5 s ahead of the majority
-                node 2 lacks 1 entry of the log, and is fetching from its peers
-                node 3 lacks 120 entries of the log, and is fetching from its peers
-                """
-            ),
-            "\(table)"
+            texts(summary, .clockSkew, .logIncomplete) == [
+                "node 1: its clock is 3600.2 s behind the majority",
+                "node 2: its clock is 1.5 s ahead of the majority",
+                "node 2 lacks 1 entry of the log, and is fetching from its peers",
+                "node 3 lacks 120 entries of the log, and is fetching from its peers",
+            ]
         )
     }
 
@@ -250,16 +275,13 @@ struct StatusTests {
             return (node, try view(text))
         }
         let answers = try [own(1, refuses: [2, 3]), own(2, refuses: [1]), own(3, refuses: [1])]
-        let table = ClusterSummary(members, answers: answers, failures: [:]).table
+        let summary = ClusterSummary(members, answers: answers, failures: [:])
         #expect(
-            table.hasSuffix(
-                """
-                node 1, refused by node 2: has another key
-                node 2, refused by node 1: has another key
-                node 3, refused by node 1: has another key
-                """
-            ),
-            "\(table)"
+            texts(summary, .nodeRefused) == [
+                "node 1, refused by node 2: has another key",
+                "node 2, refused by node 1: has another key",
+                "node 3, refused by node 1: has another key",
+            ]
         )
     }
 
@@ -277,7 +299,18 @@ struct StatusTests {
             "\(refused.table)"
         )
         let away = ClusterSummary(members, answers: [], failures: [1: "no answer in time"])
-        #expect(away.status == .unreachable)
+        #expect(away.status == .unreachable && away.findings.map(\.code) == ["no_response"])
         #expect(away.table.hasPrefix("no node responds\n"))
+    }
+}
+
+@Suite("References: findings")
+struct FindingReferences {
+    @Test("each code has a row with a link to its remedy", arguments: FindingCode.allCases)
+    func hasRemedy(code: FindingCode) throws {
+        let root = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
+        let page = try Data(contentsOf: URL(filePath: root + "/docs/reference/findings.md"))
+        let rows = String(decoding: page, as: UTF8.self).split(separator: "\n")
+        #expect(rows.contains { $0.contains("`\(code.rawValue)`") && $0.contains("](../operate/") })
     }
 }

@@ -110,6 +110,7 @@ enum FrameSamples {
                     )
                 )
             ),
+            .message(.diagnostics(Array("{}".utf8))),
             .message(.roundTrips(RoundTripReport([]))),
             .message(
                 .roundTrips(

@@ -18,6 +18,7 @@ struct RoomTests {
         ("Backup", ["Raft", "Verification", "Journal", "Store", "Digest"]),
         ("Providers", ["Verification", "HTTP", "Digest"]),
         ("Chaos", []),
+        ("Findings", []),
         (
             "API",
             [

@@ -16,11 +16,11 @@ package struct RefusedCallbacks {
         var signedFor: PublicOrigin?
     }
 
-    private struct Tally {
-        var provider: String
-        var reason: String
-        var count: UInt64
-        var lastAt: UInt64
+    package struct Tally {
+        package var provider: String
+        package var reason: String
+        package var count: UInt64
+        package var lastAt: UInt64
     }
 
     private static let memoryMilliseconds: UInt64 = 3_600_000
@@ -50,10 +50,14 @@ package struct RefusedCallbacks {
         time.milliseconds < milliseconds + memoryMilliseconds
     }
 
+    package func recent(at time: WallTime) -> [Tally] {
+        tallies.filter { Self.isRecent($0.lastAt, at: time) }
+    }
+
     package func write(at time: WallTime, to json: inout JSONText) {
         json.key("refused_signatures")
         json.beginArray()
-        for tally in tallies where Self.isRecent(tally.lastAt, at: time) {
+        for tally in recent(at: time) {
             json.beginObject()
             json.member("provider", tally.provider)
             json.member("reason", tally.reason)

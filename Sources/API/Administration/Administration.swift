@@ -113,6 +113,8 @@ package struct Administration {
         members.probeEnded(result)
     }
 
+    func changingNode(_ replica: borrowing ReplicaNode) -> NodeID? { members.changingNode(replica) }
+
     /// Call it in every iteration, at `TurnStep.changeMembers`.
     package mutating func driveMemberChange(_ replica: inout ReplicaNode, at now: Instant)
         -> [Action]

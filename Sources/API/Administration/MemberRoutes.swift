@@ -132,18 +132,19 @@ struct MemberRoutes {
             let isReachable = peer.map { replica.isReachable($0, at: now) } ?? false
             return MembersBody.Row(member: member, status: isReachable ? peer?.status : nil)
         }
-        let changing =
-            replica.raft.isMembershipPending
-            ? Set(membership.members).symmetricDifference(replica.raft.committedMembership.members)
-                .first?.node
-            : current?.change.node
         let body = MembersBody(
             index: membership.index,
             leader: replica.raft.leader,
-            changing: changing,
+            changing: changingNode(replica),
             rows: rows,
             removed: membership.removed
         )
         return .json(body.bytes)
+    }
+
+    func changingNode(_ replica: borrowing ReplicaNode) -> NodeID? {
+        guard replica.raft.isMembershipPending else { return current?.change.node }
+        return Set(replica.raft.membership.members)
+            .symmetricDifference(replica.raft.committedMembership.members).first?.node
     }
 }

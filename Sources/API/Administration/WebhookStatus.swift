@@ -58,6 +58,22 @@ package struct WebhookStatus: Sendable {
         json.beginArray()
         for sequence in state?.deadLetters ?? [] { json.integer(sequence) }
         json.endArray()
+        json.key("retry_sequences")
+        json.beginArray()
+        for retry in state?.retries ?? [] { json.integer(retry.sequence) }
+        json.endArray()
+        json.key("states")
+        json.beginArray()
+        for sent in AttemptState.allCases where sent.isTerminal && settings.states.contains(sent) {
+            json.string(sent.name)
+        }
+        json.endArray()
+        if let flows = settings.flows.names {
+            json.key("flows")
+            json.beginArray()
+            for flow in flows.sorted() { json.string(flow) }
+            json.endArray()
+        }
         json.member("skipped", state?.skipped ?? 0)
         if let failure = state?.lastFailure {
             json.member("last_error", failure.reason)

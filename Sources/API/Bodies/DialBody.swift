@@ -57,51 +57,31 @@ package enum DialBody {
 
     /// This node's carriers, each with the cluster's latest results, newest first.
     package static func carriers(
-        _ carriers: [CarrierSettings],
-        failing: Set<String>?,
+        _ carriers: [CarrierStatus],
         _ machine: borrowing StateMachine,
-        at time: WallTime,
-        logTime: LogTime,
         more: (inout JSONText) -> Void
     ) -> [UInt8] {
-        let (ledger, calendar, queue) = (machine.dialLedger, machine.calendar, machine.dialQueue)
+        let (ledger, calendar) = (machine.dialLedger, machine.calendar)
         return object { json in
             json.key("carriers")
             json.beginArray()
-            for carrier in carriers {
+            for status in carriers {
+                let carrier = status.settings
                 json.beginObject()
                 json.member("name", carrier.name)
                 json.member("provider", carrier.provider)
                 json.member("calls_per_second", carrier.callsPerSecond)
-                if let failing { json.member("failing", failing.contains(carrier.name)) }
-                let backlog = queue.backlog(of: carrier.name, at: logTime)
-                if backlog.dials > 0 {
-                    json.member("waiting_dials", backlog.dials)
-                    json.member("wait_seconds", backlog.seconds)
+                if let isOpen = status.hasOpenBreaker { json.member("failing", isOpen) }
+                if status.backlog.dials > 0 {
+                    json.member("waiting_dials", status.backlog.dials)
+                    json.member("wait_seconds", status.backlog.seconds)
                 }
-                let unreported = ledger.results.count {
-                    $0.carrier == carrier.name && $0.detail == DialLedger.noCallback
-                        && RefusedCallbacks.isRecent(
-                            $0.time.back(byMilliseconds: calendar.lead).milliseconds,
-                            at: time
-                        )
+                if status.unreportedCalls > 0 {
+                    json.member("unreported_calls", status.unreportedCalls)
                 }
-                if unreported > 0 { json.member("unreported_calls", unreported) }
-                let recent = ledger.results.filter {
-                    $0.carrier == carrier.name && $0.detail != DialLedger.noCallback
-                        && $0.detail != Dial.unsentDetail
-                        && RefusedCallbacks.isRecent(
-                            $0.time.back(byMilliseconds: calendar.lead).milliseconds,
-                            at: time
-                        )
-                }
-                // A few refusals are normal, since people mistype numbers.
-                let failed = recent.count { $0.status != .placed }
-                if failed >= 5 && failed * 4 > recent.count
-                    || failing?.contains(carrier.name) == true
-                {
-                    json.member("failed_dials", failed)
-                    json.member("recent_dials", recent.count)
+                if let dials = status.failingDials {
+                    json.member("failed_dials", dials.failed)
+                    json.member("recent_dials", dials.recent)
                 }
                 json.key("results")
                 json.beginArray()

@@ -342,6 +342,11 @@ package final class Node {
         needsTurn = true
     }
 
+    /// The node of a membership change in progress.
+    package func changingNode(_ replica: borrowing ReplicaNode) -> NodeID? {
+        administration.changingNode(replica)
+    }
+
     package var isStopping: Bool { stop.phase.isRequested }
 
     /// Starts a graceful stop, unless one has begun; carry out its actions.

@@ -72,6 +72,12 @@ package struct RequestCounters {
         values[row * RequestCounters.columns + column] += 1
     }
 
+    /// One route's counts by status; `nil` stands for any that is not listed.
+    package func counts(of route: RouteKind) -> [(status: Int?, count: UInt64)] {
+        let start = (route.rawValue + 1) * RequestCounters.columns
+        return zip(RequestCounters.statuses + [nil], values[start...]).map { ($0, $1) }
+    }
+
     /// Calls `body` with every series: `rate()` misses the first event of one that appears with it.
     package func forEach(_ body: (_ route: String, _ status: String, UInt64) -> Void) {
         for row in 0...RouteKind.allCases.count {

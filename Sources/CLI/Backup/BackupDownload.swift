@@ -1,3 +1,4 @@
+import Findings
 import Backup
 import Client
 import HTTP

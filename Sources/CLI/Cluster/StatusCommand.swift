@@ -1,6 +1,5 @@
-package import Client
-import HTTP
-import Verification
+import Client
+import Findings
 
 /// The cluster at a glance.
 package enum StatusCommand {
@@ -10,372 +9,47 @@ package enum StatusCommand {
         details: """
             Queries every node. Each row is the node's own report, except "reachable" and "rtt", which are the
             leader's. "disk" is good, slow (a sync takes 200 ms or more), stalled (a write is not completing),
-            reserve (no space for new attempts) or full. A learner does not vote. Lines below the table report
-            nodes that are behind or avoid leading, broken links, a change of members, callbacks queued in an
-            intake, clock skew, log gaps, settings that differ between nodes, refused signatures, failing carriers,
-            dead letters, paused webhooks, and regions whose loss would stop decisions. They also say if log time
-            differs from the clocks, and if disk space, a certificate, a client or a limit is about to run out.
-            A refused reload is reported until one succeeds, and a restore or recovery for ever.
+            reserve (no space for new attempts) or full. A learner does not vote. The findings follow the table,
+            worst first; docs/reference/findings.md explains their codes. They do not change the exit status.
             Exits 0 if there is a leader, 1 if there is none or the token is refused, 3 if no node responds.
+
+            With --can-stop, it exits 0 only if the other voters are a majority that has caught up and whose
+            links are up. Otherwise it says why, and exits 1.
             """,
         options: [
             .cluster, .json,
             .init(name: "--timeout", value: "SECONDS", help: "timeout per node (default 1)"),
+            .init(
+                name: "--can-stop",
+                value: "N",
+                help: "only say whether node N can be stopped now"
+            ),
         ]
     ) { arguments throws(CommandFailure) in
         let file = try ClusterFile.load(arguments)
         _ = try file.tokens.read
         let timeout = Duration.seconds(try arguments.integer("--timeout", 1...600) ?? 1)
-        var summary = ClusterSummary(
+        let stopping = try arguments.integer("--can-stop", 1...65_535)
+        if let stopping { _ = try file.node(stopping) }
+        let summary = ClusterSummary(
             asking: file,
             within: timeout,
-            timeoutAdvice: "; raise --timeout for a distant node"
+            timeoutAdvice: "; raise --timeout for a distant node",
+            withServices: stopping == nil || arguments.has("--json")
         )
-        var webhooks: WebhookList?
-        // A release without this route has no changes either.
-        if let leader = file.nodes.first(where: { $0.node == summary.leader }) {
-            summary.changing = try? file.send(.members, to: leader, within: timeout).value?.changing
-            webhooks = try? file.send(.webhooks(), to: leader, within: timeout).value
+        if arguments.has("--json") {
+            Terminal.print(try JSON.text(summary))
+        } else if stopping == nil {
+            Terminal.print(summary.table)
         }
-        let answering = zip(file.nodes, summary.nodes).filter(\.1.answers).map(\.0)
-        let carriers = file.carrierLists(of: answering, within: timeout)
-        summary.callback_trouble = CallbackTrouble(carriers, leader: summary.leader)
-        let newest = carriers.first { $0.node == summary.leader } ?? carriers.first
-        summary.faults.add(newest?.list, webhooks)
-        Terminal.print(arguments.has("--json") ? try JSON.text(summary) : summary.table)
-        return summary.status
-    }
-}
-
-/// The nodes' views put together.
-package struct ClusterSummary: Encodable, Sendable {
-    package struct Node: Encodable, Sendable {
-        package var node: Int
-        var region: String
-        /// Whether it answered just now.
-        var answers: Bool
-        /// It did not answer because it does not know the token, or the token may not read.
-        var refuses_token = false
-        var problem: String?
-        package var role: String?
-        /// Also known of a node that does not answer; `nil` for a voter.
-        var learner: Bool?
-        package var term: UInt64?
-        var commit_index: UInt64?
-        var applied_index: UInt64?
-        var reachable: Bool?
-        var round_trip_ms: Double?
-        var disk: String?
-        /// Set while its disk is slow.
-        var slow_sync_ms: UInt64?
-        var caught_up: Bool?
-        var avoids_leading: [String]?
-        var running_out: [String]?
-        var refused_reload: String?
-        var snapshot: TransferProgress?
-        /// What it says of itself: `healthy`, or what keeps it from doing all that it is there for.
-        var condition: String?
-        /// The data directory that stands for it, as it says itself or else as the leader does.
-        var directory: String?
-        var starts: UInt64?
-        /// Why it is not let in, and by whom, unless it says so itself.
-        var refused: String?
-        var refused_by: Int?
-        /// As it says itself.
-        var intake: ClusterView.Intake?
-        /// How far its clock is behind most nodes'; 0 while no majority shows another time.
-        var clock_correction_ms: Int64?
-        /// Entries of the log that are not on its disk.
-        var log_missing_entries: UInt64?
-        /// Its release, the highest feature level of that, and the level that it has applied.
-        var version: String?
-        var supported_level: Int?
-        var level: Int?
-        /// The settings in which it differs from most nodes; `nil` if it reports none.
-        package var configuration_differs: [String]?
-    }
-    /// Of the highest term that a node knows of.
-    package var leader: Int?
-    package var term: UInt64?
-    package var nodes: [Node] = []
-    /// As the leader sees it, or who answers.
-    package var best_leader: Int?
-    var decision_ms: Double?
-    var best_decision_ms: Double?
-    var retention: ClusterView.Retention?
-    var restored: ClusterView.Restored?
-    /// The node of a membership change in progress.
-    var changing: Int?
-    /// The cluster's members, if the cluster file lists others.
-    var members: [Int]?
-    var callback_trouble: CallbackTrouble?
-    var clock_trouble: ClockTrouble?
-    var faults: MaskedFaults
-
-    package init(
-        _ members: [ClusterFile.Node],
-        answers: [(node: Int, view: ClusterView)],
-        failures: [Int: String],
-        refusingToken: Set<Int> = []
-    ) {
-        faults = MaskedFaults(answers)
-        term = answers.map(\.view.term).max()
-        leader = answers.first { $0.view.term == term && $0.view.leader != nil }?.view.leader
-        // The leader exchanges heartbeats with all; another node only with the leader.
-        let judge = answers.first { $0.node == leader } ?? answers.first
-        var fingerprints: [Int: [String: String]] = [:]
-        for (node, view) in answers { fingerprints[node] = view.configuration }
-        let optedOut = answers.filter { node, view in
-            view.nodes.contains {
-                $0.node == node && $0.avoids_leading?.contains("configured") == true
-            }
-        }.map(\.node)
-        let differences = ConfigurationDrift.differences(fingerprints, optedOut: optedOut)
-        for member in members {
-            var row = Node(node: member.node, region: member.region, answers: false)
-            if let answer = answers.first(where: { $0.node == member.node }) {
-                let own = answer.view.nodes.first { $0.node == member.node }
-                row.answers = true
-                row.role = own?.role
-                row.term = answer.view.term
-                row.commit_index = own?.commit_index
-                row.applied_index = own?.applied_index
-                row.disk = own?.disk
-                row.slow_sync_ms = own?.slow_sync_ms
-                row.avoids_leading = own?.avoids_leading
-                row.running_out = answer.view.running_out
-                row.refused_reload = answer.view.refused_reload
-                row.snapshot = answer.view.snapshot
-                row.caught_up = own?.caught_up
-                row.condition = own?.condition
-                row.directory = own?.directory
-                row.starts = own?.starts
-                row.refused = own?.refused
-                row.intake = own?.intake
-                row.clock_correction_ms = own?.clock_correction_ms
-                row.log_missing_entries = own?.log_missing_entries
-                // The first release says none of the three.
-                row.version = own?.version ?? "0.1.0"
-                row.supported_level = own?.supported_level ?? 1
-                row.level = answer.view.level ?? 1
-            }
-            row.configuration_differs = differences[member.node]
-            row.problem = failures[member.node]
-            row.refuses_token = refusingToken.contains(member.node)
-            let seen = judge?.view.nodes.first { $0.node == member.node }
-            if (seen?.role ?? row.role) == "learner" { row.learner = true }
-            row.reachable = seen?.reachable
-            row.round_trip_ms = seen?.round_trip_ms
-            row.directory = row.directory ?? seen?.directory
-            row.starts = row.starts ?? seen?.starts
-            if row.refused == nil {
-                // Each may refuse the others, and which of them is right nobody here can tell.
-                for answer in [judge].compactMap(\.self) + answers
-                where answer.node != member.node {
-                    let its = answer.view.nodes.first { $0.node == member.node }
-                    guard let refused = its?.refused else { continue }
-                    (row.refused, row.refused_by) = (refused, answer.node)
-                    break
-                }
-            }
-            nodes.append(row)
-        }
-        retention = judge?.view.retention
-        restored = judge?.view.restored
-        clock_trouble = judge.flatMap { ClockTrouble($0.view) }
-        if let listed = judge?.view.nodes.map(\.node), Set(listed) != Set(members.map(\.node)) {
-            self.members = listed
-        }
-        // What is known of the way to a node that is away is old, and it may itself be the best.
-        guard away.isEmpty else { return }
-        best_leader = judge?.view.best_leader
-        decision_ms = judge?.view.decision_ms
-        best_decision_ms = judge?.view.best_decision_ms
-    }
-
-    /// Asks every node.
-    init(asking file: ClusterFile, within timeout: Duration, timeoutAdvice: String = "") {
-        var answers: [(node: Int, view: ClusterView)] = []
-        var failures: [Int: String] = [:]
-        var refusingToken: Set<Int> = []
-        for node in file.nodes {
-            do throws(HTTPClient.Failure) {
-                let reply = try file.send(.cluster(), to: node, within: timeout)
-                guard let view = reply.value else {
-                    failures[node.node] = reply.response.problemText
-                    if [401, 403].contains(reply.status) { refusingToken.insert(node.node) }
-                    continue
-                }
-                answers.append((node.node, view))
-            } catch {
-                failures[node.node] = "\(error)" + (error.isTimeout ? timeoutAdvice : "")
-            }
-        }
-        self.init(file.nodes, answers: answers, failures: failures, refusingToken: refusingToken)
-    }
-
-    /// What a command ends with that needs a leader.
-    package var status: ExitStatus {
-        if nodes.contains(where: \.answers) { return leader == nil ? .no : .done }
-        return nodes.contains(where: \.refuses_token) ? .no : .unreachable
-    }
-
-    /// Who leads, or why nobody is known to.
-    package var head: String {
-        if let leader, let term { return "leader: node \(leader), term \(term)" }
-        if nodes.contains(where: \.answers) { return "no leader" }
-        return nodes.contains(where: \.refuses_token)
-            ? "the token is refused: set tokens.read in the cluster file to a read token of the nodes"
-            : "no node responds"
-    }
-
-    private var voters: [Node] {
-        nodes.filter { $0.learner != true && members?.contains($0.node) != false }
-    }
-
-    /// Voters that the leader, or who answers, cannot reach.
-    private var away: [Node] { voters.filter { $0.reachable == false } }
-
-    package var table: String {
-        let rows = nodes.map { node in
-            [
-                "\(node.node)", node.region, node.shownRole,
-                node.term.shown, node.commit_index.shown, node.applied_index.shown,
-                node.reachable.map { $0 ? "yes" : "no" } ?? "-",
-                node.round_trip_ms.map(milliseconds) ?? "-",
-                node.disk == "good" && node.slow_sync_ms != nil ? "slow" : node.disk ?? "-",
-            ]
-        }
-        var text = head + "\n\n"
-        text += Terminal.table(
-            ["node", "region", "role", "term", "commit", "applied", "reachable", "rtt", "disk"],
-            rows,
-            right: [0, 3, 4, 5, 7]
-        )
-        if let best = nodes.first(where: { $0.node == best_leader }) {
-            text += "\nbest leader: node \(best.node) (\(best.region))"
-            if let decision_ms, let best_decision_ms {
-                text += ", a decision takes \(milliseconds(best_decision_ms)) of round trips"
-                text +=
-                    best_leader == leader
-                    ? "" : ", with the current leader \(milliseconds(decision_ms))"
-            }
-        } else if leader != nil, !away.isEmpty {
-            let numbers = away.map { "\($0.node)" }.joined(separator: ", ")
-            text += "\nbest leader: unknown while "
-            text +=
-                away.count == 1
-                ? "node \(numbers) is unreachable" : "nodes \(numbers) are unreachable"
-        }
-        if let retention {
-            let kept = RetentionSettings(
-                retentionSeconds: retention.details_seconds,
-                forgetAfterSeconds: retention.forget_after_seconds
+        guard let stopping else { return summary.status }
+        if case let reasons = summary.reasonsNotToStop(stopping), !reasons.isEmpty {
+            throw CommandFailure(
+                .no,
+                "do not stop node \(stopping) now: " + reasons.joined(separator: "; ")
             )
-            text += "\ndecided attempts: \(kept)"
         }
-        if let restored { text += "\n\(RestoreText.note(restored))" }
-        if let changing { text += "\na change of members is in progress for node \(changing)" }
-        if let members {
-            text += "\nthe members are nodes \(members.map(String.init).joined(separator: ", ")); "
-            text += "verdict member list updates the cluster file"
-        }
-        if let advice = UpgradeSummary(self).advice { text += "\n\(advice)" }
-        if leader == nil, let advice = tooFewVoters { text += "\n\(advice)" }
-        if let clock_trouble { text += "\n\(clock_trouble.line)" }
-        for node in nodes {
-            for warning in node.running_out ?? [] { text += "\nnode \(node.node): \(warning)" }
-            if let reason = node.refused_reload {
-                text += "\nnode \(node.node) refused its last reload (\(reason)); "
-                text += "correct what its log names before you restart it"
-            }
-            if let problem = node.problem { text += "\nnode \(node.node): \(problem)" }
-            if let condition = node.condition, condition != "healthy" {
-                text += "\nnode \(node.node) is \(condition)"
-            }
-            if leader != nil, node.condition == "healthy", node.caught_up == false {
-                text += "\nnode \(node.node) is behind, and is not ready until it has caught up; "
-                text += "stop no other node"
-            }
-            if let snapshot = node.snapshot {
-                text += "\nnode \(node.node) downloads a snapshot: \(snapshot)"
-            }
-            if let time = node.slow_sync_ms {
-                text += "\nnode \(node.node) has a slow disk: a sync takes \(time) ms"
-            }
-            if let intake = node.intake, intake.records > 0 {
-                text += "\nnode \(node.node) holds \(intake.records) "
-                text += "\(intake.records == 1 ? "callback" : "callbacks") in its intake, "
-                text += "the oldest for \(intake.oldest_seconds) s"
-            }
-            if let correction = node.clock_correction_ms, correction != 0 {
-                text += "\nnode \(node.node): its clock is \(seconds(correction.magnitude)) "
-                text += correction > 0 ? "behind the majority" : "ahead of the majority"
-            }
-            if let missing = node.log_missing_entries, missing > 0 {
-                let entries = missing == 1 ? "entry" : "entries"
-                text += "\nnode \(node.node) lacks \(missing) \(entries) of the log, "
-                text += "and is fetching from its peers"
-            }
-            if let differences = node.differences { text += "\n\(differences)" }
-            // A node that is shut out says of each other one what its own line says.
-            let isEcho =
-                node.condition == "healthy"
-                && nodes.contains { $0.node == node.refused_by && $0.condition == "excluded" }
-            if let refused = node.refused, !isEcho {
-                let judge = node.refused_by.map { ", refused by node \($0)" } ?? ""
-                text += "\nnode \(node.node)\(judge): \(refused)"
-            }
-        }
-        for line in LeaderAvoidance.lines(of: voters.filter(\.answers)) { text += "\n\(line)" }
-        for line in faults.lines + (callback_trouble?.lines ?? []) { text += "\n\(line)" }
-        return text
+        if !arguments.has("--json") { Terminal.print("node \(stopping) can be stopped") }
+        return .done
     }
-
-    /// Why waiting alone elects nobody.
-    private var tooFewVoters: String? {
-        // One whose state is of no use may repair its log as well.
-        let silent = voters.count {
-            ["repairing", "excluded"].contains($0.condition)
-                || $0.role == "repairing" && $0.condition != "forming"
-        }
-        let needed = voters.count / 2 + 1
-        guard silent > 0, voters.count - silent < needed else { return nil }
-        return
-            "\(silent) of \(voters.count) nodes cannot vote, and an election needs \(needed) voters: "
-            + "put back their original data directories, or see \"Recover from a lost majority\" in "
-            + "docs/operate/recover.md"
-    }
-
-    private func seconds(_ milliseconds: UInt64) -> String {
-        "\(milliseconds / 1000).\(milliseconds % 1000 / 100) s"
-    }
-
-    private func milliseconds(_ value: Double) -> String {
-        let hundredths = (value * 100).rounded()
-        guard hundredths.isFinite, abs(hundredths) < 1e12 else { return "-" }
-        let whole = Int(hundredths)
-        let fraction = whole % 100
-        return "\(whole / 100).\(fraction < 10 ? "0" : "")\(fraction) ms"
-    }
-}
-
-extension ClusterSummary.Node {
-    var differences: String? {
-        guard let settings = configuration_differs, !settings.isEmpty else { return nil }
-        return "node \(node): its configuration differs from other nodes' in "
-            + settings.joined(separator: ", ")
-    }
-
-    /// What a node does that takes no part says less of it than why it takes none.
-    fileprivate var shownRole: String {
-        if refuses_token { return "token refused" }
-        guard answers else { return learner == true ? "learner, no answer" : "no answer" }
-        if let condition, ["excluded", "forming"].contains(condition) { return condition }
-        return role ?? "?"
-    }
-}
-
-extension UInt64? {
-    var shown: String { map(String.init) ?? "-" }
 }

@@ -1,4 +1,5 @@
 import Client
+import Findings
 import Glibc
 import HTTP
 
@@ -81,6 +82,10 @@ struct UpgradeSummary: Encodable {
 
     var level: Int?
     var nodes: [Node]
+    /// What an operator has still to do.
+    private let advice: String?
+
+    private enum CodingKeys: CodingKey { case level, nodes }
 
     init(_ cluster: ClusterSummary) {
         nodes = cluster.nodes.map {
@@ -92,16 +97,7 @@ struct UpgradeSummary: Encodable {
             )
         }
         level = nodes.compactMap(\.level).max()
-    }
-
-    /// What an operator has still to do; `nil` if no node supports more than is active.
-    var advice: String? {
-        guard let level, let newest = nodes.compactMap(\.supported_level).max(), newest > level
-        else { return nil }
-        let waiting = laggards(below: newest)
-        return waiting.isEmpty
-            ? "an upgrade to level \(newest) is waiting to be finished: run verdict upgrade finish"
-            : "an upgrade to level \(newest) is in progress: \(waiting); verdict upgrade finish needs every node"
+        advice = cluster.findings(with: [.upgradeUnfinished]).first?.line
     }
 
     func laggards(below level: Int) -> String {

@@ -1,3 +1,4 @@
+import Findings
 import Client
 import FoundationEssentials
 
@@ -43,8 +44,9 @@ struct Welcome {
         )
         if file.checker != nil { Terminal.print("\n" + checkerAdvice) }
         let summary = ClusterSummary(asking: file, within: .seconds(1))
-        let notes = [UpgradeSummary(summary).advice] + summary.nodes.map(\.differences)
-        for note in notes.compactMap(\.self) { Terminal.print("\nNote: \(note)") }
+        for note in summary.findings(with: [.upgradeUnfinished, .configurationDiffers]) {
+            Terminal.print("\nNote: \(note.line)")
+        }
     }
 
     private var requests: String {

@@ -1,3 +1,5 @@
+package import Findings
+
 /// What a node says of the cluster.
 package struct ClusterView: Decodable, Sendable {
     package struct Node: Decodable, Sendable {
@@ -63,6 +65,8 @@ package struct ClusterView: Decodable, Sendable {
     package var best_leader: Int?
     package var decision_ms: Double?
     package var best_decision_ms: Double?
+    /// Absent before 0.8.0.
+    package var findings: [Finding]?
 }
 
 /// The response of every route about members.

@@ -75,6 +75,7 @@ struct PeerSet {
         all[i].roundTrip = nil
         if hasExited { all[i].delays = JitterMeter() }
         all[i].release = nil
+        all[i].diagnostics = nil
         all[i].marks = []
         if hasExited || all[i].departure == .ready { all[i].departure = nil }
         // `clock` stays: both clocks keep running, so it still tells which are right.
@@ -138,6 +139,10 @@ struct PeerSet {
 
     mutating func received(_ details: NodeDetails, from node: NodeID) {
         if let i = index(of: node) { all[i].details = details }
+    }
+
+    mutating func received(diagnostics: [UInt8], from node: NodeID) {
+        if let i = index(of: node) { all[i].diagnostics = diagnostics }
     }
 
     /// Outlasts the peer's restart, but not its loss or its rollback.

@@ -38,6 +38,8 @@ package struct PeerState: Hashable, Sendable {
     var connectedAt = Instant(nanoseconds: 0)
     /// What it last said for operators, on this link or an earlier one.
     package var details: NodeDetails?
+    /// Its last `PeerMessage.diagnostics` on this link.
+    package internal(set) var diagnostics: [UInt8]?
     /// Its last announcement, and when that stops counting.
     var webhooks: [WebhookFilter] = []
     var webhooksExpireAt = Instant(nanoseconds: 0)

@@ -132,6 +132,7 @@ extension ReplicaNode {
             }
         case .details(let details): peers.received(details, from: peer)
         case .services(let report): peers.received(report, from: peer)
+        case .diagnostics(let bytes): peers.received(diagnostics: bytes, from: peer)
         case .webhooks(let filters):
             peers.received(filters, from: peer, at: now)
             configuration.state.add(webhooks: filters)

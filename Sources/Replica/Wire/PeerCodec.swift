@@ -97,6 +97,7 @@ extension PeerMessage {
         static let leaving: UInt8 = 32
         static let webhooks: UInt8 = 33
         static let services: UInt8 = 34
+        static let diagnostics: UInt8 = 35
     }
 
     func encode(into out: inout [UInt8]) {
@@ -164,6 +165,9 @@ extension PeerMessage {
         case .services(let report):
             out.append(Tag.services)
             report.encode(into: &out)
+        case .diagnostics(let bytes):
+            out.append(Tag.diagnostics)
+            out.append(block: bytes)
         case .stopForRemoval(let term):
             out.append(Tag.stopForRemoval)
             out.append(littleEndian: term.number)
@@ -209,6 +213,10 @@ extension PeerMessage {
             }
             self = .webhooks(filters)
         case Tag.services: self = .services(try ServiceReport(from: &reader))
+        case Tag.diagnostics:
+            self = .diagnostics(
+                try reader.block(limit: PeerFrame.maxPayloadLength, field: "diagnostics")
+            )
         case Tag.stopForRemoval: self = .stopForRemoval(term: Term(try reader.uint64()))
         default: throw .invalid(field: "message type")
         }

@@ -40,6 +40,8 @@ package enum PeerMessage: Hashable, Sendable {
     case webhooks([WebhookFilter])
     /// Sent only to a node that has announced level 8.
     case services(ServiceReport)
+    /// For operators, in the server's own format; sent only to a node that has announced level 8.
+    case diagnostics([UInt8])
     /// What one node fetches from another.
     case pull(PullMessage)
 }

@@ -1,3 +1,4 @@
+internal import Findings
 internal import HTTP
 internal import Replica
 internal import Verification
@@ -155,6 +156,7 @@ package struct ClusterBody: Hashable, Sendable {
     /// The cluster's name.
     package var cluster = ""
     package var links: [Link] = []
+    var findings: [Finding] = []
 
     package init(
         leader: UInt32?,
@@ -168,6 +170,15 @@ package struct ClusterBody: Hashable, Sendable {
         self.term = term
         self.node = node
         self.nodes = nodes
+    }
+
+    /// Removes what tells of other flows.
+    mutating func limit(to flows: Set<String>) {
+        let prefix = "flows."
+        findings.removeAll { !$0.isVisible(within: flows) }
+        configuration = configuration.filter { name, _ in
+            !name.hasPrefix(prefix) || flows.contains(String(name.dropFirst(prefix.count)))
+        }
     }
 
     /// The document; what is not known is `null`, so that every member is always there.
@@ -262,6 +273,7 @@ package struct ClusterBody: Hashable, Sendable {
         }
         if let restored { json.restored(restored) }
         if let refusedReload { json.member("refused_reload", refusedReload) }
+        json.findings(findings, withSubjects: false)
         json.endObject()
         return json.bytes
     }

@@ -30,6 +30,9 @@ extension NodeLoop {
             let kept = try reloadCertificates(for: newer)
             use(configuration.applying(newer), fresh)
             metrics.history.refusedReload = nil
+            metrics.history.settingsAwaitingRestart = configuration.settingsNeedingRestart(
+                in: newer
+            )
             let warnings = warn(about: newer, kept: kept)
             sender?.report(succeeded: true, warnings.joined(separator: "\n"))
         } catch {
@@ -91,6 +94,7 @@ extension NodeLoop {
         let budget = Headroom.connectionBudget(applied, log: log)
         http.maxConnections = budget.clients
         node.reload(applied, fresh, budget, &replica)
+        reporter.use(applied, fresh)
         metrics.outcomes.add(flows: applied.flows.map(\.name))
         log.info("node", "configuration reloaded", ["hash": .count(applied.sharedSettingsHash)])
         log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])
@@ -106,7 +110,7 @@ extension NodeLoop {
         for warning in warnings {
             log.warning("node", "check the configuration", ["finding": .text(warning)])
         }
-        let names = configuration.settingsNeedingRestart(in: newer).joined(separator: ", ")
+        let names = metrics.history.settingsAwaitingRestart.joined(separator: ", ")
         guard !names.isEmpty else { return warnings }
         let message: StaticString =
             "the configuration has changed, but these settings need a restart"

@@ -7,19 +7,20 @@ import Requests
 extension NodeLoop {
     func answer(_ exchange: Exchange) {
         do {
-            frontEnd.respond(exchange, try response(to: exchange.route))
+            frontEnd.respond(exchange, try response(to: exchange))
         } catch {
             frontEnd.refuse(exchange, error)
         }
     }
 
     /// The routes about this process, which never wait.
-    private func response(to route: Route) throws(Problem) -> Response {
+    private func response(to exchange: Exchange) throws(Problem) -> Response {
+        let route = exchange.route
         switch route.kind {
         case .carriers:
             guard replica.isServing else { throw Problem(.notServing, replica) }
             return .json(carriersBody())
-        case .cluster: return .json(clusterBody().bytes)
+        case .cluster: return .json(clusterBody(for: exchange.flows).bytes)
         case .livez: return .plain("alive\n")
         case .readyz: return health.readiness(replica)
         case .routez: return health.routability(replica)

@@ -1,3 +1,4 @@
+import Findings
 import Providers
 import API
 import Configuration
@@ -11,7 +12,7 @@ import Verification
 
 /// What a node reports about itself: the cluster, readiness and metrics.
 extension NodeLoop {
-    func clusterBody() -> ClusterBody {
+    func clusterBody(for flows: FlowFilter) -> ClusterBody {
         let nodes = replica.raft.committedMembership.peers.map { peer in
             let record = replica.directoryIdentity?[member: peer.node]
             guard peer.node != configuration.node else {
@@ -80,9 +81,7 @@ extension NodeLoop {
         body.retentionDelaySeconds = replica.machine.calendar.retentionDelay(
             at: replica.machine.time
         )
-        body.runningOut =
-            tls.warnings.map { "certificate \($0)" }
-            + Headroom.warnings(configuration, secrets, replica, at: clusterTime)
+        body.runningOut = runningOut
         body.restored = replica.machine.restores.newest
         body.snapshot = replica.snapshotProgress(at: now)
         body.refusedReload = refusedReload
@@ -107,19 +106,33 @@ extension NodeLoop {
                 body.nodes[at].role = Role.follower.rawValue
             }
         }
+        body.findings = Diagnosis.findings(of: ClusterFacts(body, of: self))
+        if let allowed = flows.names { body.limit(to: allowed) }
         return body
+    }
+
+    var runningOut: [String] {
+        tls.warnings.map { "certificate \($0)" }
+            + Headroom.warnings(configuration, secrets, replica, at: clusterTime)
+    }
+
+    var carriers: [CarrierStatus] {
+        let breakers = replica.isCurrentLeader ? node.dialer.failingCarriers : nil
+        return node.dialer.carriers.map {
+            CarrierStatus(
+                $0,
+                openBreakers: breakers,
+                replica.machine,
+                at: clusterTime,
+                logTime: logTime
+            )
+        }
     }
 
     var logTime: LogTime { replica.logTime(at: now, wall: wall) ?? replica.machine.time }
 
     func carriersBody() -> [UInt8] {
-        DialBody.carriers(
-            node.dialer.carriers,
-            failing: replica.isCurrentLeader ? node.dialer.failingCarriers : nil,
-            replica.machine,
-            at: clusterTime,
-            logTime: logTime
-        ) { json in
+        DialBody.carriers(carriers, replica.machine) { json in
             json.key("public")
             json.beginArray()
             for origin in configuration.publicOrigins { json.string(origin.text) }

@@ -22,6 +22,7 @@ final class NodeLoop {
     let tls: NodeTLS
     let log: Log
     var metrics = Metrics()
+    let reporter: NodeReporter
     private var quorumLog = QuorumLog()
 
     private let poller: Poller
@@ -73,6 +74,7 @@ final class NodeLoop {
             replica
         )
         self.metrics.outcomes = OutcomeMetrics(flows: configuration.flows.map(\.name))
+        reporter = NodeReporter(configuration, secrets)
         poller = try Poller()
         let refusal = Problem.overloaded(retryAfter: 1).response
         let budget = Headroom.connectionBudget(configuration, log: log)
@@ -190,7 +192,12 @@ final class NodeLoop {
     private func turn() {
         peers.connectDueLinks()
         takePeerEvents()
-        if node.nextSweepAt <= now { replica.share(ownDetails) }
+        if node.nextSweepAt <= now {
+            replica.share(ownDetails)
+            if let report = reporter.takeDueReport(of: self) {
+                replica.broadcast(.diagnostics(report), fromLevel: .eight)
+            }
+        }
         for step in node.beginTurn(&replica) {
             run(step)
             performActions()
@@ -222,6 +229,7 @@ final class NodeLoop {
             case .sweep: sweep()
             case .count(let observations, let disputedFlows):
                 metrics.outcomes.collect(observations, from: replica)
+                if !observations.isEmpty { reporter.note(observations, at: now, logTime: logTime) }
                 for flow in disputedFlows { metrics.outcomes.countDispute(in: flow) }
             case .connect(let membership): peers.follow(membership)
             case .probeHealth(let peer): probe(peer)

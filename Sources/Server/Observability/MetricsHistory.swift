@@ -9,6 +9,8 @@ package struct MetricsHistory: Sendable {
     var totals: [[UInt8]: UInt64] = [:]
     /// Why the last `SIGHUP` changed nothing.
     var refusedReload: String?
+    /// Those that the last successful reload could not apply.
+    var settingsAwaitingRestart: [String] = []
     let startMilliseconds = Clock.wallMilliseconds()
     private let start = Clock.monotonic()
 

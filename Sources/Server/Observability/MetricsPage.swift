@@ -462,6 +462,16 @@ struct MetricsPage {
             "0 if the last reload left old settings, secrets or certificates in use.",
             node.refusedReload == nil
         )
+        text.gauge(
+            "verdict_settings_awaiting_restart",
+            "Top-level settings that the last reload found changed, but that need a restart.",
+            metrics.history.settingsAwaitingRestart.count
+        )
+        text.gauge(
+            "verdict_may_move",
+            "1 while journal.may_move is set.",
+            node.configuration.dataMayMove
+        )
     }
 
     /// The metrics that Prometheus client libraries export for every process.

@@ -63,6 +63,7 @@ func describe(_ message: PeerMessage) -> String {
     case .activationWanted(let level): "activate level \(level)"
     case .details: "details"
     case .services: "services"
+    case .diagnostics: "diagnostics"
     case .webhooks: "webhooks"
     case .cosignRequest(let size): "cosign \(size) outcomes"
     case .cosignature: "cosignature"

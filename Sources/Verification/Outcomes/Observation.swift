@@ -9,6 +9,7 @@ package struct Observation: Hashable, Sendable {
     }
 
     package let index: EntryIndex
+    package let time: LogTime
     package let flow: String
     package let event: Event
     package let cause: OutcomeCause?
@@ -20,6 +21,7 @@ extension StateMachine {
         // Deadlines can pass before their entry is applied.
         let observation = Observation(
             index: deadlinesPassedFor ?? appliedIndex,
+            time: time,
             flow: attempts[position].flow.definition.name,
             event: attempts.read(position, event),
             cause: attempts.read(position, restores.cause(of:))

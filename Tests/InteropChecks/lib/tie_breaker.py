@@ -8,7 +8,6 @@ import http.server
 import json
 import os
 import select
-import shutil
 import signal
 import socket
 import socketserver
@@ -153,13 +152,8 @@ class Regions(Cluster):
     def await_status(self, line):
         wait_until(f"the status says {line}", lambda: line in self.verdict("status").stdout)
 
-    def console_findings(self):
-        """What the console's own module makes of the cluster."""
-        web = shutil.copytree("Sources/Console/web", self.directory / "web", dirs_exist_ok=True)
-        (web / "package.json").write_text('{"type": "module"}')
-        cluster = json.dumps(self.read("/v1/cluster"))
-        script = f"import('{web}/problems.js').then((m) => console.log(m.findings({cluster}, null)))"
-        return subprocess.check_output(["node", "-e", script], text=True)
+    def findings(self):
+        return [finding["text"] for finding in self.read("/v1/cluster")["findings"]]
 
     def repair(self):
         self.east.mode = self.west.mode = "open"
@@ -232,7 +226,7 @@ def check(regions):
         assert b'verdict_avoids_leading{reason="carrier_unreachable"} 1' in regions.request(
             node, "GET", "/metrics", role="read"
         )[1]
-    wait_until("the console names it", lambda: "Node 1 (east) cannot reach a carrier" in regions.console_findings())
+    wait_until("the nodes name it", lambda: "node 1 avoids leading: it cannot reach a carrier" in regions.findings())
     assert "carrier main" not in regions.verdict("status").stdout
 
     regions.verdict("lead", str(EAST[0]))

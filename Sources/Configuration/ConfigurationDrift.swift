@@ -1,7 +1,5 @@
-import Configuration
-
 /// Compares the fingerprints that nodes report of their settings.
-enum ConfigurationDrift {
+package enum ConfigurationDrift {
     /// A node with `placement.lead: false` may lack the settings that begin so.
     private static let callSettings = [
         "dialing", "webhooks.", "secrets.carriers.", "secrets.checkers.", "secrets.providers.",
@@ -11,7 +9,9 @@ enum ConfigurationDrift {
     /// The settings in which each node differs from most of the given nodes, sorted.
     ///
     /// A setting on which no majority agrees is listed for every node.
-    static func differences(_ nodes: [Int: [String: String]], optedOut: [Int]) -> [Int: [String]] {
+    package static func differences(_ nodes: [Int: [String: String]], optedOut: [Int]) -> [Int:
+        [String]]
+    {
         var names = Set(nodes.values.flatMap(\.keys))
         let key = Secrets.keyFingerprintName
         if Set(nodes.values.map { $0[key] }).count > 1 {

@@ -1,0 +1,69 @@
+/// A cluster as one node, or `verdict status`, sees it; texts have the values of `GET /v1/cluster`.
+package struct ClusterFacts: Sendable {
+    package struct Node: Sendable {
+        package let number: Int
+        package var isVoter = true
+        package var isReachable = false
+        /// It is part of a cluster on one machine.
+        package var isLocal = false
+        package var role, condition, disk: String?
+        package var isCaughtUp: Bool?
+        package var slowSyncMilliseconds: UInt64?
+        package var intake: (callbacks: Int, oldestSeconds: UInt64)?
+        package var reasonsNotToLead: [String] = []
+        /// `by` is `nil` if the node says so itself.
+        package var refusal: (reason: String, by: Int?)?
+        package var release: (version: String, level: Int)?
+        package var hasExpiredCertificate = false
+        package var differingSettings: [String] = []
+        package var report = NodeReport()
+
+        package init(number: Int) { self.number = number }
+
+        var isAdmitted: Bool { !["forming", "excluded"].contains(condition) && refusal == nil }
+    }
+
+    package struct Webhook: Sendable {
+        package let name: String
+        package var isPaused = false
+        package var lag: UInt64 = 0
+        package var retries = 0
+        package var deadLetters = 0
+        package var lastError: String?
+
+        package init(name: String) { self.name = name }
+    }
+
+    /// The node whose view this is; `nil` for `verdict status`, which asks all.
+    package var observer: Int?
+    package var leader: Int?
+    package var level = 1
+    package var nodes: [Node] = []
+    /// Whether one node hears another, where that is known.
+    package var links: [(from: Int, to: Int, isUp: Bool)] = []
+    /// The node of a membership change in progress.
+    package var changing: Int?
+    /// Each as "FACT; REMEDY".
+    package var regionWarnings: [String] = []
+    package var logTimeLeadMilliseconds: UInt64 = 0
+    package var retentionDelaySeconds: UInt64 = 0
+    package var webhooks: [Webhook] = []
+
+    package init() {}
+
+    var voters: [Node] { nodes.filter(\.isVoter) }
+    var majority: Int { voters.count / 2 + 1 }
+
+    /// Whether anybody is known to hear it.
+    func isHeard(_ node: Node) -> Bool {
+        node.isReachable || links.contains { $0.to == node.number && $0.isUp }
+    }
+
+    /// Pairs of running members of which one does not hear the other.
+    package var brokenLinks: [[Int]] {
+        let running = nodes.filter { isHeard($0) && $0.isAdmitted }.map(\.number)
+        let pairs = links.filter { !$0.isUp }.map { [$0.from, $0.to].sorted() }
+        return Set(pairs).filter { $0.allSatisfy(running.contains) }
+            .sorted { $0.lexicographicallyPrecedes($1) }
+    }
+}

@@ -1,0 +1,160 @@
+/// The findings about what callers and backends experience.
+extension Diagnosis {
+    /// Far more than a busy webhook has uncommitted.
+    private static let longLag: UInt64 = 10_000
+
+    static func symptoms(of local: LocalFacts) -> [Finding] {
+        let flows = local.flows.filter(\.value.isFailing).sorted { $0.key < $1.key }
+        let failing = flows.map { flow, results in
+            Finding(
+                .nobodyVerifies,
+                .critical,
+                "nobody verifies in flow \(flow): at least \(RecentResults.length) attempts in a row have failed, mostly as \(results.commonestReason)",
+                remedy: "read the other findings, and the causes",
+                command: "verdict summary --since 30m --by flow,cause",
+                subject: flow
+            )
+        }
+        let disputed = local.disputes.sorted(by: <).map { flow, attempt in
+            Finding(
+                .outcomesDisputed,
+                .warning,
+                "an outcome of flow \(flow) was disputed in the last hour, the newest in attempt \(attempt)",
+                remedy: "find any others in the audit log, and see who claimed what",
+                command: "verdict attempt show \(attempt)",
+                subject: flow
+            )
+        }
+        return failing + disputed + local.carriers.flatMap(findings(of:))
+    }
+
+    static func symptoms(of cluster: ClusterFacts) -> [Finding] {
+        let reports = cluster.nodes.map(\.report)
+        func sum(_ results: (NodeReport) -> RecentResults?) -> RecentResults {
+            reports.compactMap(results).reduce(RecentResults()) { $0.merging($1) }
+        }
+        var found: [Finding] = []
+        if case let opens = sum(\.opens), opens.isFailing {
+            found.append(
+                Finding(
+                    .opensRefused,
+                    .critical,
+                    "no attempt can be opened: at least \(RecentResults.length) opens in a row were refused, mostly with status \(opens.commonestReason)",
+                    remedy: "read the response that the backend gets, and check its token after 401"
+                )
+            )
+        }
+        for name in Set(reports.flatMap(\.checks.keys)).sorted()
+        where sum({ $0.checks[name] }).isFailing {
+            found.append(
+                Finding(
+                    .checkerFailing,
+                    .critical,
+                    "checker \(name) gives no verdicts: at least \(RecentResults.length) checks in a row have failed",
+                    remedy: "read the error in an attempt's timeline, and repair the checker"
+                )
+            )
+        }
+        return found
+            + cluster.webhooks.flatMap { webhook in
+                findings(of: webhook, deliveries: sum { $0.deliveries[webhook.name] })
+            }
+    }
+
+    private static func findings(of webhook: ClusterFacts.Webhook, deliveries: RecentResults)
+        -> [Finding]
+    {
+        let name = webhook.name
+        let waiting = webhook.lag + UInt64(webhook.retries)
+        // The retries of one refused item are no outage.
+        let areMany = waiting + UInt64(webhook.deadLetters) >= RecentResults.length
+        var found: [Finding] = []
+        if webhook.isPaused {
+            found.append(
+                Finding(
+                    .webhookPaused,
+                    areMany ? .critical : .warning,
+                    "webhook \(name) is paused and gets nothing",
+                    remedy: "resume it once its receiver is ready",
+                    command: "verdict webhook resume \(name)"
+                )
+            )
+        } else if areMany, deliveries.isFailing {
+            found.append(
+                Finding(
+                    .outcomesUndelivered,
+                    .critical,
+                    "nothing is delivered to webhook \(name)" + error(of: webhook),
+                    remedy: "fix its receiver, and then retry at once",
+                    command: "verdict webhook resume \(name)"
+                )
+            )
+        } else if webhook.retries > 0 || webhook.lag > longLag {
+            found.append(
+                Finding(
+                    .outcomesUndelivered,
+                    .warning,
+                    "webhook \(name) has not been given \(count(waiting, "item"))"
+                        + (webhook.retries > 0 ? error(of: webhook) : ""),
+                    remedy: "check its receiver, and then retry at once",
+                    command: "verdict webhook resume \(name)"
+                )
+            )
+        }
+        guard webhook.deadLetters > 0 else { return found }
+        let deadLetters = Finding(
+            .webhookDeadLetters,
+            .warning,
+            "webhook \(name) has \(count(webhook.deadLetters, "dead letter"))",
+            remedy: "fix its receiver, and then send them again",
+            command: "verdict webhook replay \(name)"
+        )
+        return found + [deadLetters]
+    }
+
+    private static func error(of webhook: ClusterFacts.Webhook) -> String {
+        webhook.lastError.map { " (\($0))" } ?? ""
+    }
+
+    private static func findings(of carrier: LocalFacts.Carrier) -> [Finding] {
+        var found: [Finding] = []
+        func add(_ code: FindingCode, _ text: String, remedy: String, command: String? = nil) {
+            let text = "carrier \(carrier.name): \(text)"
+            found.append(
+                Finding(
+                    code,
+                    .warning,
+                    text,
+                    remedy: remedy,
+                    command: command,
+                    subject: carrier.name
+                )
+            )
+        }
+        let test = "verdict carrier test NUMBER --carrier \(carrier.name)"
+        var faults: [String] = []
+        if let dials = carrier.dials, dials.failed > 0 {
+            faults.append(
+                "\(dials.failed) of its last \(dials.recent) dials were refused or unknown"
+            )
+        }
+        if carrier.hasOpenBreaker {
+            faults.append("it is failing, so its circuit breaker prefers any other")
+        }
+        if !faults.isEmpty {
+            add(.carrierFailing, faults.joined(separator: "; "), remedy: "test it", command: test)
+        }
+        if carrier.unreportedCalls > 0 {
+            let text = "\(carrier.unreportedCalls) of its recent calls never reported (no_callback)"
+            add(.callsUnreported, text, remedy: "test it", command: test)
+        }
+        if let queue = carrier.queue {
+            add(
+                .dialsWaiting,
+                "\(count(queue.dials, "dial waits", "dials wait")) for up to \(queue.seconds) s",
+                remedy: "ask for fewer calls, or raise its calls_per_second if the account allows"
+            )
+        }
+        return found
+    }
+}

@@ -1,0 +1,208 @@
+/// Decides what is wrong with a cluster, for the API, the console and `verdict status`.
+///
+/// Findings only report: nothing else may depend on them.
+package enum Diagnosis {
+    /// A night without running is not worth a note.
+    package static let notableDelaySeconds: UInt64 = 86_400
+    private static let levelOfClockConfirmation = 6
+
+    /// Worst first, and symptoms before their possible causes.
+    package static func findings(of cluster: ClusterFacts) -> [Finding] {
+        let own = cluster.nodes.first { $0.number == cluster.observer }
+        // Until it is added, a node knows nothing of the others.
+        if let own, !own.isVoter, own.condition == "forming" {
+            return condition(of: own) + own.report.findings
+        }
+        let all = [
+            quorum(of: cluster), symptoms(of: cluster), reported(in: cluster),
+            cluster.nodes.flatMap { findings(of: $0, in: cluster) }, links(of: cluster),
+            egress(of: cluster), time(of: cluster), changes(of: cluster),
+        ].joined()
+        return Finding.Severity.allCases.flatMap { severity in
+            all.filter { $0.severity == severity }
+        }
+    }
+
+    /// Several nodes can report one flow or carrier. The leader's account is the newest.
+    private static func reported(in cluster: ClusterFacts) -> [Finding] {
+        let leader = cluster.nodes.filter { $0.number == cluster.leader }
+        let others = cluster.nodes.filter { $0.number != cluster.leader }
+        var seen: Set<[String]> = []
+        return (leader + others).flatMap(\.report.findings).filter {
+            $0.node != nil || seen.insert([$0.code, $0.subject ?? $0.text]).inserted
+        }
+    }
+
+    private static func quorum(of cluster: ClusterFacts) -> [Finding] {
+        let voters = cluster.voters
+        let reached = voters.count(where: \.isReachable)
+        let command = cluster.observer == nil ? nil : "verdict status"
+        guard cluster.nodes.contains(where: \.isReachable) else {
+            let remedy = "check the nodes, and the cluster file's addresses and tokens.read"
+            return [Finding(.noResponse, .critical, "no node has given its state", remedy: remedy)]
+        }
+        if reached < cluster.majority {
+            let count = "\(reached) of \(voters.count) voters"
+            let text =
+                cluster.observer == nil
+                ? "there is no majority: only \(count) can be reached"
+                : "this node has no majority: it reaches \(count)"
+            let remedy = "start the other nodes, or repair the network"
+            return [Finding(.noMajority, .critical, text, remedy: remedy, command: command)]
+        }
+        guard cluster.leader == nil else { return [] }
+        // One whose state is of no use may repair its log as well.
+        let unable = voters.count {
+            ["repairing", "excluded"].contains($0.condition)
+                || $0.role == "repairing" && $0.condition != "forming"
+        }
+        guard voters.count - unable < cluster.majority else {
+            let remedy = "an election takes seconds, so act only if this stays"
+            return [
+                Finding(
+                    .noLeader,
+                    .critical,
+                    "there is no leader",
+                    remedy: remedy,
+                    command: command
+                )
+            ]
+        }
+        return [
+            Finding(
+                .tooFewVoters,
+                .critical,
+                "\(unable) of \(voters.count) nodes cannot vote, and an election needs \(cluster.majority) voters",
+                remedy:
+                    "put back their original data directories, or see \"Recover from a lost majority\" in docs/operate/recover.md"
+            )
+        ]
+    }
+
+    private static func links(of cluster: ClusterFacts) -> [Finding] {
+        cluster.brokenLinks.map {
+            Finding(
+                .linkBroken,
+                .warning,
+                "the link between nodes \($0[0]) and \($0[1]) is broken",
+                remedy: "check the network and the peer port's firewall"
+            )
+        }
+    }
+
+    private static func egress(of cluster: ClusterFacts) -> [Finding] {
+        // A tie-breaker has no services to fail, but a drained node that leads does reach them.
+        let witnesses = cluster.voters.filter {
+            $0.isReachable && ($0.role == "leader" || !$0.reasonsNotToLead.contains("configured"))
+        }
+        let services = [
+            ("carrier_unreachable", "a carrier"), ("receiver_unreachable", "a webhook receiver"),
+        ]
+        return services.flatMap { reason, service -> [Finding] in
+            let failing = cluster.voters.filter { $0.reasonsNotToLead.contains(reason) }
+            guard let first = failing.first else { return [] }
+            guard witnesses.contains(where: { !$0.reasonsNotToLead.contains(reason) }) else {
+                let text = "\(service) is unreachable from every node, so it may be down"
+                let remedy = "the log of node \(first.number) names it"
+                return [Finding(.serviceUnreachable, .warning, text, remedy: remedy)]
+            }
+            return failing.map {
+                Finding(
+                    .nodeWithoutEgress,
+                    .warning,
+                    "node \($0.number) avoids leading: it cannot reach \(service)",
+                    remedy: "check its egress (proxy, firewall, DNS)",
+                    node: $0.number
+                )
+            }
+        }
+    }
+
+    private static func time(of cluster: ClusterFacts) -> [Finding] {
+        if cluster.logTimeLeadMilliseconds > 0 {
+            let lead = span(cluster.logTimeLeadMilliseconds / 1000)
+            let upgrade =
+                cluster.level < levelOfClockConfirmation ? "verdict upgrade finish && " : ""
+            return [
+                Finding(
+                    .logTimeAhead,
+                    .critical,
+                    "log time is \(lead) ahead of the clocks, so targets may refuse proofs",
+                    remedy: "correct the clocks, or confirm them if they are right",
+                    command: upgrade + "verdict clock confirm"
+                )
+            ]
+        }
+        guard cluster.retentionDelaySeconds >= notableDelaySeconds else { return [] }
+        return [
+            Finding(
+                .retentionDelayed,
+                .note,
+                "retention waits for up to 3 h after a gap of more than \(span(cluster.retentionDelaySeconds))",
+                remedy: "if the cluster was not stopped for that long, correct its clocks now"
+            )
+        ]
+    }
+
+    private static func changes(of cluster: ClusterFacts) -> [Finding] {
+        var found = upgrade(of: cluster).map { [$0] } ?? []
+        if let node = cluster.changing {
+            found.append(
+                Finding(
+                    .memberChange,
+                    .note,
+                    "a change of members is in progress for node \(node)",
+                    remedy: "stop no other node, and follow it",
+                    command: "verdict member list",
+                    node: node
+                )
+            )
+        }
+        return found
+            + cluster.regionWarnings.map {
+                let (text, remedy) = split($0)
+                return Finding(.regionCritical, .note, text, remedy: remedy)
+            }
+    }
+
+    private static func upgrade(of cluster: ClusterFacts) -> Finding? {
+        guard let newest = cluster.nodes.compactMap(\.release?.level).max(), newest > cluster.level
+        else { return nil }
+        let waiting = cluster.nodes.filter { $0.release?.level ?? 0 < newest }.map { node in
+            "node \(node.number) "
+                + (node.release.map { "runs \($0.version)" } ?? "does not respond")
+        }
+        guard waiting.isEmpty else {
+            return Finding(
+                .upgradeUnfinished,
+                .note,
+                "an upgrade to level \(newest) is in progress: \(waiting.joined(separator: ", "))",
+                remedy: "verdict upgrade finish needs every node"
+            )
+        }
+        return Finding(
+            .upgradeUnfinished,
+            .warning,
+            "an upgrade to level \(newest) is waiting to be finished",
+            remedy: "take a backup, and then finish it",
+            command: "verdict upgrade finish"
+        )
+    }
+
+    /// Takes a released warning of the form "FACT; REMEDY" apart.
+    static func split(_ warning: String) -> (text: String, remedy: String) {
+        guard let at = warning.lastIndex(of: ";") else { return (warning, "see its log") }
+        return (String(warning[..<at]), String(warning[at...].dropFirst(2)))
+    }
+
+    static func count(_ number: some BinaryInteger, _ one: String, _ many: String? = nil) -> String
+    {
+        "\(number) \(number == 1 ? one : many ?? one + "s")"
+    }
+
+    private static func span(_ seconds: UInt64) -> String {
+        let units: [(UInt64, String)] = [(86_400, "d"), (3600, "h"), (60, "min")]
+        let (size, name) = units.first { seconds >= 2 * $0.0 } ?? (1, "s")
+        return "\(seconds / size) \(name)"
+    }
+}

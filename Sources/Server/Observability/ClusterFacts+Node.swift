@@ -1,0 +1,76 @@
+import API
+import Configuration
+import Findings
+import Raft
+import Replica
+import Verification
+
+extension ClusterFacts {
+    /// The cluster as this node sees it, with the reports of the peers that it hears.
+    init(_ body: ClusterBody, of loop: NodeLoop) {
+        self.init()
+        observer = Int(body.node)
+        leader = body.leader.map { Int($0) }
+        level = Int(body.level)
+        changing = loop.node.changingNode(loop.replica).map { Int($0.number) }
+        logTimeLeadMilliseconds = body.dateLeadMilliseconds
+        retentionDelaySeconds = body.retentionDelaySeconds
+        links = body.links.compactMap { link in
+            link.isUp.map { (Int(link.from), Int(link.to), $0) }
+        }
+        nodes = body.nodes.map { member in
+            var node = Node(member, seenBy: body.node, at: loop.clusterTime)
+            let peer = loop.replica.peerStates.first { $0.node.number == member.node }
+            if member.node == body.node {
+                node.report = loop.reporter.report(of: loop)
+            } else if member.isReachable, let bytes = peer?.diagnostics {
+                node.report = NodeReport(bytes)
+            }
+            return node
+        }
+        let fingerprints = nodes.map { ($0.number, $0.report.fingerprints) }
+        let differences = ConfigurationDrift.differences(
+            Dictionary(uniqueKeysWithValues: fingerprints).filter { !$0.value.isEmpty },
+            optedOut: []
+        )
+        for at in nodes.indices {
+            nodes[at].differingSettings = differences[nodes[at].number] ?? []
+        }
+        let voters = body.nodes.filter { $0.role != Role.learner.rawValue }
+        regionWarnings = RegionLayout(voters: voters.map(\.region)).warnings
+        webhooks = loop.node.webhooks.endpoints.map {
+            Webhook(WebhookStatus($0.settings, loop.replica, at: loop.frontEnd.clocks))
+        }
+    }
+}
+
+extension ClusterFacts.Node {
+    fileprivate init(_ member: ClusterBody.Node, seenBy observer: UInt32, at time: WallTime) {
+        self.init(number: Int(member.node))
+        isVoter = member.role != Role.learner.rawValue
+        isReachable = member.isReachable
+        isLocal = member.http.firstRange(of: "//127.0.0.1:") != nil
+        role = member.role
+        condition = member.condition
+        disk = member.disk
+        isCaughtUp = member.isCaughtUp
+        slowSyncMilliseconds = member.slowSyncMilliseconds
+        intake = member.intake.map { ($0.records, $0.oldestSeconds) }
+        reasonsNotToLead = member.reasonsNotToLead
+        refusal = member.refused.map { ($0, member.node == observer ? nil : Int(observer)) }
+        release = member.supportedLevel.map { (member.version ?? "", Int($0)) }
+        hasExpiredCertificate =
+            member.certificates?.contains { $0.expiresAt <= time.milliseconds } == true
+    }
+}
+
+extension ClusterFacts.Webhook {
+    fileprivate init(_ status: WebhookStatus) {
+        self.init(name: status.settings.name)
+        isPaused = status.state?.isPaused == true
+        lag = status.lag
+        retries = status.state?.retries.count ?? 0
+        deadLetters = status.state?.deadLetters.count ?? 0
+        lastError = status.state?.lastFailure?.reason
+    }
+}

@@ -1,0 +1,118 @@
+import Findings
+import Testing
+
+@Suite("the diagnosis of a cluster")
+struct DiagnosisTests {
+    private static let second: Int64 = 1000
+    private static let minute = 60 * second
+
+    private var cluster: ClusterFacts = {
+        var facts = ClusterFacts()
+        facts.observer = 1
+        facts.leader = 1
+        facts.nodes = (1...3).map {
+            var node = ClusterFacts.Node(number: $0)
+            node.isReachable = true
+            node.condition = "healthy"
+            return node
+        }
+        return facts
+    }()
+
+    private func codes(_ facts: ClusterFacts) -> [String] {
+        Diagnosis.findings(of: facts).map { "\($0.severity.rawValue) \($0.code)" }
+    }
+
+    /// Ten results, the last of them `ago` before now.
+    private func times(every gap: Int64, ago: Int64) -> [Int64] { (0..<10).map { -ago - $0 * gap } }
+
+    private func failures(_ times: [Int64], _ reason: String = "401") -> RecentResults {
+        RecentResults(failures: times.map { .init(time: $0, reason: reason) })
+    }
+
+    @Test("a healthy cluster has no findings")
+    func healthy() { #expect(codes(cluster).isEmpty) }
+
+    @Test("refused opens are summed over the nodes, and end with a success anywhere or with time")
+    mutating func refusedOpens() {
+        let recent = times(every: Self.second, ago: 0)
+        cluster.nodes[1].report.opens = failures(Array(recent[..<5]))
+        #expect(codes(cluster).isEmpty)
+        cluster.nodes[2].report.opens = failures(Array(recent[5...]))
+        #expect(codes(cluster) == ["critical opens_refused"])
+        #expect(Diagnosis.findings(of: cluster)[0].text.hasSuffix("status 401"))
+        var later = cluster
+        later.nodes[2].report.opens = later.nodes[2].report.opens.relative(to: 30 * Self.minute)
+        #expect(codes(later).isEmpty)
+        cluster.nodes[0].report.opens = RecentResults(successes: [0])
+        #expect(codes(cluster).isEmpty)
+    }
+
+    @Test(
+        "a retired client that fails between two ordinary successes is no incident",
+        arguments: [(90, 80, false), (90, 600, true), (1, 8, false), (1, 11, true)]
+    )
+    mutating func retiredClient(gap: Int64, silence: Int64, isIncident: Bool) {
+        let successes = times(every: gap * Self.second, ago: silence * Self.second)
+        cluster.nodes[0].report.opens = RecentResults(successes: successes)
+        cluster.nodes[1].report.opens = failures(times(every: 100, ago: 0))
+        #expect(codes(cluster).isEmpty != isIncident)
+    }
+
+    @Test("a flow that several nodes report is named once, and only to its own readers")
+    mutating func failingFlow() throws {
+        for at in cluster.nodes.indices {
+            var local = LocalFacts(node: at + 1)
+            local.flows["login"] = failures(times(every: Self.minute, ago: 0), "no_callback")
+            local.flows["payment"] = failures([0], "wrong_code")
+            local.disputes["payment"] = "va_1"
+            local.mayMove = at == 2
+            cluster.nodes[at].report.findings = Diagnosis.findings(of: local)
+        }
+        cluster.nodes[0].report.opens = failures(times(every: Self.second, ago: 0))
+        let findings = Diagnosis.findings(of: cluster)
+        #expect(
+            findings.map(\.code) == [
+                "opens_refused", "nobody_verifies", "outcomes_disputed", "may_move_on",
+            ]
+        )
+        #expect(findings[1].text.hasSuffix("mostly as no_callback"))
+        let visible = findings.filter { $0.isVisible(within: ["payment"]) }
+        #expect(visible.map(\.code) == ["outcomes_disputed", "may_move_on"])
+    }
+
+    @Test("the retries of one refused outcome are a warning, and a dead receiver is critical")
+    mutating func deliveries() {
+        cluster.webhooks = [ClusterFacts.Webhook(name: "crm")]
+        cluster.webhooks[0].lag = 500
+        #expect(codes(cluster).isEmpty)
+        cluster.nodes[1].report.deliveries["crm"] = failures(times(every: Self.second, ago: 0))
+        cluster.webhooks[0].lag = 0
+        cluster.webhooks[0].retries = 1
+        #expect(codes(cluster) == ["warning outcomes_undelivered"])
+        cluster.webhooks[0].retries = 10
+        #expect(codes(cluster) == ["critical outcomes_undelivered"])
+        cluster.webhooks[0].isPaused = true
+        #expect(codes(cluster) == ["critical webhook_paused"])
+    }
+
+    @Test("a node that only a peer hears has a broken link, and one that nobody hears is down")
+    mutating func unheard() {
+        cluster.nodes[2].isReachable = false
+        cluster.links = [(1, 3, false), (2, 3, true)]
+        #expect(codes(cluster) == ["warning link_broken"])
+        cluster.links = [(1, 3, false), (2, 3, false)]
+        #expect(codes(cluster) == ["warning node_unreachable"])
+        cluster.nodes[1].isReachable = false
+        #expect(codes(cluster).first == "critical no_majority")
+    }
+
+    @Test("a service that no node reaches is no fault of a node")
+    mutating func egress() {
+        cluster.nodes[1].reasonsNotToLead = ["carrier_unreachable"]
+        #expect(codes(cluster) == ["warning node_without_egress"])
+        cluster.nodes[0].reasonsNotToLead = ["carrier_unreachable"]
+        cluster.nodes[2].reasonsNotToLead = ["configured"]
+        #expect(codes(cluster) == ["warning service_unreachable", "note avoids_leading"])
+    }
+}
