@@ -217,8 +217,8 @@ package struct FaultSchedule: Hashable, Sendable {
     package static let largestJump = 15_000
 
     /// `start` is when the load began, in the milliseconds of the run's results.
-    package func text(from start: Int) -> String {
-        faults.map { fault in
+    package func text(of numbers: Set<Int>, from start: Int) -> String {
+        faults.filter { numbers.contains($0.number) }.map { fault in
             let span = "\(seconds(start + fault.at))–\(seconds(start + fault.ends)) s"
             let pad = String(repeating: " ", count: max(0, 14 - span.count))
             return "  \(pad)\(span)  \(fault.kind.rawValue): \(fault.description)\n"

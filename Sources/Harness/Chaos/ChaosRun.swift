@@ -88,6 +88,9 @@ final class ChaosRun: HarnessRun {
     func result() throws -> (report: ChaosReport, history: History) {
         let faults = try prepare()
         Terminal.error("seed \(settings.seed): \(faults.count) faults in \(settings.seconds) s")
+        if case let skipped = schedule.faults.count - faults.count, skipped > 0 {
+            Terminal.error("\(skipped) more are skipped: \(notes.joined(separator: "; "))")
+        }
         for node in nodes.nodes { try nodes.start(node) }
         let monitor = ClusterMonitor(
             loop,
@@ -127,9 +130,10 @@ final class ChaosRun: HarnessRun {
         ) { load.avoided }
         isLoaded = true
         loadBegan = loop.now
-        Terminal.error(schedule.text(from: Int(loadBegan / 1_000_000)))
+        let possible = Set(faults.map(\.number))
+        Terminal.error(schedule.text(of: possible, from: Int(loadBegan / 1_000_000)))
         let director = ChaosFaults(loop, nodes, load, monitor, members, seed: settings.seed)
-        director.plan(schedule, only: Set(faults.map(\.number)), from: loadBegan)
+        director.plan(schedule, only: possible, from: loadBegan)
         try chaos(load, director, monitor, until: loadBegan + seconds(settings.seconds))
         notes.append("exported \(evidence.count) evidence files during the faults")
         let end = try heal(load, dials, director, monitor)
