@@ -2308,6 +2308,19 @@ components:
             bytes: {type: integer}
             total_bytes: {type: integer}
             seconds_left: {type: integer, description: At the rate so far; absent until a chunk has arrived.}
+        findings:
+          type: array
+          description: What is wrong, worst first, with the findings of every node that this one hears. Absent before 0.8.0.
+          items:
+            type: object
+            required: [code, severity, text, remedy]
+            properties:
+              code: { type: string, description: Stable; later releases add more. See docs/reference/findings.md. }
+              severity: { type: string, enum: [critical, warning, note] }
+              text: { type: string }
+              remedy: { type: string }
+              node: { type: integer, description: The node that it is about. }
+              command: { type: string, description: A command that helps with the remedy. }
         refused_reload:
           type: string
           description: Why this node refused its last reload; absent once one succeeds.
@@ -2360,7 +2373,7 @@ components:
           description: >-
             Fingerprints of this node's settings that should be equal on all nodes, by name, such as
             allowed_targets, flows.login or secrets.tokens.read. Unset settings are absent. Fingerprints of
-            secrets are keyed with digest_key.
+            secrets are keyed with digest_key. A client that is limited to flows gets only theirs.
           additionalProperties: { type: string }
         retention:
           type: object
@@ -2589,6 +2602,9 @@ components:
         retries: { type: integer }
         dead_letters: { type: integer }
         dead_letter_sequences: { type: array, items: { type: integer } }
+        retry_sequences: { type: array, items: { type: integer }, description: Absent before 0.8.0. }
+        states: { type: array, items: { type: string }, description: The states of the outcomes that it gets; absent before 0.8.0. }
+        flows: { type: array, items: { type: string }, description: Absent unless it is limited to these flows. }
         skipped: { type: integer, description: Items that were forgotten before their delivery. }
         last_error: { type: [string, "null"], description: It names the sending node and its proxy. }
         last_error_at: { type: [string, "null"], format: date-time }
