@@ -1,7 +1,9 @@
 """Uses the console of a real cluster as support staff and an engineer on call would, by keyboard alone."""
 
+import colorsys
 import datetime
 import json
+import re
 import shutil
 import signal
 import socket
@@ -16,6 +18,7 @@ from cluster import NODES, local_cluster, new_webhook_secret, substitute, wait_u
 
 TARGET = "https://bank.example/ivr/ok"
 AGENT = "https://bank.example/ivr/agent"
+LIMITED_TOKEN = "reads-only-the-flow-login-0123456789abcdef"
 MARKUP = '<img src=x onerror="document.title=1"> & <b>Zoë/#?</b>'
 
 
@@ -67,6 +70,22 @@ class Check:
             input.dispatchEvent(new Event("change"));"""
         self.page.run(script, time)
 
+    def controls(self) -> list[str]:
+        return self.page.run("return [...document.querySelectorAll('.controls :is(select, input)')].map(e => e.value)")
+
+    def requests(self, part: str) -> int:
+        """How many requests with this in their URL have ended since the last `forget_requests`."""
+        return sum(part in url for url in self.page.run("return performance.getEntries().map(entry => entry.name)"))
+
+    def forget_requests(self) -> None:
+        self.page.run("performance.clearResourceTimings()")
+
+    def reopen_cluster(self) -> None:
+        """Opening the first page counts the last hour at once."""
+        self.page.press("Alerts")
+        self.page.sees("Alerts", within="h1")
+        self.page.press("Cluster")
+
     def sign_in(self):
         page = self.page
         self.go("outcomes")
@@ -78,6 +97,22 @@ class Check:
         page.press("Alerts")
         page.sees("No alerts yet")
         assert page.run("return [localStorage.length, document.cookie, sessionStorage.length]") == [0, "", 1]
+
+    def idle(self) -> None:
+        page = self.page
+        page.press("Cluster")
+        page.sees("No problems found. Node", "leads.", within=".notice.good")
+        page.sees("No outcomes in the last hour", within=".hour")
+        assert not page.count(".finding")
+        page.look("cluster-idle")
+        # The node's clock is right, so the page gets a note by an edited response.
+        note = {"code": "retention_delayed", "severity": "note", "text": "retention waits", "remedy": MARKUP}
+        script = """const [parse, note] = [JSON.parse, arguments[0]];
+            JSON.parse = (text) => parse(text, (key, value) => (key === "findings" ? [note] : value));"""
+        page.run(script, note)
+        page.sees("Retention waits.", f"{MARKUP}.", "retention_delayed", within=".finding.note[data-severity=note]")
+        page.sees("No problems found", "docs/reference/findings.md")
+        page.driver.refresh()
 
     def timeline(self):
         page, call = self.page, "a84b4c76e66710@pbx.bank.example"
@@ -208,6 +243,13 @@ class Check:
         page.sees("1 of the first 5")
         page.press("va_")
         page.sees("Rejected as fraud", "reported fraud", within=".sentence")
+        page.driver.back()
+        page.sees("1 of the first 5")
+        assert self.controls() == ["fraud", "", "payment", "2020-01-01T00:00"], self.controls()
+        assert page.driver.title == "Outcomes · Verdict"
+        # Filters add no steps to the history.
+        page.driver.back()
+        page.sees("Subject", within="h1")
 
     def late_fraud(self):
         page, variables = self.page, {"amount": "120 €", "payee": "Ann"}
@@ -271,6 +313,8 @@ class Check:
         page.look("alerts")
         page.type("//label[contains(., 'Type')]/select", "subject")
         page.sees("3 of the newest 5 alerts")
+        page.driver.refresh()
+        page.sees("3 of the newest 5 alerts")
         page.press("va_7")
         page.press("guesser")
         page.sees("after too many wrong codes, in the flow pin", within=".notice")
@@ -288,6 +332,57 @@ class Check:
         self.confirm()
         again = lambda: self.api("GET", "webhooks", role="read")["webhooks"][0]["last_error_at"] != failed_at  # noqa: E731
         wait_until("the dead letters are sent again", again)
+
+    def deliveries(self) -> None:
+        """`crm` gives up at once, `ledger` retries, and the receiver of `mailer` never responds."""
+        page = self.page
+
+        def decide(attempt: str, flow: str, event: str, **members: str) -> None:
+            self.api("PUT", f"attempts/{attempt}", {"flow": flow})
+            self.report(attempt, event, **members)
+            # The page would look again only after 3 s.
+            wait_until("crm has tried", lambda: not self.api("GET", "webhooks", role="read")["webhooks"][0]["lag"])
+            self.go(f"attempts/{attempt}")
+            page.sees(attempt, within="h1")
+            page.sees("not been told through webhook crm. This outcome is a dead letter", within=".undelivered")
+
+        decide("va_flying", "told", "cancel")
+        self.forget_requests()
+        assert page.count(".undelivered") == 1, page.text(".undelivered")
+        page.run("const now = Date.now; Date.now = () => now() + 120000")
+        page.sees("webhook mailer. The webhook is behind", within=".undelivered")
+        assert not self.requests("/v1/feed"), "the attempt is looked up only once"
+        self.api("POST", "webhooks/mailer/pause", {}, role="operate")
+        # The paused webhook is sent neither this flow, nor the next attempt's state.
+        decide("va_other_flow", "app", "cancel")
+        assert page.count(".undelivered") == 1, page.text(".undelivered")
+        decide("va_untold", "told", "outcome", outcome="verified")
+        page.sees("webhook ledger. The delivery has not succeeded, and will be retried", within=".undelivered")
+        assert page.count(".undelivered") == 2, page.text(".undelivered")
+        page.look("attempt-undelivered")
+        self.go("attempts/va_flying")
+        page.driver.refresh()
+        page.sees("webhook mailer. The webhook is paused", within=".undelivered")
+
+    def limited_reader(self) -> None:
+        page = self.page
+
+        def sign_in(token: str) -> None:
+            page.press("Sign out")
+            page.submit("input[type=password]", token)
+            page.sees("Verified at")
+
+        self.go("attempts/va_1")
+        page.sees("has not been told")
+        self.forget_requests()
+        sign_in(LIMITED_TOKEN)
+        wait_until("the webhooks are refused", lambda: self.requests("/v1/webhooks"))
+        assert not page.count(".undelivered, .notice.bad")
+        page.press("Cluster")
+        page.sees("login", within=".hour")
+        assert page.count(".hour tbody tr") == 1
+        self.go("attempts/va_1")
+        sign_in(self.tokens["read"])
 
     def drawn_digits(self) -> None:
         call = [self.cluster.binary, "call", "--cluster", self.cluster.directory / "cluster.json"]
@@ -423,6 +518,39 @@ class Check:
         page.type("//label[contains(., 'First day')]/input", "01012020")
         page.sees("per day", "2020-01-01", within=".chart")
         page.look("summary-days")
+        chosen = self.controls()
+        page.press("call not placed")
+        page.sees("va_declined", within="tbody")
+        page.driver.back()
+        page.sees("per day", "2020-01-01", within=".chart")
+        assert self.controls() == chosen, self.controls()
+        page.type("//label[contains(., 'Period')]/select", "last h")
+        page.type("//label[contains(., 'Causes by')]/select", "carrier")
+        page.driver.refresh()
+        page.sees("outcomes verified", "No carrier recorded")
+        assert self.controls() == ["hour", "carrier"] and page.driver.title == "Summary · Verdict"
+        page.look("summary-hour")
+        self.go("summary/period=toString&by=nothing")
+        page.sees("per hour", within=".chart")
+        assert self.controls() == ["day", "flow"]
+
+    def last_hour(self) -> None:
+        page = self.page
+        self.forget_requests()
+        page.press("Cluster")
+        page.sees("payment\t2\t50%\tfraud (1)", "otp\t1\t100%\tnone", within=".hour")
+        page.sees("verdict webhook replay crm", within=".finding[data-code][data-severity] code")
+        assert not page.count(".notice.good")
+        wait_until("the nodes are read again", lambda: self.requests("/v1/cluster") > 1)
+        assert self.requests("/v1/summary") < self.requests("/v1/cluster")
+        page.type("//tr[td = 'payment']//a", "\n")
+        page.sees("Only the cause “fraud”, flow payment", "first 1 outcome")
+        # A summary that never comes holds up nothing else.
+        page.run("""const send = fetch;
+            fetch = (url, options) => (url.includes("summary") ? new Promise(() => {}) : send(url, options));""")
+        page.press("Cluster")
+        page.sees("Counting", "verdict webhook replay crm", "Node 3 · ap-south")
+        page.driver.refresh()
 
     def long_timeline(self):
         self.open("va_long")
@@ -460,17 +588,16 @@ class Check:
         page.press("Cluster")
         path.write_text(substitute(valid, {"allowed_targets:": "misspelt: 1, allowed_targets:"}))
         self.cluster.processes["node-1"].send_signal(signal.SIGHUP)
-        page.sees("Node 1 (us-east) refused its last reload", "file is invalid", within=".notice.warn")
-        assert "All nodes are healthy" not in page.text()
+        page.sees("refused its last reload", "file is invalid", within=".finding.warn[data-severity=warning]")
         page.look("cluster-refused-reload")
         path.write_text(valid)
         self.cluster.processes["node-1"].send_signal(signal.SIGHUP)
-        page.sees("All nodes are healthy")
+        wait_until("the finding ends", lambda: "refused its last reload" not in page.text())
 
     def failures(self):
         page = self.page
         page.press("Cluster")
-        page.sees("All nodes are healthy", "verdict webhook replay")
+        page.sees("verdict webhook replay", "Commonest cause")
         wait_until("all nodes have reported", lambda: "unknown" not in page.text(".overview"))
         page.look("cluster")
         # The second transfer is asked of a follower.
@@ -480,13 +607,16 @@ class Check:
                 self.confirm()
             page.sees(f"★ {target}, leader")
         self.cluster.stop(3, signal.SIGKILL)
-        page.sees("Node 3 (ap-south) cannot be reached", "cluster/start 3 --data DIR", "broken")
+        page.sees("Node 3 cannot be reached.", "cluster/start 3 --data DIR", "broken")
         page.sees(f"★ {wait_until('another node leads', lambda: self.leader() % 3)}, leader")
         page.look("cluster-degraded")
         # For the next step, which finds it open.
         self.api("PUT", "attempts/va_reopened", {"flow": "app", "expires_in": 10})
         self.cluster.stop(2, signal.SIGKILL)
-        page.sees("This node has no majority", "Node 2 (eu-west) cannot be reached")
+        page.sees("This node has no majority", within=".finding.bad[data-severity=critical]")
+        self.reopen_cluster()
+        page.sees("This node has no majority", "Node 2 cannot be reached.", "Node 1 · us-east")
+        page.sees("The last hour is unavailable", within=".hour")
         page.look("cluster-no-majority")
         self.go("attempts/va_1")
         page.sees("its own copy", "Verified at")
@@ -507,27 +637,42 @@ class Check:
         assert "restore" not in page.text()
         page.press("Cluster")
         page.sees("restored or recovered", "feed sequence", "were open then", within=".notice.note")
-        # The clocks of this cluster are right, so the page gets an edited response.
-        page.run("""const parse = JSON.parse;
-            JSON.parse = (text) => parse(text.replace('"links":', '"retention_delay_seconds":259200,"links":'));""")
-        page.sees("3 days, so retention waits", within=".notice.note")
-        page.sees("All nodes are healthy")
         page.look("cluster-restored")
         page.press("Outcomes")
         page.sees("va_reopened", "after restore", "result may be lost", within="tbody")
         page.look("outcomes-restored")
+        self.expired_stands_out()
         page.press("va_reopened")
         page.sees("Keep any outcome that your backend already has", within=".notice")
         page.sees("after restore", within=".facts")
         page.sees("Expired (result may be lost)", within=".sentence")
         page.look("attempt-restored")
 
+    def expired_stands_out(self) -> None:
+        def hue(state: str) -> float:
+            fill = self.page.run(f"return getComputedStyle(document.querySelector('.chart rect.{state}')).fill")
+            return 360 * colorsys.rgb_to_hsv(*map(int, re.findall(r"\d+", fill)))[0]
+
+        self.open("va_green", "")
+        self.report("va_green", "digits", call="CA-green", sequence=1, digits="482913")
+        self.page.sees("va_green", within="tbody")
+        for theme in ("dark", "light"):
+            features = [{"name": "prefers-color-scheme", "value": theme}]
+            self.page.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": features})
+            assert 120 < abs(hue("expired") - hue("verified")) < 240, theme
+
 
 def main():
-    with local_cluster() as cluster, socket.socket() as closed:
+    with local_cluster() as cluster, socket.socket() as closed, socket.create_server(("127.0.0.1", 0)) as silent:
         closed.bind(("127.0.0.1", 0))
         refusing = {"url": f"http://127.0.0.1:{closed.getsockname()[1]}/", "retry_schedule": []}
-        webhooks = {"crm": refusing, "siem": refusing | {"stream": "alerts"}}
+        hanging = {"url": f"http://127.0.0.1:{silent.getsockname()[1]}/", "timeout_seconds": 300}
+        webhooks = {
+            "crm": refusing,
+            "ledger": refusing | {"flows": ["told"], "states": ["verified"], "retry_schedule": [3600]},
+            "mailer": hanging | {"flows": ["told"], "states": ["cancelled"]},
+            "siem": refusing | {"stream": "alerts"},
+        }
         settings = {
             "webhooks": webhooks,
             "subjects": {"max_failures": 6},
@@ -539,6 +684,9 @@ def main():
         cluster.configure({"payment: {": 'pin: {kind: "code", max_failures: 1}, payment: {fraud_lock_seconds: 3600,'})
         cluster.configure({"app: {": f'help: {{kind: "code", agent_key: "*", agent_url: "{AGENT}"}}, app: {{'})
         cluster.configure({"otp: {": 'drawn: {kind: "approve", drawn_digits: 3, fraud_lock_seconds: 60}, otp: {'})
+        cluster.configure({"pin: {": 'told: {kind: "confirm"}, pin: {'})
+        clients = json.dumps({"team": {"tokens": [LIMITED_TOKEN], "scopes": ["read"], "flows": ["login"]}})
+        cluster.secrets = substitute(cluster.secrets, {"digest_key:": f"clients: {clients}, digest_key:"})
         cluster.set_webhook_secrets({name: [new_webhook_secret()] for name in webhooks})
         with carriers(cluster), checker(cluster), chromium() as browser:
             cluster.start(*NODES)
@@ -547,9 +695,10 @@ def main():
                 "the webhooks are registered",
                 lambda: all(each["registered"] for each in check.api("GET", "webhooks", role="read")["webhooks"]),
             )
-            steps = ("sign_in", "timeline", "evidence", "hostile_subject", "outcomes", "late_fraud", "late_digits")
-            steps += ("alerts", "webhooks", "other_kinds", "agent", "dials", "checks", "drawn_digits")
-            steps += ("summary", "long_timeline", "paging", "erasure", "refused_reload", "failures", "restored")
+            steps = ("sign_in", "idle", "timeline", "evidence", "hostile_subject", "outcomes", "late_fraud")
+            steps += ("late_digits", "alerts", "webhooks", "other_kinds", "agent", "dials", "checks", "drawn_digits")
+            steps += ("deliveries", "limited_reader", "summary", "last_hour", "long_timeline", "paging", "erasure")
+            steps += ("refused_reload", "failures", "restored")
             for step in steps:
                 getattr(check, step)()
                 assert not (errors := browser.errors()), errors
