@@ -1,9 +1,9 @@
 // Whether callers get through: each flow's last hour.
-import { read } from "./api.js";
+import { read, statusOf } from "./api.js";
 import { html, svg } from "./dom.js";
 import { clock, percent } from "./format.js";
 import { causeLink, failures, lengths, splitBy, sum } from "./summary.js";
-import { repeat, table } from "./widgets.js";
+import { messageOf, repeat, table } from "./widgets.js";
 
 /** @typedef {import("./summary.js").Group} Group */
 
@@ -67,7 +67,9 @@ export function watchLastHour(signal, changed) {
       const { groups } = await read("summary", { since, by: "flow,cause" }, signal);
       draw = () => section(flowTable(groups, since), now);
     } catch (error) {
-      const reason = error instanceof Error && error.message;
+      // The API's own text for 503 advises a client that writes.
+      const isRefused = statusOf(error) === 503;
+      const reason = isRefused ? "This node is busy, or cannot confirm it with a majority." : messageOf(error);
       draw = () => section(html("p", {}, "The last hour is unavailable. ", html("span", { class: "muted" }, reason)));
     }
     changed();

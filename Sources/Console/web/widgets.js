@@ -81,10 +81,18 @@ export function notice(tone, ...children) {
 
 /**
  * @param {unknown} error
+ * @returns {string}
+ */
+export function messageOf(error) {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/**
+ * @param {unknown} error
  * @returns {HTMLElement}
  */
 export function failure(error) {
-  return notice("bad", error instanceof Error ? error.message : String(error));
+  return notice("bad", messageOf(error));
 }
 
 /**
