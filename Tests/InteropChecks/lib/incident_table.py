@@ -116,7 +116,7 @@ def with_unsigned_requests(scene: Scene, node: int) -> Call:
     """At night, one for every second call is one in three minutes."""
     call = inbound(scene, node)
     if int(call.number) % 2:
-        assert scene.send(1, "POST", "/v1/callbacks/twilio", "CallSid=CA1", FORM)[0] == 403
+        assert scene.send(1, "POST", "/v1/callbacks/twilio/va_1", "CallSid=CA1", FORM)[0] == 403
     return call
 
 

@@ -281,7 +281,7 @@ tests:
     input_series:
       - {series: 'verdict_http_requests_total{route="platform_callback",status="200",job="verdict",instance="a"}', values: 0x9}
       - {series: 'verdict_http_requests_total{route="platform_callback",status="200",job="verdict-2",instance="b"}', values: 0+50x9}
-      - {series: 'verdict_http_requests_total{route="platform_callback",status="403",job="verdict",instance="a"}', values: 0+5x9}
+      - {series: 'verdict_http_requests_total{route="inbound_callback",status="403",job="verdict",instance="a"}', values: 0+5x9}
       - {series: 'verdict_http_requests_total{route="platform_callback",status="403",job="verdict-2",instance="b"}', values: 0+1x9}
     promql_expr_test:
       - eval_time: 3m

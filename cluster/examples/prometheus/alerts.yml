@@ -181,9 +181,9 @@ groups:
         expr: |
           max by (job) (
             sum by (job, instance) (rate(verdict_http_requests_total{
-              route=~"open_attempt|show_attempt|callback|platform_callback|timeline", status=~"5.."}[5m]))
+              route=~"open_attempt|show_attempt|callback|(platform|inbound)_callback|timeline", status=~"5.."}[5m]))
             / sum by (job, instance) (rate(verdict_http_requests_total{
-              route=~"open_attempt|show_attempt|callback|platform_callback|timeline"}[5m])) > 0.05
+              route=~"open_attempt|show_attempt|callback|(platform|inbound)_callback|timeline"}[5m])) > 0.05
           )
           unless on (job) ALERTS{alertname="VerdictNoMajority", alertstate="firing"}
         for: 5m
@@ -195,9 +195,8 @@ groups:
       # Anybody can send a bad signature, so this does not page. If callers fail, VerdictNobodyVerifies does.
       - alert: VerdictSignaturesFailing
         expr: |
-          sum by (job) (increase(verdict_http_requests_total{route="platform_callback", status="403"}[30m]))
-            / sum by (job) (increase(verdict_http_requests_total{route="platform_callback"}[30m])) > 0.1
-          and sum by (job) (increase(verdict_http_requests_total{route="platform_callback", status="403"}[30m])) >= 20
+          (sum by (job) (increase(verdict_http_requests_total{route=~"(platform|inbound)_callback", status="403"}[30m])) >= 20)
+            / sum by (job) (increase(verdict_http_requests_total{route=~"(platform|inbound)_callback"}[30m])) > 0.1
         for: 2m
         labels: {severity: warning}
         annotations:
