@@ -165,7 +165,8 @@ struct ServiceFaultPropertyTests {
     }
 
     private func recover(_ traffic: VirtualTraffic, _ draw: Draw) throws {
-        try traffic.play(perSecond: draw.perSecond, seconds: 1)
+        // Without HEAD, no probe tells the outage from a limit, so slow start must find the rate.
+        try traffic.play(perSecond: draw.perSecond, seconds: draw.probeFailure == nil ? 1 : 3)
         let later = try traffic.play(perSecond: draw.perSecond, seconds: 6)
         try traffic.wait(seconds: 3)
         #expect(
@@ -215,6 +216,8 @@ struct ServiceFaultPropertyTests {
         let requests = service.exchanges.count - before + service.probes.count
         // A bare 503 lowers the rate only once two thirds of the tries fail.
         let allowed = draw.kind == .receiver && status == 503 ? 7 * limit / 2 : 2 * limit
-        #expect(requests < allowed * seconds, "no storm")
+        // Where HEAD always fails, each node may send one whole series of probes, whatever the limit.
+        let series = draw.probeFailure == nil ? 0 : 17 * traffic.cluster.numbers.count
+        #expect(requests < allowed * seconds + series, "no storm")
     }
 }
