@@ -2,7 +2,7 @@ import Providers
 import Verification
 
 /// Finds the languages and voices of a flow that a platform lacks.
-enum VoiceWarnings {
+package enum VoiceWarnings {
     /// Each warning starts with its field.
     static func of(_ flow: FlowSettings, on platforms: [String]) -> [String] {
         let path = "flows.\(flow.name)"
@@ -12,6 +12,28 @@ enum VoiceWarnings {
                     let path = "\(path).languages.\($0.language)"
                     return of($0, on: platform, at: path, languageField: path)
                 }
+        }
+    }
+
+    /// Only notes, since the PBX may have another voice; a flow that names one for Asterisk gets none.
+    package static func notesForAsterisk(_ flow: FlowSettings) -> [String] {
+        ([flow.definition] + flow.translations).compactMap { definition in
+            let language = definition.language
+            let voices = definition.call?.voices ?? []
+            guard LanguageTag.primary(language) != "en",
+                !voices.contains(where: { $0.name == AsteriskProvider.name })
+            else { return nil }
+            let limits = EspeakLimits(language: language)
+            let problem =
+                if let numbers = limits.wrongNumbers {
+                    "espeak-ng and Piper cannot say \(numbers) in \(language), so verdict agi ends such calls"
+                } else if limits.lacksKanji {
+                    "espeak-ng, the default voice, cannot read the kanji of \(language)"
+                } else {
+                    "the speech command must choose its voice by {voice} or {language}, or \(language) gets English numbers"
+                }
+            return
+                "flows.\(flow.name): on Asterisk, \(problem); once the PBX has a voice for it, name that in voice.asterisk"
         }
     }
 

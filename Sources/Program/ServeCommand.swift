@@ -68,7 +68,11 @@ enum CheckConfigCommand {
                 "carrier  \(carrier.name) (\(carrier.provider) at \(carrier.origin), from \(carrier.from))"
             )
         }
-        for note in configuration.flows.flatMap(\.notes) { Terminal.print("note     \(note)") }
+        var notes = configuration.flows.flatMap(\.notes)
+        if others.contains("asterisk") {
+            notes += configuration.flows.flatMap(VoiceWarnings.notesForAsterisk)
+        }
+        for note in notes { Terminal.print("note     \(note)") }
         return .done
     }
 }

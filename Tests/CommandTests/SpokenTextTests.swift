@@ -1,5 +1,6 @@
 import Calls
 import CLI
+import Providers
 import Testing
 
 @Suite("The text for a speech command")
@@ -14,6 +15,55 @@ struct SpokenTextTests {
     func characters() {
         #expect(SpokenText.of("１２．５ ٢٥٫٠ २५० ①") == "12.5 25.0 250 1")
         #expect(SpokenText.of("a[[b］\n\u{1}c") == "a((b)  c")
+    }
+
+    @Test(
+        "a clause that the voice ends needs no comma",
+        arguments: [
+            "您好, 这里是示例银行。您正在向北京示例科技有限公司支付98500 元人民币。",
+            "Hello and welcome to the payment service of the Example Bank. You are paying 98500 euros to John Smith.",
+        ]
+    )
+    func endedClause(text: String) {
+        #expect(SpokenText.of(text.replacing("您好, ", with: "您好，")) == text)
+    }
+
+    @Test("a full-width mark does not join two numbers", arguments: "，！？；：")
+    func separateNumbers(mark: Character) {
+        #expect(SpokenText.of("尾号1 2 3 4\(mark)500 元").contains(" 500 元"))
+    }
+
+    @Test("the voice gets each number and short name whole", arguments: 1...300)
+    func wholeNumbers(seed: Int) {
+        var state = UInt64(seed)
+        func draw(_ bound: Int) -> Int {
+            state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+            return Int(state >> 33) % bound
+        }
+        let words = [
+            ["pay ", "the ", "etc. and ", "so, ", "Now. Then "], ["您", "正在", "支付", "，", "。"],
+            ["お支払い", "は", "、"], ["จ่าย", "ก "], ["ادفع ", "إلى "], ["भुगतान ", "। "],
+            ["платите ", "в "], ["😀", "w ", "7 x"],
+        ][draw(8)]
+        func filler() -> String { (0..<draw(40)).map { _ in words[draw(words.count)] }.joined() }
+        let digits = (0...draw(11)).map { _ in "\(draw(10))" }.joined()
+        let amount = ["", "-"][draw(2)] + digits + ["", ".50", ",50", " 250", "万8500"][draw(5)]
+        let name = " to John Smith "
+        let parts = [filler(), name, filler(), "y", amount, "y", filler()]
+        let spoken = SpokenText.of(parts.joined())
+        #expect(spoken.contains(amount) && spoken.contains("John Smith"), "\(spoken)")
+        let letters = spoken.split(separator: /[,.] |。/).map { $0.count(where: \.isLetter) }
+        #expect(letters.allSatisfy { $0 <= 100 }, "\(spoken)")
+    }
+
+    @Test("a voice is not given a number that it would say like another")
+    func limits() {
+        #expect(!EspeakLimits(language: "gn").saysNumbers(in: "Pay 250 euros."))
+        #expect(EspeakLimits(language: "uk-UA").saysNumbers(in: "Pay 98500, code 1, 2, 3."))
+        #expect(!EspeakLimits(language: "uk-UA").saysNumbers(in: "Pay 2 000 000."))
+        #expect(EspeakLimits(language: "uk-UA").saysNumbers(in: "Call 0 800 500 500."))
+        #expect(!EspeakLimits(language: "th-TH").saysNumbers(in: "Pay 12.5 million."))
+        #expect(EspeakLimits(language: "en-UK").saysNumbers(in: "Pay 2000000.5"))
     }
 
     @Test(

@@ -16,15 +16,27 @@ final class ChannelCaller: Caller {
     /// Its language and voice serve for what this program says itself.
     private var lastSpeech = CallDocument.Speech(text: "")
     private var lastSoundAt = ContinuousClock.now
+    /// The prompts of the current document that have not been played.
+    private var upcoming: ArraySlice<CallDocument.Speech> = []
     /// The call has gone to a target, so the dialplan goes on.
     private(set) var hasLeft = false
     private(set) var hasTimedOut = false
 
-    let hearsPauses = true
     var hasHungUp: Bool { channel.hasHungUp }
 
     init(_ channel: AGIChannel, speech: [String]) {
         (self.channel, speechCommand) = (channel, SpeechCommand(speech))
+    }
+
+    /// A slow voice gets a code at once, with a sentence for each digit, so that it still pauses between them.
+    func steps(of document: CallDocument) -> [CallDocument.Step] {
+        // A full stop after a digit would make an ordinal in some languages.
+        let steps =
+            speechCommand.isSlow
+            ? document.joinedSteps { "\($0.dropLast($0.hasSuffix(",") ? 1 : 0))! \($1)" }
+            : document.steps
+        upcoming = steps.flatMap(\.speeches)[...]
+        return steps
     }
 
     func hear(_ speech: CallDocument.Speech) throws(CommandFailure) {
@@ -102,7 +114,9 @@ final class ChannelCaller: Caller {
             early = channel.key(within: .milliseconds(20)).flatMap { keys.contains($0) ? $0 : nil }
             return early == nil && !hasHungUp
         }
+        if upcoming.first == speech { upcoming.removeFirst() }
         guard let sound, !sound.samples.isEmpty else { return early }
+        if speechCommand.isSlow, let next = upcoming.first { speechCommand.prepare(next) }
         let file = try SpeechFile(sound)
         defer {
             file.delete()
@@ -121,6 +135,16 @@ final class ChannelCaller: Caller {
                 "Asterisk could not play a prompt; it needs the module format_sln and a codec for the call"
             )
         case .finished, .failed: return nil
+        }
+    }
+}
+
+extension CallDocument.Step {
+    fileprivate var speeches: [CallDocument.Speech] {
+        switch self {
+        case .say(let speech): [speech]
+        case .gather(let gather): gather.prompts
+        default: []
         }
     }
 }

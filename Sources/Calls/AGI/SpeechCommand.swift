@@ -1,6 +1,7 @@
 import Audio
 import Client
 import Configuration
+import Providers
 import Verification
 
 /// The user's program that turns text on its standard input into a WAV file on its standard output.
@@ -8,25 +9,31 @@ final class SpeechCommand {
     private static let timeout = Duration.seconds(10)
     /// Five minutes at the highest rate.
     private static let maxBytes = 30_000_000
+    /// A program that takes longer loads a model each time.
+    private static let slowTime = Duration.milliseconds(500)
 
     /// The program and its arguments, which may have the placeholders `{language}` and `{voice}`.
     private let words: [String]
     /// A caller must not wait for it a second time.
     private(set) var hasTimedOut = false
 
+    private(set) var isSlow = false
+    /// The prompt that is being made while another one plays.
+    private var ahead: (speech: CallDocument.Speech, child: ChildProcess)?
+
     init(_ words: [String]) { self.words = words }
 
-    /// The sound of a prompt, ready for a telephone line; `nil` if `isWanted`, which is asked during a delay, says no.
-    ///
-    /// No failure quotes the text or the program's output, since they can hold a code.
-    func sound(of speech: CallDocument.Speech, isWanted: () -> Bool) throws(CommandFailure)
-        -> Sound?
-    {
+    deinit { _ = ahead?.child.stop() }
+
+    /// Starts on a prompt that will probably be next; `sound(of:isWanted:)` reports any failure.
+    func prepare(_ speech: CallDocument.Speech) {
+        _ = ahead.take()?.child.stop()
+        ahead = (try? launch(speech)).map { (speech, $0) }
+    }
+
+    private func launch(_ speech: CallDocument.Speech) throws(CommandFailure) -> ChildProcess {
         let language = speech.language ?? "en-US"
         let voice = speech.voice ?? language
-        func failure(_ problem: String) -> CommandFailure {
-            CommandFailure(.no, "the speech command \(words[0]) \(problem) (language \(language))")
-        }
         // They become arguments, so they must not look like an option or leave a folder.
         guard
             [language, voice].allSatisfy({ Token.isValid($0.utf8) && !"-.".contains($0.prefix(1)) })
@@ -34,11 +41,46 @@ final class SpeechCommand {
         let arguments = words.dropFirst().map {
             $0.replacing("{language}", with: language).replacing("{voice}", with: voice)
         }
-        let input = Array("\(SpokenText.of(speech.text))\n".utf8)
-        let child: ChildProcess
-        do { child = try ChildProcess(arguments, program: words[0], input: input) } catch {
+        let text = SpokenText.of(speech.text)
+        if let limits = limits(with: arguments, in: language), !limits.saysNumbers(in: text) {
+            throw failure("cannot say \(limits.wrongNumbers ?? "numbers"); use another", speech)
+        }
+        do {
+            return try ChildProcess(arguments, program: words[0], input: Array("\(text)\n".utf8))
+        } catch {
             throw CommandFailure(.no, "the speech command has failed: \(error.message)")
         }
+    }
+
+    /// `nil` for a program whose faults are unknown.
+    private func limits(with arguments: [String], in language: String) -> EspeakLimits? {
+        switch words[0].split(separator: "/").last {
+        case "piper": return EspeakLimits(language: language)
+        case "espeak-ng", "espeak":
+            // As in `-v uk+f3`; its default is English.
+            let voice = arguments.drop { $0 != "-v" }.dropFirst().first ?? "en"
+            return EspeakLimits(language: String(voice.prefix { $0 != "+" }))
+        default: return nil
+        }
+    }
+
+    private func failure(_ problem: String, _ speech: CallDocument.Speech) -> CommandFailure {
+        let language = speech.language ?? "en-US"
+        return CommandFailure(
+            .no,
+            "the speech command \(words[0]) \(problem) (language \(language))"
+        )
+    }
+
+    /// The sound of a prompt, ready for a telephone line; `nil` if `isWanted`, which is asked during a delay, says no.
+    ///
+    /// No failure quotes the text or the program's output, since they can hold a code.
+    func sound(of speech: CallDocument.Speech, isWanted: () -> Bool) throws(CommandFailure)
+        -> Sound?
+    {
+        func failure(_ problem: String) -> CommandFailure { self.failure(problem, speech) }
+        if ahead?.speech != speech { _ = ahead.take()?.child.stop() }
+        let child = if let prepared = ahead.take()?.child { prepared } else { try launch(speech) }
         let start = ContinuousClock.now
         while !child.isSilent || !child.hasExited {
             let (time, count) = (start.duration(to: .now), child.unreadOutput.count)
@@ -54,6 +96,7 @@ final class SpeechCommand {
                 return nil
             }
         }
+        if start.duration(to: .now) >= Self.slowTime { isSlow = true }
         switch child.end() {
         case .exited(0): break
         case .exited(let status): throw failure("has exited with status \(status)")

@@ -2,25 +2,81 @@
 ///
 /// espeak-ng, which Piper uses too, drops text without an error. A payee could use that to silence the amount.
 package enum SpokenText {
+    /// A clause is cut off after 1,000 phonemes.
+    private static let maxPhonemes = 700
+
+    /// Where a comma may end a clause that is too long, the worst first.
+    private enum Gap: Comparable { case inNumber, inWord, beforeNumberOrName, betweenWords }
+
     package static func of(_ text: String) -> String {
+        let scalars = normalized(text)
         var spoken = String.UnicodeScalarView()
-        var phonemes = 0
-        let scalars = text.unicodeScalars.map(plain)
-        for (index, scalar) in scalars.enumerated() {
-            // A clause is cut off after 1,000 phonemes. A comma ends it, at best between words and not in a number.
-            let isInNumber = [index - 1, index + 1].allSatisfy {
-                scalars.indices.contains($0) && ("0"..."9").contains(scalars[$0])
-            }
-            if scalar == " ", spoken.last == "," {
-                phonemes = 0
-            } else if phonemes > (scalar != " " ? 850 : isInNumber ? 600 : 500) {
-                spoken += (scalar == " " ? "," : ", ").unicodeScalars
-                phonemes = 0
-            }
-            spoken.append(scalar)
-            phonemes += mostPhonemes(of: scalar)
+        var start = 0
+        while start < scalars.count {
+            let (end, isForced) = endOfClause(from: start, in: scalars)
+            spoken += scalars[start..<end]
+            if isForced { spoken += (scalars[end] == " " ? "," : ", ").unicodeScalars }
+            start = end
         }
         return String(spoken)
+    }
+
+    private static func endOfClause(from start: Int, in text: [Unicode.Scalar])
+        -> (end: Int, isForced: Bool)
+    {
+        var phonemes = 0
+        var best = (end: start + 1, gap: Gap.inNumber)
+        for index in text.indices[start...] {
+            if index > start, case let gap = gap(before: index, in: text), gap >= best.gap {
+                best = (index, gap)
+            }
+            phonemes += mostPhonemes(of: text[index])
+            if phonemes > maxPhonemes { return (best.end, true) }
+            if endsClause(at: index, in: text) { return (index + 1, false) }
+        }
+        return (text.count, false)
+    }
+
+    /// Whether the voice ends a clause there by itself.
+    private static func endsClause(at index: Int, in text: [Unicode.Scalar]) -> Bool {
+        if text[index] == "。" { return true }
+        guard index > 0, index + 2 < text.count, text[index + 1] == " " else { return false }
+        if ",;:!?".unicodeScalars.contains(text[index]) { return true }
+        // After a digit a full stop may make an ordinal, and before a lower-case word an abbreviation.
+        return text[index] == "." && text[index - 1].properties.isLowercase
+            && text[index + 2].properties.isUppercase
+    }
+
+    private static func gap(before index: Int, in text: [Unicode.Scalar]) -> Gap {
+        func isNumeral(_ at: Int) -> Bool {
+            text.indices.contains(at) && text[at].properties.numericType != nil
+        }
+        func isJoint(_ at: Int) -> Bool {
+            guard isNumeral(at - 1), isNumeral(at + 1) else { return false }
+            // A space joins only a group of three digits.
+            return text[at] == " "
+                ? isNumeral(at + 2) && isNumeral(at + 3) && !isNumeral(at + 4)
+                : !text[at].properties.isAlphabetic
+        }
+        if isNumeral(index - 1) && isNumeral(index) || isJoint(index) || isJoint(index - 1) {
+            return .inNumber
+        }
+        guard text[index] == " " else {
+            let isSigned = "-−.,".unicodeScalars.contains(text[index - 1])
+            return !isNumeral(index) ? .inWord : isSigned ? .inNumber : .beforeNumberOrName
+        }
+        let wordStart = text[..<index].lastIndex(of: " ").map { $0 + 1 } ?? 0
+        let isInName =
+            index + 1 < text.count && text[wordStart].properties.isUppercase
+            && text[index + 1].properties.isUppercase
+        return isInName ? .beforeNumberOrName : .betweenWords
+    }
+
+    private static func normalized(_ text: String) -> [Unicode.Scalar] {
+        text.unicodeScalars.flatMap { scalar in
+            // Unlike the full-width marks, the plain ones end a clause only before a space, and join two numbers.
+            "，！？；：".unicodeScalars.contains(scalar) ? [plain(scalar), " "] : [plain(scalar)]
+        }
     }
 
     private static func plain(_ scalar: Unicode.Scalar) -> Unicode.Scalar {

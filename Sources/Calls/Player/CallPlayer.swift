@@ -200,7 +200,7 @@ package struct CallPlayer {
             )
         }
         var said: [CallDocument.Speech] = []
-        steps: for step in caller.hearsPauses ? document.steps : document.joinedSteps {
+        steps: for step in caller.steps(of: document) {
             switch step {
             case .say(let speech):
                 hear(speech)

@@ -5,14 +5,14 @@ package import Client
 ///
 /// Only a real one needs more than `answer`.
 package protocol Caller: AnyObject {
-    /// Otherwise words that only pauses divide, such as a spoken code, come as one prompt.
-    var hearsPauses: Bool { get }
     var hasHungUp: Bool { get }
     /// The platform detects a mailbox.
     var isMachine: Bool { get }
     /// The last entry has ended because no further key came.
     var hasTimedOut: Bool { get }
 
+    /// The steps of a document, in the form in which they are played to this caller.
+    func steps(of document: CallDocument) -> [CallDocument.Step]
     /// Listens to a prompt that no key can interrupt.
     func hear(_ speech: CallDocument.Speech) throws(CommandFailure)
     func pause(seconds: Int)
@@ -25,10 +25,17 @@ package protocol Caller: AnyObject {
 }
 
 extension Caller {
-    package var hearsPauses: Bool { false }
     package var hasHungUp: Bool { false }
     package var isMachine: Bool { false }
     package var hasTimedOut: Bool { false }
+
+    /// A pause before the first prompt, or between the digits of a code, matters only on a real line.
+    package func steps(of document: CallDocument) -> [CallDocument.Step] {
+        let steps = document.joinedSteps { "\($0) \($1)" }
+        guard case .pause? = steps.first, let next = steps.dropFirst().first else { return steps }
+        if case .redirect = next { return steps }
+        return Array(steps.dropFirst())
+    }
 
     package func hear(_ speech: CallDocument.Speech) throws(CommandFailure) {}
     package func pause(seconds: Int) { sleep(UInt32(clamping: min(seconds, 60))) }

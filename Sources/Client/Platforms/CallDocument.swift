@@ -62,17 +62,13 @@ package struct CallDocument: Sendable {
     package var hangupLink: CallLink?
 
     /// The steps with words that only pauses divide, such as a spoken code, joined into one.
-    package var joinedSteps: [Step] {
+    package func joinedSteps(by join: (String, String) -> String) -> [Step] {
         steps.reduce(into: []) { joined, step in
-            // A pause before the first prompt matters only on a real line.
-            if joined.count == 1, case .pause = joined[0] {
-                if case .redirect = step {} else { joined = [] }
-            }
             guard case .say(let more) = step, case .pause? = joined.last,
                 case .say(var speech)? = joined.dropLast().last, !speech.isRecording,
                 !more.isRecording
             else { return joined.append(step) }
-            speech.text += " " + more.text
+            speech.text = join(speech.text, more.text)
             joined.removeLast(2)
             joined.append(.say(speech))
         }

@@ -1,0 +1,47 @@
+"""Plays Asterisk's side of `verdict agi`."""
+
+import json
+import shlex
+import subprocess
+import time
+from pathlib import Path
+
+from cluster import Cluster
+
+BYTES_A_SECOND = 16_000
+
+
+def play(cluster: Cluster, attempt: str, speech: list[str], keys: str, real_time: bool = False) -> dict:
+    """Presses one key after the prompts of each gather, and then hangs up.
+
+    Returns the call's error, and for each gather the seconds from the previous key to the end of its prompts.
+    """
+    settings = cluster.directory / f"agi-{attempt}.json5"
+    secret = cluster.file["providers"]["asterisk"]["secret"]
+    nodes = [node["public"] for node in cluster.file["nodes"]]
+    settings.write_text(json.dumps({"nodes": nodes, "ca": str(cluster.ca), "secret": secret, "speech": speech}))
+    settings.chmod(0o600)
+    variables, waiting, seconds, start = {"VERDICT_ATTEMPT": attempt}, list(keys), [], time.monotonic()
+    command = [cluster.binary, "agi", "--config", settings]
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with subprocess.Popen(command, text=True, bufsize=1, env=cluster.environment, **pipes) as agi:
+        agi.stdin.write(f"agi_uniqueid: call-{attempt}\n\n")
+        for line in agi.stdout:
+            result = "0"
+            match shlex.split(line):
+                case ["GET", "VARIABLE", name]:
+                    result = f"1 ({variables.get(name, '')})"
+                case ["SET", "VARIABLE", name, value]:
+                    variables[name], result = value, "1"
+                case ["STREAM", "FILE", name, _]:
+                    size = Path(f"{name}.sln").stat().st_size
+                    time.sleep(size / BYTES_A_SECOND * real_time)
+                    result = f"0 endpos={size // 2}"
+                case ["WAIT", "FOR", "DIGIT", "10000"]:
+                    seconds.append(time.monotonic() - start)
+                    start = time.monotonic()
+                    result = str(ord(waiting.pop(0))) if waiting else "-1"
+                case ["WAIT", "FOR", "DIGIT", milliseconds]:
+                    time.sleep(int(milliseconds) / 1000)
+            agi.stdin.write(f"200 result={result}\n")
+    return {"error": variables.get("VERDICT_ERROR", ""), "seconds": seconds}

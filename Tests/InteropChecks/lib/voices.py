@@ -1,0 +1,120 @@
+"""What the voices of `verdict agi` are given, and what they make of numbers."""
+
+import json
+import os
+import re
+import subprocess
+from pathlib import Path
+
+import agi
+
+from cluster import NODES, Cluster, local_cluster
+
+ESPEAK = ["espeak-ng", "--stdin", "--stdout", "-b", "1", "-v", "{language}"]
+ROUND = {digits * 10**zeros for digits in (*range(1, 10), 12, 25, 125, 985) for zeros in range(10)}
+NUMBERS = sorted(set(range(130)) | ROUND)
+CHINESE = "您好，这里是示例银行。您正在向{payee}支付{amount}。"
+
+
+def phonemes(texts: list[object], voice: str) -> list[str]:
+    """Without stress and pauses; all empty if the program crashes."""
+    command = ["espeak-ng", "-q", "-x", "-b", "1", "-v", voice, "--stdin"]
+    text = "".join(f"{text}\n\n" for text in texts)
+    done = subprocess.run(command, input=text, capture_output=True, text=True, errors="replace", check=False)
+    return [""] * len(texts) if done.returncode else re.sub(r"_:|[ _',|!]", "", done.stdout).splitlines()
+
+
+def espeak_voices() -> dict[str, str]:
+    """By language, apart from English, for which check-config has no notes."""
+    rows = [line.split() for line in subprocess.check_output(["espeak-ng", "--voices"], text=True).splitlines()[1:]]
+    return {row[1].lower(): row[4] for row in rows if not re.match(r"en\b", row[1])}
+
+
+def every_language(cluster: Cluster) -> None:
+    command = [cluster.binary, "check-config", cluster.directory / "node-1.json5"]
+    notes = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+    limits = {language: what for what, language in re.findall(r"flows\.all: .* cannot say (.*) in (\S+), so", notes)}
+    for language, voice in espeak_voices().items():
+        whole, point, comma, *said = phonemes([125, "12.5", "12,5", *NUMBERS], voice)
+        wrong = [number for at, number in enumerate(NUMBERS) if said[at] in ["", *said[:at]]]
+        limit = limits.get(language, "")
+        if wrong:
+            start = re.fullmatch(r"numbers(?: from (\d+) on)?", limit)
+            assert start and int(start[1] or 0) <= wrong[0], f"{language} says {wrong[0]} wrongly: {limit!r}"
+        else:
+            assert bool(limit) == (whole in (point, comma)), f"{language}: {limit!r}"
+    print(f"{len(limits)} of {len(espeak_voices())} languages cannot say some numbers")
+
+
+def open_attempt(cluster: Cluster, attempt: str, **body: object) -> str:
+    status, text = cluster.request(1, "PUT", f"/v1/attempts/{attempt}", body, "ingest")
+    assert status == 201, text
+    return attempt
+
+
+def state(cluster: Cluster, attempt: str) -> str:
+    return json.loads(cluster.request(1, "GET", f"/v1/attempts/{attempt}", role="read")[1])["state"]
+
+
+def voice_without_numbers(cluster: Cluster) -> None:
+    for language, expected in ("gn", "open"), ("uk", "verified"):
+        attempt = open_attempt(cluster, language, flow="all", language=language, variables={"amount": "250 EUR"})
+        error = agi.play(cluster, attempt, ESPEAK, "1")["error"]
+        assert (state(cluster, attempt), "cannot say numbers" in error) == (expected, expected == "open"), error
+
+
+def noting(cluster: Cluster, attempt: str, delay: float) -> tuple[list[str], Path]:
+    """A voice that starts slowly, and notes its texts."""
+    texts = cluster.directory / f"{attempt}.txt"
+    return ["sh", "-c", f"sleep {delay}; tee -a {texts} | espeak-ng --stdin --stdout -b 1 -v {{language}}"], texts
+
+
+def long_payees(cluster: Cluster) -> None:
+    for number, payee in enumerate(["北京示例科技有限公司", "公司" * 35, "777777 " * 10, "w " * 35, "ŋ" * 70]):
+        variables = {"payee": payee.strip(), "amount": "98500 CNY"}
+        attempt = open_attempt(cluster, f"payee-{number}", flow="chinese", variables=variables)
+        speech, texts = noting(cluster, attempt, 0)
+        agi.play(cluster, attempt, speech, "1")
+        request = texts.read_text().splitlines()[0]
+        assert phonemes([98500], "cmn")[0] in "".join(phonemes([request], "cmn")), request
+        assert number > 0 or f"{payee}支付98500" in request, request
+
+
+def slow_voice(cluster: Cluster) -> None:
+    attempt = open_attempt(cluster, "slow", flow="otp", challenge={"digits": "482713"})
+    speech, texts = noting(cluster, attempt, 1.6)
+    assert not agi.play(cluster, attempt, speech, "1")["error"]
+    _, _, reading, _ = texts.read_text().splitlines()
+    assert "4! 8! 2! 7! 1! 3." in reading, reading
+
+
+def time_piper(cluster: Cluster) -> None:
+    listed = re.search(r"^speech: (\[.*?),\s*\],", Path("docs/connect/asterisk.md").read_text(), re.M | re.S)
+    seconds = {}
+    for name, speech in ("espeak-ng", ESPEAK), ("piper", json.loads(listed[1] + "]")):
+        call = agi.play(cluster, open_attempt(cluster, name, flow="otp"), speech, "111", real_time=True)
+        assert not call["error"], call
+        seconds[name] = sorted(call["seconds"][1:])[1]
+        print(f"{name}: {seconds[name]:.1f} s from the key to the end of a reading")
+    print(f"ratio {seconds['piper'] / seconds['espeak-ng']:.2f}")
+
+
+def main() -> None:
+    with local_cluster() as cluster:
+        prompt = {"prompt": "{amount}."}
+        flows = {
+            "all": prompt | {"kind": "approve", "languages": dict.fromkeys(espeak_voices(), prompt)},
+            "chinese": {"kind": "approve", "language": "zh-CN", "prompt": CHINESE},
+        }
+        cluster.configure({"flows: {": f"flows: {json.dumps(flows)[:-1]},"})
+        every_language(cluster)
+        cluster.start(*NODES)
+        voice_without_numbers(cluster)
+        long_payees(cluster)
+        slow_voice(cluster)
+        if os.environ.get("PIPER"):
+            time_piper(cluster)
+
+
+if __name__ == "__main__":
+    main()
