@@ -4,7 +4,17 @@ package import Verification
 package struct BuiltInPrompts: Sendable {
     package static let english = BuiltInPrompts(column: 0)
 
+    /// What other regions call the key `#`, for the table's name of it.
+    private static let poundKeys: [(tags: [String], usual: String, own: String)] = [
+        (["en-gb", "en-uk", "en-ie", "en-au", "en-nz", "en-in", "en-za"], "pound key", "hash key"),
+        (["es-mx"], "almohadilla", "gato"),
+        (["fr-ca"], "dièse", "carré"),
+        (["pt-pt"], "sustenido", "cardinal"),
+    ]
+
     private let column: Int
+    /// The language in lower case, for the words of level 8; `nil` for those of the released levels.
+    private var revisedTag: String?
 
     private init(column: Int) { self.column = column }
 
@@ -16,8 +26,30 @@ package struct BuiltInPrompts: Sendable {
         self.column = column
     }
 
+    /// The words from level 8 on.
+    func revised(for language: String) -> BuiltInPrompts {
+        var revised = self
+        revised.revisedTag = language.lowercased()
+        return revised
+    }
+
+    var isRevised: Bool { revisedTag != nil }
+
+    func afterWrongDraw(_ request: String) -> String {
+        "\(joined([.wrongDraw])) \(request)"
+    }
+
     package func text(_ prompt: Prompt, in kind: FlowKind, with call: CallSettings? = nil) -> String
     {
+        if isRevised, kind == .speak {
+            switch prompt {
+            case .code: return joined([.neverShare, .codeAndWhere])
+            case .replay: return joined([.offerReplay])
+            case .keyedCode where call?.offersFraudKey == true:
+                return joined([.notOnKeypad, .reportWithPound])
+            default: break
+            }
+        }
         guard let phrase = Self.phrase(prompt, in: kind) else { return "" }
         return joined(call.map { Self.phrases(for: phrase, with: $0) } ?? [phrase])
     }
@@ -39,6 +71,16 @@ package struct BuiltInPrompts: Sendable {
                     .first: request,
                     .entry: [.askForCode] + pound + (call.offersFraudKey ? [.butReport] : []),
                 ]
+            case .speak where isRevised && call.drawnDigits > 0:
+                [
+                    .first: [.verificationCall, .announceDraw],
+                    .entry: [.drawForCode] + (call.offersFraudKey ? [.butReport] : []),
+                ]
+            case .speak where isRevised:
+                [
+                    .first: [.verificationCall],
+                    .entry: [.pressForCode] + (call.offersFraudKey ? [.offerFraudKey] : []),
+                ]
             case .speak where call.drawnDigits > 0 && call.offersFraudKey:
                 [.first: [.verificationCall, .reportWithPound, .otherwiseDraw]]
             default: [:]
@@ -49,7 +91,9 @@ package struct BuiltInPrompts: Sendable {
     var starKey: String { joined([.starKey]) }
 
     private func joined(_ phrases: [Phrase]) -> String {
-        phrases.compactMap { Self.table[$0]?[column] }.joined(separator: " ")
+        let text = phrases.compactMap { Self.table[$0]?[column] }.joined(separator: " ")
+        let key = Self.poundKeys.first { $0.tags.contains { revisedTag?.hasPrefix($0) == true } }
+        return key.map { text.replacing($0.usual, with: $0.own) } ?? text
     }
 
     /// Where keys count only after the prompt, the entry comes last.
@@ -95,7 +139,7 @@ package struct BuiltInPrompts: Sendable {
         case (.agent, _): .agent
         case (.unchecked, _): .uncheckedCode
         case (.handled, _): .handled
-        case (.entry, _): nil
+        case (.entry, _), (.replay, _), (.keyedCode, _): nil
         }
     }
 }

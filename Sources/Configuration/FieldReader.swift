@@ -94,6 +94,7 @@ final class FieldReader {
     let path: FieldPath
     /// The fields' names, sorted.
     let names: [String]
+    let namesInFileOrder: [String]
     private let fields: [String: JSONNode]
     private var known: Set<String> = []
 
@@ -103,8 +104,10 @@ final class FieldReader {
         if case .object(let members) = node {
             // The document has reported duplicates.
             fields = Dictionary(members.map { ($0.name, $0.value) }) { first, _ in first }
+            namesInFileOrder = members.map(\.name)
         } else {
             fields = [:]
+            namesInFileOrder = []
             document.report(path, "must be an object, is \(node.kind)")
         }
         names = fields.keys.sorted()
@@ -261,7 +264,9 @@ final class FieldReader {
                 abs($0.count - name.count) <= 2 && $0.distance(from: name) <= 2
             }.min()
             let hint =
-                if let near { "did you mean \(near)?" } else {
+                if let near { "did you mean \(near)?" } else if name.contains(".") {
+                    JSONParser.nestingAdvice
+                } else {
                     "known fields: \(known.sorted().joined(separator: ", "))"
                 }
             report(name, "is not a field; \(hint)")

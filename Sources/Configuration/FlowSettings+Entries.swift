@@ -114,5 +114,5 @@ extension FlowSettings {
         return notes.map { "flows.\(name): \($0)" }
     }
 
-    var takesEntryPrompt: Bool { kind == .approve || call?.hasFullPrompt == true }
+    var takesEntryPrompt: Bool { kind == .approve || kind == .speak || call?.hasFullPrompt == true }
 }

@@ -16,7 +16,7 @@ extension FlowSettings {
         if fields.has("speech_label") { newerSettings.append(fields.text("speech_label")) }
         var given: [Prompt: Speech] = [:]
         if fields.has(Prompt.entry.setting) { setsEntryPrompt = true }
-        for occasion in Prompt.allCases {
+        for occasion in Prompt.allCases where occasion.hasSetting {
             guard var speech = read(occasion, fields) else { continue }
             checkBraces(in: speech.text, of: occasion.setting, fields)
             (speech.language, speech.voice) = (language, voice)
@@ -34,19 +34,45 @@ extension FlowSettings {
             voice: voice
         )
         levelTwoDefinitions.append(older.definition)
-        let texts = builtIn ?? .english
-        let opening = texts.opening(of: kind, with: settings)
-            .filter { given[.first] == nil || $0.key == .entry && setsEntryPrompt }
-            .mapValues {
-                builtIn == nil ? Speech($0) : Speech($0, language: language, voice: voice)
-            }
-        setPrompts(opening.merging(given) { $1 }, else: builtIn, voice: voice)
-        nameStarKey(texts.starKey)
         older.setPrompts(given, else: builtIn, voice: voice)
-        levelFourDefinitions.append(setsEntryPrompt ? withInstructionsInRequest : older.definition)
+        var previous = self
+        previous.setPromptsWithInstructions(given, builtIn ?? .english, voice: voice)
+        let merged = setsEntryPrompt ? previous.withInstructionsInRequest : nil
+        levelFourDefinitions.append(merged ?? older.definition)
+        levelSevenDefinitions.append((kind == .speak ? merged : nil) ?? previous.definition)
+        setPromptsWithInstructions(
+            given,
+            (builtIn ?? .english).revised(for: language),
+            voice: voice
+        )
         checkFullPrompt(fields)
         checkVariables(fields)
         if builtIn == nil { warnOfMissingTranslations(given, fields) }
+    }
+
+    /// `texts` are in English if the flow's language has none.
+    private mutating func setPromptsWithInstructions(
+        _ given: [Prompt: Speech],
+        _ texts: BuiltInPrompts,
+        voice: String
+    ) {
+        guard let settings = call else { return }
+        let isTranslated = BuiltInPrompts(language: language) != nil
+        func speech(_ text: String) -> Speech {
+            isTranslated ? Speech(text, language: language, voice: voice) : Speech(text)
+        }
+        var prompts = texts.opening(of: kind, with: settings)
+            .filter { given[.first] == nil || $0.key == .entry && setsEntryPrompt }
+            .mapValues(speech).merging(given) { $1 }
+        if kind == .speak, given[.code] != nil { prompts[.replay] = speech("") }
+        if settings.drawnDigits > 0, isTranslated, texts.isRevised, var retry = prompts[.first],
+            retry.audio.isEmpty
+        {
+            retry.text = texts.afterWrongDraw(retry.text)
+            prompts[.retry] = given[.retry] ?? retry
+        }
+        setPrompts(prompts, else: isTranslated ? texts : nil, voice: voice, english: texts)
+        nameStarKey(texts.starKey)
     }
 
     /// For levels without instructions; a recording cannot be extended, so its text is spoken.
@@ -55,10 +81,11 @@ extension FlowSettings {
         let (request, instructions) = (flow.speech(.first), flow.speech(.entry).text)
         for occasion in Prompt.allCases where occasion == .first || occasion.asksAgain {
             // A full prompt repeats the request after the others.
-            guard kind == .approve || flow.speech(occasion) == request else { continue }
+            guard kind != .code || flow.speech(occasion) == request else { continue }
             flow.call?[occasion].text += " " + instructions
             flow.call?[occasion].audio = ""
         }
+        flow.call?[.entry].text = ""
         return flow
     }
 
@@ -101,11 +128,12 @@ extension FlowSettings {
     private mutating func setPrompts(
         _ given: [Prompt: Speech],
         else builtIn: BuiltInPrompts?,
-        voice: String
+        voice: String,
+        english: BuiltInPrompts = .english
     ) {
         guard var settings = call else { return }
         func standard(_ occasion: Prompt) -> String {
-            (builtIn ?? .english).text(occasion, in: kind, with: settings)
+            (builtIn ?? english).text(occasion, in: kind, with: settings)
         }
         let first = given[.first] ?? Speech(standard(.first), language: language, voice: voice)
         (prompt, retryPrompt) = (first.text, given[.retry]?.text ?? standard(.retry))
@@ -129,7 +157,8 @@ extension FlowSettings {
 
     private func warnOfMissingTranslations(_ given: [Prompt: Speech], _ fields: FieldReader) {
         let flow = definition
-        for occasion in Prompt.allCases where given[occasion] == nil && occasion.isHeard(in: flow) {
+        for occasion in Prompt.allCases
+        where given[occasion] == nil && occasion.isHeard(in: flow) && occasion.hasSetting {
             if occasion == .approved, given[.verified] != nil { continue }
             let repeats = occasion.asksAgain && given[.first] != nil
             fields.document.warn(
@@ -158,7 +187,9 @@ extension FlowSettings {
 
     /// A key cuts the instructions short, so they must hold nothing that the proof binds.
     private func entryPromptProblem(_ text: String) -> String? {
-        guard takesEntryPrompt else { return "needs a flow of kind approve, or full_prompt: true" }
+        guard takesEntryPrompt else {
+            return "needs a flow of kind approve or speak, or full_prompt: true"
+        }
         var flow = definition
         flow.call?[.entry].text = text
         return PromptTemplate.variables(of: flow, in: [.entry]).first.map {
@@ -227,8 +258,12 @@ extension Prompt {
         case .unchecked: "unchecked_prompt"
         case .handled: "handled_prompt"
         case .entry: "entry_prompt"
+        case .replay: "(after the code)"
+        case .keyedCode: "(after a keyed code)"
         }
     }
+
+    var hasSetting: Bool { self != .replay && self != .keyedCode }
 
     fileprivate var asksAgain: Bool { self == .retry || self == .incomplete || self == .unchecked }
 
@@ -246,6 +281,8 @@ extension Prompt {
         case .unchecked: flow.checker != nil
         case .handled: flow.kind != .speak
         case .entry: flow.hasEntryPrompt
+        case .replay: flow.kind == .speak
+        case .keyedCode: flow.kind == .speak && flow.fraudKey ?? "*" != "*"
         }
     }
 }
@@ -253,7 +290,7 @@ extension Prompt {
 extension FlowDefinition {
     /// The prompts that its calls can hear, with the names of their settings; the request comes first.
     package var audiblePrompts: [(prompt: Prompt, setting: String)] {
-        let first: [Prompt] = [.first, .entry, .code]
+        let first: [Prompt] = [.first, .entry, .code, .replay]
         return (first + Prompt.allCases.filter { !first.contains($0) })
             .filter {
                 ($0.isHeard(in: self) || $0 == .retry && drawnDigits != nil)

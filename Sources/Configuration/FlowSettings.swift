@@ -44,6 +44,8 @@ package struct FlowSettings: Hashable, Sendable {
     var levelTwoDefinitions: [FlowDefinition] = []
     /// The same for attempts below level 5, which have no instructions inside the gather.
     package var levelFourDefinitions: [FlowDefinition] = []
+    /// The same for the levels 5 to 7, which keep the built-in prompts of their releases.
+    package var levelSevenDefinitions: [FlowDefinition] = []
 
     package init(name: String, kind: FlowKind) {
         self.name = name
@@ -197,6 +199,11 @@ extension FlowSettings {
             newerSettings = translated.newerSettings
             levelTwoDefinitions = translated.levelTwoDefinitions
             levelFourDefinitions = translated.levelFourDefinitions
+            levelSevenDefinitions = translated.levelSevenDefinitions
+        }
+        // Only now, since fingerprints take the languages in the order of their names.
+        translations = languages.namesInFileOrder.compactMap { language in
+            translations.first { $0.language == language }
         }
     }
 

@@ -117,6 +117,7 @@ package struct Scenario: Sendable, CustomStringConvertible {
         call.offersFraudKey = kind == .speak && level >= .three || features.contains(.fullPrompt)
         call.hasFullPrompt = features.contains(.fullPrompt)
         if level >= .five, kind != .approve, !call.hasFullPrompt { call[.entry].text = "" }
+        if level >= .eight { call[.replay].text = "" }
         if features.contains(.drawn) {
             call.drawnDigits = 3
             for prompt in [Prompt.first, .retry, .incomplete] {

@@ -35,7 +35,8 @@ enum FlowPreviewCommand {
         }
         let path = arguments.value("--config") ?? localConfiguration
         let flow = try flow(named: arguments.operands[0], in: path)
-        let (language, variables) = (arguments.value("--language"), try arguments.variables())
+        let language = arguments.value("--language")?.replacing("_", with: "-")
+        let variables = try arguments.variables()
         if let language, !LanguageTag.isValid(language) {
             throw arguments.failure("--language must be a tag such as de-DE")
         }

@@ -108,6 +108,7 @@ package struct Dialogue {
     private func ask(for length: UInt8, at step: UInt32, _ answer: Answer, _ links: Links)
         -> [CallScript.Verb]?
     {
+        if answer.prompt == .keyedCode { return [askAfterKeyedCode(length, at: step, links)] }
         let drawn = keys.drawnDigits(in: answer, of: flow)
         let digits = flow.kind == .speak && drawn == nil ? 1 : length
         guard digits <= traits.maxDigits else { return nil }
@@ -127,8 +128,27 @@ package struct Dialogue {
         var verbs = code.map { readOut($0, as: prompt) } ?? [.say(prompt)]
         // The request is heard before every entry.
         if flow.hasFullPrompt, prompt != speech(.first) { verbs += say(.first) }
-        gather.prompt = flow.hasEntryPrompt ? speech(.entry, drawn: drawn) : nil
+        let instructions: Prompt = code != nil && flow.rules.revisesPrompts ? .replay : .entry
+        gather.prompt =
+            flow.speech(instructions).text.isEmpty ? nil : speech(instructions, drawn: drawn)
         return verbs + [.gather(gather)]
+    }
+
+    /// Takes a whole code, so that a person who keys it again does not confirm its fraud digit.
+    private func askAfterKeyedCode(_ length: UInt8, at step: UInt32, _ links: Links)
+        -> CallScript.Verb
+    {
+        .gather(
+            CallScript.Gather(
+                digits: min(max(length, 2), traits.maxDigits),
+                minDigits: 1,
+                timeout: flow.call?.timeoutSeconds,
+                takesSymbols: false,
+                singleKeys: [flow.agentKey].compactMap(\.self),
+                prompt: speech(.keyedCode),
+                action: url(links, gatherQuery(step: step))
+            )
+        )
     }
 
     private func gatherQuery(step: UInt32) -> [(String, String)] {
@@ -149,6 +169,13 @@ package struct Dialogue {
         case (.answered, .first) where !variables.isEmpty && flow.speech(.first).text.contains("{"):
             let hasGreeting = !flow.speech(.first).text.prefix(15).contains("{")
             return .pause(seconds: hasGreeting ? 1 : 2)
+        case (.answered, .first) where answer.followsPickup: return .pause(seconds: 2)
+        // An entry of full length has ended at once, and its caller may still be typing.
+        case (.digits, .incomplete) where flow.rules.pausesForEveryLoss:
+            guard case .gather(let length, _, _) = answer.next, !flow.needsPromptBeforeKey,
+                received.shape?.length ?? 0 >= length
+            else { return nil }
+            return .pause(seconds: 2)
         // A doubled key leaves one over, which would silence the prompt and shift the next entry.
         case (.digits, .retry), (.digits, .unchecked):
             guard case .gather = answer.next, !flow.needsPromptBeforeKey else { return nil }

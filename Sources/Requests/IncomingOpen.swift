@@ -30,6 +30,8 @@ extension OpenAttempt {
             }
         }
         if !rules.limitsDialQueue { dial?.terms.queue = nil }
+        if !rules.warnsOfOpens { stated.remove(.missingFlow) }
+        if !rules.sparesKeyedCodes { stated.remove(.fraudKeyInSpokenCode) }
         if !rules.toleratesPauses { stated.remove(.fraudKeyAtEdge) }
         if !rules.letsOpensTakeCalls { isClientLimited = false }
         if !rules.limitsPerFlow { flowLimits = FlowLimits() }

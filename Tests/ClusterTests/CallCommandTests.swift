@@ -100,10 +100,10 @@ extension ClusterTests {
             let prompts = Set(call.heard).subtracting([
                 "Please wait a moment.", "Thank you. Goodbye.",
             ])
-            #expect(prompts == ["This is a verification call. Press 1 to hear your code."])
+            #expect(prompts == ["This is a verification call.", "Press 1 to hear your code."])
 
             let person = try cluster.play(provider, ["--flow", "otp", "--keys", "1,1"])
-            let readings = person.heard.filter { $0.hasPrefix("Your code is") }
+            let readings = person.heard.filter { $0.contains("Your code is") }
             #expect(readings.count == 2 && Set(readings).count == 1, "\(person)")
             #expect(person.state == "open", "\(person)")
         }

@@ -91,7 +91,7 @@ extension ClusterTests {
                     #expect(
                         spoken.passed
                             && spoken.heard.contains {
-                                $0.contains(/^Your code is (\d, ){5}\d\. Press/)
+                                $0.contains(/Your code is (\d, ){5}\d\. Enter/)
                             },
                         "\(spoken)"
                     )

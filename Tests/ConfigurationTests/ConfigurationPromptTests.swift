@@ -29,11 +29,50 @@ struct ConfigurationPromptTests {
         let english = try flow(settings).definition
         let own = try flow("\(settings), language: '\(language)'").definition
         #expect(try flow("\(settings), languages: { '\(language)': {} }").translations == [own])
-        for prompt in Prompt.allCases where prompt != .entry || english.hasEntryPrompt {
+        for prompt in Prompt.allCases where !english.speech(prompt).text.isEmpty {
             let (speech, original) = (own.speech(prompt), english.speech(prompt).text)
             #expect(speech.language == language && !speech.text.isEmpty && speech.text != original)
             #expect(PromptTemplate.names(in: speech.text) == PromptTemplate.names(in: original))
         }
+    }
+
+    @Test(
+        "each region hears its own name of the pound key, from level 8 on",
+        arguments: [
+            ("en-GB", "hash key"), ("en-US", "pound key"), ("es-MX", "gato"), ("fr-CA", "carré"),
+            ("pt-PT", "cardinal"), ("pt-BR", "sustenido"),
+        ]
+    )
+    func poundKey(language: String, name: String) throws {
+        let flow = try flow("kind: 'approve', drawn_digits: 3, language: '\(language)'")
+        #expect(flow.definition.speech(.entry).text.contains(name))
+        let released = flow.levelSevenDefinitions[0].speech(.entry).text
+        #expect(released.contains(/pound key|almohadilla|dièse|sustenido/))
+        // No caller hears it, but it is part of the digest.
+        let plain = try self.flow("kind: 'approve', language: '\(language)'")
+        let retryPrompts = [flow, plain].map { $0.levelSevenDefinitions[0].retryPrompt }
+        #expect(retryPrompts[0] == retryPrompts[1])
+    }
+
+    @Test("a speak flow's own prompts keep their words")
+    func ownSpeakPrompts() throws {
+        let own = "kind: 'speak', prompt: 'Hello.', code_prompt: 'It is {code}.'"
+        let whole = try flow(own).definition
+        #expect(whole.speech(.first).text == "Hello." && !whole.hasEntryPrompt)
+        #expect(whole.speech(.code).text == "It is {code}." && whole.speech(.replay).text.isEmpty)
+        let released = try flow("\(own), entry_prompt: 'Press 1.'").levelSevenDefinitions[0]
+        #expect(released.speech(.first).text == "Hello. Press 1." && !released.hasEntryPrompt)
+    }
+
+    @Test("the operator is told which languages Asterisk's voice may lack")
+    func asteriskNotes() throws {
+        let languages = "ja: {}, de: {}, fr: {voice: {asterisk: 'siwis'}}, gn: {prompt: 'Mba.'}"
+        let notes = try VoiceWarnings.notesForAsterisk(
+            flow("kind: 'code', languages: { \(languages) }")
+        )
+        try #require(notes.count == 3)
+        #expect(notes[0].contains("kanji") && notes[1].contains("de gets English numbers"))
+        #expect(notes[2].contains("cannot say numbers from 11 on in gn"))
     }
 
     @Test("a flow's own prompt gets instructions only if the flow has an entry_prompt")

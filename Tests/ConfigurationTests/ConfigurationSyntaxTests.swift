@@ -4,6 +4,7 @@ import HTTP
 import Testing
 
 private let manyMarks = "a" + String(repeating: "\u{301}\u{316}", count: 16)
+private let number = "write a number as in 1000 or 20, without separators, a unit or leading zeros"
 
 @Suite("the text of a configuration")
 struct ConfigurationSyntaxTests {
@@ -64,7 +65,22 @@ struct ConfigurationSyntaxTests {
             ("{ a: 1 }\n}", "2: there is more after the end of the document"),
             ("{\n /* a: 1 }\n", "3: the comment that begins on line 2 is not closed"),
             ("", "1: the document ends where a value is expected"),
-            ("{ a: 007 }", "1: a value must be a number, true, false, null, or be quoted"),
+            (
+                "{ a: 007 }",
+                "1: a value must be a number, true, false, null, or be quoted; \(number)"
+            ),
+            (
+                "{ a: 20s }",
+                "1: a value must be a number, true, false, null, or be quoted; \(number)"
+            ),
+            (
+                "{ a: 1,000 }",
+                "1: a field's name that begins with a digit must be quoted; \(number)"
+            ),
+            (
+                "{ a.b: 1 }",
+                "1: a field's name must be followed by a colon; \(JSONParser.nestingAdvice)"
+            ),
             ("{ a: hello }", "1: a value must be a number, true, false, null, or be quoted"),
             ("{ a 1 }", "1: a field's name must be followed by a colon"),
             ("{\n a-b: 1 }", "2: a field's name must be followed by a colon"),

@@ -19,6 +19,7 @@ package struct ConfiguredFlow: Sendable {
     private(set) var decimalMark: Character?
     private(set) var needsLevelFive = false
     private var levelFourDefinitions: [FlowDefinition] = []
+    private var levelSevenDefinitions: [FlowDefinition] = []
 
     package init(_ flow: FlowSettings) {
         self.init(
@@ -30,6 +31,7 @@ package struct ConfiguredFlow: Sendable {
         )
         (variableKinds, needsLevelFive) = (flow.variableKinds, flow.needsLevelFive)
         (decimalMark, levelFourDefinitions) = (flow.decimalMark, flow.levelFourDefinitions)
+        levelSevenDefinitions = flow.levelSevenDefinitions
     }
 
     package init(
@@ -52,7 +54,7 @@ package struct ConfiguredFlow: Sendable {
     func definition(in language: String?, at level: FeatureLevel) -> FlowDefinition {
         let nearest = level.rules.hasCallSettings ? definition(in: language) : definition
         guard nearest.level > level else { return nearest }
-        let merged = level.rules.hasEntryPrompts ? [] : levelFourDefinitions
+        let merged = level.rules.hasEntryPrompts ? levelSevenDefinitions : levelFourDefinitions
         let older = merged.first { $0.language == nearest.language } ?? nearest
         return older.reduced(to: level).withDigest
     }
@@ -67,6 +69,7 @@ package struct ConfiguredFlow: Sendable {
         guard let language else { return definition }
         let all = [definition] + translations
         return all.first { $0.language.lowercased() == language.lowercased() }
+            ?? SpokenLanguage(language).nearest(in: all) { SpokenLanguage($0.language) }
             ?? all.first { LanguageTag.primary($0.language) == LanguageTag.primary(language) }
             ?? definition
     }

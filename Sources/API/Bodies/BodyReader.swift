@@ -32,6 +32,7 @@ package struct BodyReader {
         package var flow: FlowDefinition
         /// The node still has to allow it and add it to `open`.
         package var dial: Callee?
+        var namesFlow: Bool
     }
 
     /// Reads the body that opens an attempt; an empty one leaves everything to the flow.
@@ -128,6 +129,7 @@ package struct BodyReader {
         if givesSpokenCode { stated.insert(.spokenCode) }
         if body.dial?.extension != nil { stated.insert(.extension) }
         if definition.hasFraudKey(atEdgeOf: code) { stated.insert(.fraudKeyAtEdge) }
+        if definition.hasFraudKey(inSpokenCode: code) { stated.insert(.fraudKeyInSpokenCode) }
         if generates { stated.insert(.generate) }
         if body.expiresIn != nil { stated.insert(.expiresIn) }
         if body.challenge?.maxTries != nil { stated.insert(.maxTries) }
@@ -155,7 +157,7 @@ package struct BodyReader {
             open.sealedCode = keys.sealed(code: code, of: attempt, salt)
         }
         open.flowLimits = configured.protections.limits
-        return Opening(open: open, flow: definition, dial: body.dial)
+        return Opening(open: open, flow: definition, dial: body.dial, namesFlow: body.flow != nil)
     }
 
     /// The payer needs a secret, and must be able to report fraud.

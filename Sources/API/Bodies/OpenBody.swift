@@ -57,7 +57,8 @@ struct OpenBody {
             self.dial = Callee(number, extension: keys, carrier: carrier)
         }
         proof = try object.flag("proof")
-        language = try object.string("language")
+        // Phones write a locale as en_US.
+        language = try object.string("language")?.replacing("_", with: "-")
         if let language, !LanguageTag.isValid(language) {
             throw .invalid(field: "language", "must be \(LanguageTag.form)")
         }

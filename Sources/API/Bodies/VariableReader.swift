@@ -28,9 +28,11 @@ struct VariableReader {
             )
         }
         guard !used.isEmpty else { return variables }
+        let all = ([configured.definition] + configured.translations).map(\.language)
         let pronouncer = Pronouncer(
             language: flow.language,
             requested: language,
+            others: flow.language == configured.definition.language ? [] : all,
             decimalMark: configured.decimalMark
         )
         return try variables.map { variable throws(Problem) in

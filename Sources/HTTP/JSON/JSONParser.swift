@@ -27,6 +27,10 @@ package struct JSONParser {
         case json5
     }
 
+    /// For a setting that is written as the manual names it.
+    package static let nestingAdvice =
+        "nest a name with dots, as in journal: { may_move: true } for journal.may_move"
+
     private var scanner: JSONScanner
 
     package static func parse(_ bytes: [UInt8], as dialect: Dialect) throws(JSONSyntaxError)
@@ -112,7 +116,8 @@ package struct JSONParser {
         let name = try scanner.name()
         try scanner.skipBlank()
         guard scanner.take(":") else {
-            throw scanner.unexpected("a field's name must be followed by a colon")
+            let advice = scanner.current == UInt8(ascii: ".") ? "; \(Self.nestingAdvice)" : ""
+            throw scanner.unexpected("a field's name must be followed by a colon\(advice)")
         }
         try scanner.skipBlank()
         return name

@@ -58,6 +58,7 @@ struct JSONScanner {
             case "‘", "’", "‚", "“", "”", "„": "replace the curly quotes with straight ones"
             case "\u{fffd}": "the text is not UTF-8"
             case "#" where dialect == .json5: "comments begin with //"
+            case _ where isAtDigitGroup: JSONScanner.numberAdvice
             case "`": "remove the backquotes"
             case "/" where dialect == .json: "JSON has no comments"
             case "'" where dialect == .json: "JSON strings need double quotes"
@@ -66,6 +67,15 @@ struct JSONScanner {
             default: nil
             }
         return error(hint.map { "\(problem); \($0)" } ?? problem)
+    }
+
+    private static let numberAdvice =
+        "write a number as in 1000 or 20, without separators, a unit or leading zeros"
+
+    /// Whether the scanner stands behind the comma of a number such as `1,000`.
+    private var isAtDigitGroup: Bool {
+        current?.isDigit == true && position >= 2 && text[position - 1] == UInt8(ascii: ",")
+            && text[position - 2].isDigit
     }
 
     /// Skips blanks and comments.
@@ -109,7 +119,8 @@ struct JSONScanner {
         }
         guard !token.isEmpty else { throw unexpected("a value is expected") }
         guard let node = JSONNode(literal: token, as: dialect) else {
-            throw error("a value must be a number, true, false, null, or be quoted")
+            let advice = current?.isDigit == true ? "; \(JSONScanner.numberAdvice)" : ""
+            throw error("a value must be a number, true, false, null, or be quoted\(advice)")
         }
         position += token.count
         return node
@@ -139,7 +150,7 @@ struct JSONScanner {
             throw unexpected("a field's name in double quotes is expected")
         }
         guard current?.isDigit != true else {
-            throw error("a field's name that begins with a digit must be quoted")
+            throw unexpected("a field's name that begins with a digit must be quoted")
         }
         var name = ""
         while var next = scalar {

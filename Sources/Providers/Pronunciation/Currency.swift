@@ -4,13 +4,20 @@ enum DollarSign {
     /// The prompt's country and the caller's differ in it; dollars can only overstate.
     case unclear
 
-    init(prompt: SpokenLanguage, caller: SpokenLanguage) {
+    /// `others` are the translations that the caller could have got instead.
+    init(prompt: SpokenLanguage, caller: SpokenLanguage, others: [SpokenLanguage]) {
         let pesos = ["ar", "cl", "co", "cu", "do", "mx", "uy"]
         let region = caller.name == prompt.name ? caller.region : ""
-        if pesos.contains(prompt.region) {
-            self = ["ec", "pa", "pr", "sv", "us"].contains(region) ? .unclear : .pesos
+        let hasPesos = pesos.contains(prompt.region)
+        // The choice among the translations, and not the caller, would decide the currency.
+        let isGuess =
+            caller.name == prompt.name && region != prompt.region
+            && others.contains { $0.name == prompt.name && pesos.contains($0.region) != hasPesos }
+        if hasPesos {
+            let hasDollars = ["ec", "pa", "pr", "sv", "us"].contains(region)
+            self = hasDollars || isGuess && !pesos.contains(region) ? .unclear : .pesos
         } else {
-            self = pesos.contains(region) ? .unclear : .dollars
+            self = isGuess || pesos.contains(region) ? .unclear : .dollars
         }
     }
 }

@@ -23,12 +23,18 @@ package struct Pronouncer: Sendable {
     private let dollarSign: DollarSign
     private let decimalMark: Character?
 
-    /// `language` is the prompt's, and `requested` the open's.
-    package init(language tag: String, requested: String? = nil, decimalMark: Character? = nil) {
+    /// `language` is the prompt's, `requested` the open's, and `others` those that it could have got instead.
+    package init(
+        language tag: String,
+        requested: String? = nil,
+        others: [String] = [],
+        decimalMark: Character? = nil
+    ) {
         (language, self.decimalMark) = (SpokenLanguage(tag), decimalMark)
         dollarSign = DollarSign(
             prompt: language,
-            caller: requested.map(SpokenLanguage.init) ?? language
+            caller: requested.map(SpokenLanguage.init) ?? language,
+            others: others.map(SpokenLanguage.init)
         )
     }
 

@@ -15,10 +15,15 @@ extension Speech {
         var (parts, rest) = ([String](), Array(text.utf8)[...])
         while rest.count > limit {
             let candidates = rest.prefix(limit + 1).dropFirst()
+            func isInNumber(_ at: Int) -> Bool {
+                rules.keepsNumbersWhole && rest[at - 1].isDigit && at + 1 < rest.endIndex
+                    && rest[at + 1].isDigit
+            }
+            let places = candidates.indices.filter { !isInNumber($0) }
             let end =
-                candidates.lastIndex(of: UInt8(ascii: " "))
-                ?? candidates.lastIndex { !UTF8.isContinuation($0) && !$0.isDigit } ?? candidates
-                .endIndex - 1
+                places.last { rest[$0] == UInt8(ascii: " ") }
+                ?? places.last { !UTF8.isContinuation(rest[$0]) && !rest[$0].isDigit }
+                ?? candidates.lastIndex { !UTF8.isContinuation($0) } ?? candidates.endIndex - 1
             parts.append(String(decoding: rest[..<end], as: UTF8.self))
             rest = rest[end...]
         }

@@ -1,5 +1,5 @@
 /// A language tag, reduced to what decides which voice can read it.
-struct SpokenLanguage: Sendable {
+package struct SpokenLanguage: Sendable {
     /// As it was written.
     let tag: String
     /// The primary subtag in lower case, with one name for each language: `cmn` for `zh`.
@@ -11,7 +11,7 @@ struct SpokenLanguage: Sendable {
         "arb": "ar", "in": "id", "iw": "he", "no": "nb", "tl": "fil", "zh": "cmn",
     ]
 
-    init(_ tag: String) {
+    package init(_ tag: String) {
         self.tag = tag
         let subtags = tag.lowercased().split(separator: "-").map(String.init)
         let primary = subtags.first ?? ""
@@ -29,11 +29,17 @@ struct SpokenLanguage: Sendable {
 
     func isSame(as other: SpokenLanguage) -> Bool { name == other.name && place == other.place }
 
-    /// The first of the entries in this language whose region is nearest.
     func nearest(in entries: [VoiceCatalog.Entry]) -> VoiceCatalog.Entry? {
-        let same = entries.filter { $0.language.name == name }
+        nearest(in: entries, by: \.language)
+    }
+
+    /// The first of the entries in this language whose region is nearest.
+    package func nearest<Entry>(in entries: [Entry], by language: (Entry) -> SpokenLanguage)
+        -> Entry?
+    {
+        let same = entries.filter { language($0).name == name }
         for place in [place, Array(place.prefix(1))] + similarRegions.map({ [$0] }) {
-            if let entry = same.first(where: { $0.language.place == place }) { return entry }
+            if let entry = same.first(where: { language($0).place == place }) { return entry }
         }
         return same.first
     }

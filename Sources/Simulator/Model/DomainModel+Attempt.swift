@@ -191,6 +191,9 @@ extension DomainModel.Attempt {
         answer.isIgnored = saysIgnored && !isBarred
         skipOpenSteps(after: callback, in: &answer)
         askForDraw(after: callback, in: &answer)
+        answer.followsPickup =
+            open.level >= .eight && !dials.isEmpty && callback.event == .answered
+            && answer.prompt == .first
         record(callback, disposition, answer, isIgnored: isIgnored, index, time)
         return Decision(disposition: disposition, answer: answer)
     }

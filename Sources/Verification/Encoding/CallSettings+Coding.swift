@@ -1,6 +1,7 @@
 extension Prompt {
     package var level: FeatureLevel {
         switch self {
+        case .replay, .keyedCode: .eight
         case .entry: .five
         case .handled: .four
         default: rawValue >= Prompt.lateFraud.rawValue ? .three : .two

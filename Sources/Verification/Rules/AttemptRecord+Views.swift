@@ -32,8 +32,11 @@ extension AttemptRecord {
         let isTyped =
             flow.definition.kind == .speak && [.wrong, .duplicate].contains(lines[position].check)
         if !isTyped {
-            askForDrawnDigits(of: lines[position].call, lines: position + 1, in: &answer)
+            chooseEntry(of: lines[position].call, lines: position + 1, in: &answer)
         }
+        answer.followsPickup =
+            dialing != nil && lines[position].event == .answered && answer.prompt == .first
+            && attemptRules.pausesForEveryLoss
         answer.publicOrigin = lines[position].publicOrigin
         answer.isIgnored =
             lines[position].check == .ignored && saysIgnored(to: lines[position].provider)
@@ -89,7 +92,7 @@ extension AttemptRecord {
             lines: callbacks.count,
             skippedSteps: unansweredEntries(of: call, lines: callbacks.count, before: nil)
         )
-        askForDrawnDigits(of: call, lines: callbacks.count, in: &answer)
+        chooseEntry(of: call, lines: callbacks.count, in: &answer)
         // A poll is not recorded, so it repeats the fallback that the call was last given.
         answer.publicOrigin =
             callbacks.last { $0.call == call && $0.publicOrigin?.contains(" ") == true }?
@@ -98,11 +101,16 @@ extension AttemptRecord {
         return answer
     }
 
-    private func askForDrawnDigits(of call: String?, lines: Int, in answer: inout Answer) {
-        guard case .gather(_, let triesLeft, let step) = answer.next,
-            let length = flow.definition.drawnDigits,
-            let call, answer.prompt != .code
+    /// Lets a gather ask for the confirmation of a fraud digit, or for drawn digits.
+    private func chooseEntry(of call: String?, lines: Int, in answer: inout Answer) {
+        guard case .gather(_, let triesLeft, let step) = answer.next, let call,
+            answer.prompt != .code
         else { return }
+        if LoneFraudKey.followsKeyedCode(call, lines: lines, in: self) {
+            answer.prompt = .keyedCode
+            return
+        }
+        guard let length = flow.definition.drawnDigits else { return }
         let left = flow.definition.kind == .speak ? drawsLeft(after: lines) : triesLeft
         answer.next = .gather(digits: length, triesLeft: left, step: step)
         answer.drawsForCall = call
@@ -229,6 +237,7 @@ extension AttemptRecord {
         )
         view.level = level
         if stated.contains(.generate) { view.generatedCode = generatedCode }
+        view.isFlowMissing = stated.contains(.missingFlow)
         if language != nil { view.language = flow.definition.language }
         view.variables = variables
         view.dialing = dialing.map {

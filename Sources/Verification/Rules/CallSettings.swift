@@ -34,6 +34,10 @@ package enum Prompt: UInt8, Hashable, Sendable, CaseIterable {
     case handled = 16
     /// The instructions, which follow the request inside the gather; empty if the request has them.
     case entry = 17
+    /// The instructions after a reading; empty if `code` has them. This and the next have no setting.
+    case replay = 18
+    /// Follows a fraud digit that may be a part of the code that was read out.
+    case keyedCode = 19
 }
 
 /// A text and how it is spoken.
@@ -140,7 +144,7 @@ extension FlowDefinition {
         case .approved: Speech("Thank you. The request is approved.")
         case .fraud: Speech("Thank you. The request is stopped and reported as fraud.")
         case .lateFraud, .verified, .rejected, .expired, .goodbye, .agent, .unchecked, .handled,
-            .entry:
+            .entry, .replay, .keyedCode:
             Speech("")
         }
     }

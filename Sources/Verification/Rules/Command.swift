@@ -246,6 +246,10 @@ package struct OpenAttempt: Hashable, Sendable {
         package static let `extension` = Stated(rawValue: 1 << 5)
         /// The code begins or ends with the fraud key; needs level 6.
         package static let fraudKeyAtEdge = Stated(rawValue: 1 << 6)
+        /// The code of a `speak` flow has the fraud key; needs level 8.
+        package static let fraudKeyInSpokenCode = Stated(rawValue: 1 << 7)
+        /// The open named no flow, although flows are configured and `default` is not; needs level 8.
+        package static let missingFlow = Stated(rawValue: 1 << 15)
         /// The target of one state.
         package static func target(_ state: AttemptState) -> Stated {
             Stated(rawValue: 1 << (8 + UInt16(state.rawValue)))

@@ -83,6 +83,8 @@ package struct Answer: Hashable, Sendable {
     package var drawsForCall: String?
     /// Set if the call has just been answered by a switchboard, and has to key this destination's extension.
     package var switchboard: DialingView?
+    /// A dialled call has just been picked up, and hears its first words; needs level 8.
+    package var followsPickup = false
     /// That of the callback's first delivery, if its platform needs absolute URLs.
     package var publicOrigin: String?
 
@@ -226,6 +228,8 @@ package struct AttemptView: Hashable, Sendable {
     package var level = FeatureLevel.one
     /// Set if the open asked for one.
     package var generatedCode: GeneratedCode?
+    /// Whether the open got the built-in flow although it probably meant a configured one.
+    package var isFlowMissing = false
     /// The language that its calls hear, if the open asked for one.
     package var language: String?
     package var variables: [Variable] = []

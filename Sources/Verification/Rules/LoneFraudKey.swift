@@ -14,14 +14,16 @@ enum LoneFraudKey {
     /// The call's end has no say, since its report can overtake the key.
     static func needsRepeat(_ callback: Callback, in attempt: AttemptRecord, isLocked: Bool) -> Bool
     {
-        guard attempt.attemptRules.toleratesPauses, callback.terminator != .given,
-            isPartial(callback, in: attempt)
+        let isKeyedCode = mayBeKeyedCode(callback, in: attempt)
+        guard attempt.attemptRules.toleratesPauses,
+            isKeyedCode || callback.terminator != .given && isPartial(callback, in: attempt)
         else { return false }
         let previous = attempt.callbacks.last {
             $0.call == callback.call && $0.event == .digits && $0.key != callback.key
                 && $0.disposition == .accepted
         }
         guard previous?.check != .loneFraudKey else { return false }
+        if isKeyedCode { return true }
         if attempt.stated.contains(.fraudKeyAtEdge) || attempt.flow.definition.checker != nil {
             return true
         }
@@ -52,6 +54,23 @@ enum LoneFraudKey {
         return attempt.callbacks.first { $0.check == .loneFraudKey }?.at
     }
 
+    /// Whether the call has heard a code with this digit, and may be keying it into the phone.
+    ///
+    /// Whoever has verified the attempt knows where the code goes, and cannot be asked again.
+    private static func mayBeKeyedCode(_ callback: Callback, in attempt: AttemptRecord) -> Bool {
+        attempt.stated.contains(.fraudKeyInSpokenCode) && callback.isFromPlatform
+            && attempt.state != .verified && attempt.readings(to: callback.call) > 0
+    }
+
+    /// Whether a call's last entry among the first `lines` was such a digit.
+    static func followsKeyedCode(_ call: String?, lines: Int, in attempt: AttemptRecord) -> Bool {
+        guard attempt.stated.contains(.fraudKeyInSpokenCode) else { return false }
+        let entries = attempt.callbacks[..<lines].filter {
+            $0.call == call && $0.event == .digits && $0.disposition == .accepted
+        }
+        return entries.last?.check == .loneFraudKey && entries.contains { $0.reply == .speak }
+    }
+
     /// Whether the key is a digit, and the call was asked for several.
     private static func isPartial(_ callback: Callback, in attempt: AttemptRecord) -> Bool {
         let flow = attempt.flow.definition
@@ -66,6 +85,11 @@ extension FlowDefinition {
     package func hasFraudKey(atEdgeOf code: String?) -> Bool {
         guard kind == .code, let key = fraudKey, let code else { return false }
         return code.hasPrefix(key) || code.hasSuffix(key)
+    }
+
+    /// Whether a caller who keys this spoken code into the phone presses the fraud key.
+    package func hasFraudKey(inSpokenCode code: String?) -> Bool {
+        kind == .speak && fraudKey.map { code?.contains($0) == true } == true
     }
 
     /// Whether keys are the fraud key several times, and cannot be what the call has asked for.

@@ -170,6 +170,16 @@ package struct Rules: Sendable {
     package var explainsUncountedCallbacks: Bool { level >= .eight }
     /// Evidence has only values that every released verifier knows.
     package var freezesEvidenceValues: Bool { level >= .eight }
+    /// A `speak` flow has instructions during which keys count, and the built-in prompts have their revised words.
+    package var revisesPrompts: Bool { level >= .eight }
+    /// A person who keys a spoken code into the phone does not report fraud with its fraud digit.
+    package var sparesKeyedCodes: Bool { level >= .eight }
+    /// A pause also absorbs the lost audio of any dialled call, and the keys beyond an incomplete entry of full length.
+    package var pausesForEveryLoss: Bool { level >= .eight }
+    /// A text that is split to a platform's limit keeps its numbers whole.
+    package var keepsNumbersWhole: Bool { level >= .eight }
+    /// The response to an open warns of a missing flow and of an ignored query.
+    package var warnsOfOpens: Bool { level >= .eight }
 }
 
 extension FeatureLevel { package var rules: Rules { Rules(level: self) } }

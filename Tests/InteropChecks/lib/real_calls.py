@@ -84,12 +84,17 @@ def target_of(pbx, call):
 def spoken_code(pbx, phone):
     code = pbx.open("speak", "otp", phone, challenge={"generate": True})["challenge"]["digits"]
     phone.answer()
-    phone.hear("This is a verification call. Press 1 to hear your code.")
+    phone.await_sound()
     phone.press("5")
-    phone.hear(f"Your code is {code[0]},")
+    phone.hear_request("This is a verification call.")
+    assert not pbx.events("speak", "digits"), "a tone during the greeting releases no code"
+    phone.press("1")
+    phone.hear(f"Never share this code with anyone. Your code is {code[0]},")
+    assert not phone.has_heard("Press 1 to hear your code."), "the key counts as soon as it is named"
     for digit in code[1:-1]:
         phone.hear(f"{digit},")
-    phone.hear(f"{code[-1]}. Press 1 to hear it again.")
+    phone.hear(f"{code[-1]}. Enter it in the app or website, not on the phone's keypad.")
+    phone.hear("Press 1 to hear it again.")
     phone.hang_up()
     typed = {"event": "digits", "call": "web-1", "sequence": 1, "digits": code, "channel": "web"}
     pbx.request("POST", "speak/callbacks", typed)
@@ -226,6 +231,17 @@ def doubled_key(pbx, phone):
     phone.type("482213")
     phone.await_end()
     assert [entry["code"] for entry in pbx.events("doubled", "digits")] == ["wrong", "right"]
+
+
+def star_in_the_entry(pbx, phone):
+    pbx.open("star", "login", phone, challenge={"digits": "482713"})
+    phone.answer()
+    phone.hear(ASK)
+    phone.type("48*482713")
+    phone.hear("That was not a complete code. Please enter it again.")
+    phone.type("482713")
+    phone.await_end()
+    assert [entry["code"] for entry in pbx.events("star", "digits")] == ["incomplete", "right"]
 
 
 def verdict(pbx: PBX, *words: str) -> subprocess.Popen[str]:
@@ -529,7 +545,7 @@ def main():
     together += [long_target, hostile_text, silence_and_agent, inbound_pin, unanswered_calls]
     together += [mailbox_with_tones, person_with_drawn_digits, carrier_test, extension]
     together += [payer_who_types_along, fraud_key_during_the_instructions, only_the_last_digit_arrives, doubled_key]
-    together += [amount_from_a_bank_file, repeated_open_and_failover]
+    together += [star_in_the_entry, amount_from_a_bank_file, repeated_open_and_failover]
     with local_pbx() as pbx, trial_checker.checker(pbx.cluster), backend(pbx) as backend_url:
         pbx.cluster.configure({"flows: {": FLOWS + flow_of_the_manual().replace('"trial"', '"bank"')})
         numbers = [f"+120255501{60 + n}" for n in range(len(together) - 1)] + [FAILING_OVER]
