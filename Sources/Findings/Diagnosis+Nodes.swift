@@ -46,6 +46,15 @@ extension Diagnosis {
                 command: "verdict status --can-stop \(local.node)"
             )
         }
+        if local.isDrained {
+            let remedy = "remove that setting if it should lead again"
+            found.add(
+                .avoidsLeading,
+                .note,
+                " avoids leading: placement.lead is false",
+                remedy: remedy
+            )
+        }
         if local.mayMove {
             found.add(
                 .mayMoveOn,
@@ -145,15 +154,6 @@ extension Diagnosis {
                     + node.differingSettings.joined(separator: ", "),
                 remedy: "make the files agree, and reload",
                 command: cluster.observer == nil ? nil : "verdict status"
-            )
-        }
-        if node.isVoter, node.reasonsNotToLead.contains("configured") {
-            let remedy = "remove that setting if it should lead again"
-            found.add(
-                .avoidsLeading,
-                .note,
-                " avoids leading: placement.lead is false",
-                remedy: remedy
             )
         }
         if node.isVoter, node.reasonsNotToLead.contains("stopping") {

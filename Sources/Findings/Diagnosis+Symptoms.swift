@@ -9,8 +9,8 @@ extension Diagnosis {
             Finding(
                 .nobodyVerifies,
                 .critical,
-                "nobody verifies in flow \(flow): at least \(RecentResults.length) attempts in a row have failed, mostly as \(results.commonestReason)",
-                remedy: "read the other findings, and the causes",
+                "nobody verifies in flow \(flow): at least \(RecentResults.length) attempts in a row have failed, mostly with the cause \(results.commonestReason)",
+                remedy: "find out where the calls fail",
                 command: "verdict summary --since 30m --by flow,cause",
                 subject: flow
             )
@@ -113,7 +113,7 @@ extension Diagnosis {
     }
 
     private static func error(of webhook: ClusterFacts.Webhook) -> String {
-        webhook.lastError.map { " (\($0))" } ?? ""
+        webhook.lastError.map { ": \($0)" } ?? ""
     }
 
     private static func findings(of carrier: LocalFacts.Carrier) -> [Finding] {

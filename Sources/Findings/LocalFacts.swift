@@ -22,6 +22,8 @@ package struct LocalFacts: Sendable {
     package var refusedReload: String?
     package var settingsAwaitingRestart: [String] = []
     package var mayMove = false
+    /// It avoids leading, but is no tie-breaker, which does so for good.
+    package var isDrained = false
     package var clockCorrectionMilliseconds: Int64 = 0
     package var missingEntries: UInt64 = 0
     package var snapshot: TransferProgress?

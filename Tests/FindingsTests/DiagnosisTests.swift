@@ -76,7 +76,7 @@ struct DiagnosisTests {
                 "opens_refused", "nobody_verifies", "outcomes_disputed", "may_move_on",
             ]
         )
-        #expect(findings[1].text.hasSuffix("mostly as no_callback"))
+        #expect(findings[1].text.hasSuffix("the cause no_callback"))
         let visible = findings.filter { $0.isVisible(within: ["payment"]) }
         #expect(visible.map(\.code) == ["outcomes_disputed", "may_move_on"])
     }
@@ -113,6 +113,9 @@ struct DiagnosisTests {
         #expect(codes(cluster) == ["warning node_without_egress"])
         cluster.nodes[0].reasonsNotToLead = ["carrier_unreachable"]
         cluster.nodes[2].reasonsNotToLead = ["configured"]
-        #expect(codes(cluster) == ["warning service_unreachable", "note avoids_leading"])
+        #expect(codes(cluster) == ["warning service_unreachable"], "a tie-breaker is no finding")
+        var drained = LocalFacts(node: 3)
+        drained.isDrained = true
+        #expect(Diagnosis.findings(of: drained).map(\.code) == ["avoids_leading"])
     }
 }

@@ -306,6 +306,14 @@ package struct ClusterSummary: Encodable, Sendable {
         }
         for node in nodes {
             if let problem = node.problem { text += "\nnode \(node.node): \(problem)" }
+            // A tie-breaker is no finding.
+            if node.avoids_leading?.contains("configured") == true,
+                !findings.contains(where: {
+                    $0.node == node.node && $0.code == FindingCode.avoidsLeading.rawValue
+                })
+            {
+                text += "\nnode \(node.node) avoids leading: placement.lead is false"
+            }
         }
         let headings: [(Finding.Severity, String)] = [
             (.critical, "critical"), (.warning, "warnings"), (.note, "notes"),

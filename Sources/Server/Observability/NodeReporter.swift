@@ -119,6 +119,8 @@ final class NodeReporter {
         facts.refusedReload = loop.refusedReload
         facts.settingsAwaitingRestart = loop.metrics.history.settingsAwaitingRestart
         facts.mayMove = loop.configuration.dataMayMove
+        facts.isDrained =
+            !loop.configuration.prefersToLead && !loop.configuration.publicOrigins.isEmpty
         facts.clockCorrectionMilliseconds = loop.replica.clockCorrection
         facts.missingEntries = loop.replica.missingEntries
         facts.snapshot = loop.replica.snapshotProgress(at: loop.now).map {
