@@ -1890,7 +1890,7 @@ components:
         dial_extension: { type: string, description: One asterisk for each character of the extension. }
         dials: { type: array, items: { $ref: "#/components/schemas/Dial" }, description: With dial; always one pending dial. }
         url_token: { type: string, description: The parameter t of a platform's first URL; absent at feature level 1. }
-        warnings: { type: array, items: { type: string }, description: Doubts about amounts; absent if none. }
+        warnings: { type: array, items: { type: string }, description: "Doubts about amounts, a missing flow or an ignored query; absent if none." }
     Erased:
       type: object
       required: [erased]

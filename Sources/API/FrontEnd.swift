@@ -96,7 +96,8 @@ package final class FrontEnd {
         guard case .route(let route) = match else {
             var problem = match.problem ?? .unknownRoute
             if case .wrongMethod = match, request.target.hasPrefix("/v1/attempts") {
-                problem.detail += "; \(Problem.mainRoutes)"
+                let advice = request.method == .delete ? Problem.cancelRoute : Problem.mainRoutes
+                problem.detail += "; \(advice)"
             }
             refuse(unrouted: context, problem)
             return nil

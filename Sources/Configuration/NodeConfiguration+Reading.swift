@@ -15,6 +15,7 @@ extension NodeConfiguration {
     package init(reading file: ConfigurationFile) throws(ConfigurationError) {
         let document = try ConfigurationDocument(file, isSecret: false)
         let fields = FieldReader(document, document.root, at: .root)
+        try NodeConfiguration.refuseOtherFiles(fields)
 
         source = file.path
         cluster = fields.string("cluster", problem: nameProblem)
@@ -65,6 +66,7 @@ extension NodeConfiguration {
             checkers: prefersToLead || fields.has("checkers") ? checkerSection.names : nil
         )
         if !flows.contains(where: { $0.name == FlowSettings.unnamed }) {
+            hasOnlyNamedFlows = !flows.isEmpty
             flows.append(FlowSettings(name: FlowSettings.unnamed, kind: .code))
             flows.sort { $0.name < $1.name }
         }
@@ -189,6 +191,17 @@ extension NodeConfiguration {
 
     /// More voters only make a majority slower.
     package static let maxNodes = 15
+    package static let maxPublicOrigins = 8
+
+    /// One message in place of a finding for every field of the secrets file or the cluster file.
+    private static func refuseOtherFiles(_ fields: FieldReader) throws(ConfigurationError) {
+        guard !fields.has("node"), fields.has("digest_key") || fields.has("nodes") else { return }
+        let kind = fields.has("nodes") ? "the command line's cluster file" : "a secrets file"
+        let problem =
+            "is \(kind); name a node's configuration instead, such as verdict.json5, "
+            + "whose secrets are then read too"
+        throw ConfigurationError([.init(file: fields.document.file.path, problem: problem)])
+    }
 }
 
 extension NodeConfiguration.Timers {
@@ -339,7 +352,10 @@ extension FieldReader {
         guard let count = count(of: "public") else {
             return publicOrigin(isRequired: isRequired).map { [$0] } ?? []
         }
-        if !(1...8).contains(count) { report("public", "must be a list of 1…8, has \(count)") }
+        let most = NodeConfiguration.maxPublicOrigins
+        if !(1...most).contains(count) {
+            report("public", "must be a list of 1…\(most), has \(count)")
+        }
         return strings("public") {
             PublicOrigin($0) == nil ? "must be \(FieldReader.originForm)" : nil
         }.compactMap { PublicOrigin($0.text) }

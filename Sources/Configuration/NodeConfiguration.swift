@@ -126,6 +126,8 @@ package struct NodeConfiguration: Sendable {
     package var peers: [Peer]
     /// Sorted by name; `default` is among them.
     package var flows: [FlowSettings]
+    /// Whether the file has flows, but not `default`.
+    package var hasOnlyNamedFlows = false
     package var allowedTargets: TargetAllowList
     /// Sorted by name.
     package var webhooks: [WebhookSettings]
@@ -174,6 +176,7 @@ package struct NodeConfiguration: Sendable {
         (applied.dialing, applied.checkers) = (
             newer.dialing, newer.checkers + checkers(missingFrom: newer)
         )
+        applied.hasOnlyNamedFlows = newer.hasOnlyNamedFlows
         applied.webhooks = newer.webhooks
         applied.prefersToLead = newer.prefersToLead
         applied.dataMayMove = newer.dataMayMove

@@ -145,7 +145,7 @@ struct OperationReader {
         if let repeated = try repeatedOpen(attempt, request, origin, exchange, replica) {
             return repeated
         }
-        do {
+        do throws(Problem) {
             var opening = try bodies.open(
                 attempt,
                 request,
@@ -154,6 +154,12 @@ struct OperationReader {
                 signingKey: signingKey,
                 salt: salts.next()
             )
+            if !opening.namesFlow {
+                guard exchange.flows.allows(FlowSettings.unnamed) else {
+                    throw Problem.forbiddenDefaultFlow.audited(as: .otherFlow)
+                }
+                if configuration.hasOnlyNamedFlows { opening.open.stated.insert(.missingFlow) }
+            }
             opening.open.guessLimit = configuration.guessLimit
             opening.open.isClientLimited = exchange.flows.isLimited
             if let callee = opening.dial {

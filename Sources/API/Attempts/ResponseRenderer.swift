@@ -51,7 +51,11 @@ final class ResponseRenderer {
         case .opened(let view, let isNew):
             if isNew { metrics.opened += 1 }
             return .json(
-                AttemptBody.opened(calendar.dated(view), keys: keys),
+                AttemptBody.opened(
+                    calendar.dated(view),
+                    query: exchange.request?.query,
+                    keys: keys
+                ),
                 status: isNew ? 201 : 200
             )
         case .dialled(let attempt, let dial, let isNew):

@@ -121,7 +121,9 @@ package enum AttemptBody {
     ///
     /// It holds only what never changes afterwards, so the first open and every later same one get
     /// the same bytes, also when the attempt has been decided in between.
-    package static func opened(_ view: AttemptView, keys: AttemptKeys) -> [UInt8] {
+    package static func opened(_ view: AttemptView, query: Substring? = nil, keys: AttemptKeys)
+        -> [UInt8]
+    {
         var json = JSONText()
         json.beginObject()
         json.member("attempt", view.attempt.text)
@@ -143,10 +145,11 @@ package enum AttemptBody {
         if view.level.rules.hasURLTokens {
             json.member("url_token", keys.urlToken(of: view.attempt))
         }
-        if view.variables.contains(where: { $0.warning != nil }) {
+        let warnings = OpenWarnings.of(view, query: query)
+        if !warnings.isEmpty {
             json.key("warnings")
             json.beginArray()
-            for text in view.variables.compactMap(\.warningText) { json.string(text) }
+            for text in warnings { json.string(text) }
             json.endArray()
         }
         json.endObject()

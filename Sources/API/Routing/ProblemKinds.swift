@@ -153,6 +153,11 @@ extension Problem {
         "the client may not use the attempt's flow"
     )
 
+    static let forbiddenDefaultFlow = Problem(
+        .forbidden,
+        "flow is missing, so the flow default was taken, which the client may not use; name a flow in the body"
+    )
+
     package static func forbidden(needs scope: String) -> Problem {
         var problem = Problem(.forbidden, "the token lacks the scope \(scope)")
         problem.headers = [
@@ -170,6 +175,8 @@ extension Problem {
         Problem(.badSignature, detail)
     }
 
+    static let cancelRoute =
+        #"cancel an attempt with POST /v1/attempts/ID/callbacks and {"event":"cancel"}"#
     static let mainRoutes =
         "open an attempt with PUT /v1/attempts/ID, and report to POST /v1/attempts/ID/callbacks"
 
