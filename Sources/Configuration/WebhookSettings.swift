@@ -128,22 +128,27 @@ package struct WebhookSettings: Equatable, Sendable {
             return nil
         }
         guard isString else { return nil }
-        let problem: String
-        if text.utf8.count > maxURLBytes {
-            problem = "must have at most \(maxURLBytes) characters"
-        } else if let found = SecretText.characterProblem(text) {
-            problem = found
-        } else if let (origin, rest) = WebOrigin.split(text), !rest.contains("#") {
-            if origin.isSecure || origin.isLoopback {
-                return (origin, rest.hasPrefix("/") ? String(rest) : "/\(rest)")
-            }
-            problem = "must use https; http is allowed only for a loopback address"
-        } else {
-            problem =
+        if let problem = problem(withURL: text) {
+            fields.report("url", problem)
+            return nil
+        }
+        return WebOrigin.split(text).map { origin, rest in
+            (origin, rest.hasPrefix("/") ? String(rest) : "/\(rest)")
+        }
+    }
+
+    /// Does not quote the URL, which may hold a token.
+    package static func problem(withURL text: String) -> String? {
+        guard text.utf8.count <= maxURLBytes else {
+            return "must have at most \(maxURLBytes) characters"
+        }
+        if let problem = SecretText.characterProblem(text) { return problem }
+        guard let (origin, rest) = WebOrigin.split(text), !rest.contains("#") else {
+            return
                 "must be a URL such as https://bank.example/hooks, without user information or a fragment"
         }
-        fields.report("url", problem)
-        return nil
+        return origin.isSecure || origin.isLoopback
+            ? nil : "must use https; http is allowed only for a loopback address"
     }
 
     private static func schedule(in fields: FieldReader) -> [UInt32] {

@@ -56,6 +56,85 @@ final class InitTests {
         )
     }
 
+    private let origins = ["us", "eu", "ap"].flatMap {
+        ["--public", "\($0)=https://\($0).verdict.example"]
+    }
+
+    @Test("the options for a live cluster reach every file, and earn no warning")
+    func live() throws {
+        let options = ["--decimal-mark", ",", "--webhook", "https://bank.example/hooks?a='b'\\"]
+        let tieBreaker = ["--tie-breaker", "mid=10.0.0.9", "--node", "eu=10.0.0.4"]
+        #expect(
+            run("init", ["--cluster", "prod"] + nodes + tieBreaker + origins + options) == .done
+        )
+        let all = try (1...5).map {
+            try NodeConfiguration.load("\(directory)/node-\($0)/verdict.json5")
+        }
+        for configuration in all {
+            #expect(try configuration.warnings(with: Secrets.load(for: configuration)) == [])
+            #expect(
+                configuration.peers.map { $0.publicOrigin?.text.dropFirst(8).prefix(2) } == [
+                    "us", "eu", "ap", "eu", nil,
+                ]
+            )
+            #expect(configuration.flow(named: "transfer")?.notes == [])
+            #expect(configuration.flow(named: "payment")?.decimalMark == ",")
+            #expect(configuration.flow(named: "payment")?.variableKinds?.count == 2)
+        }
+        #expect(
+            all[1].publicOrigins.map(\.text)
+                == ["eu", "us", "ap"].map { "https://\($0).verdict.example" }
+        )
+        #expect(
+            all.map(\.webhooks.first?.target) == Array(repeating: "/hooks?a='b'\\", count: 4) + [
+                nil
+            ]
+        )
+        let secrets = try (1...4).map {
+            String(decoding: try bytes("node-\($0)/secrets.json5"), as: UTF8.self)
+                .firstMatch(of: /whsec_[^"]+/)?.output
+        }
+        #expect(secrets[0] != nil && Set(secrets).count == 1)
+        let cluster = try ClusterFile.load("\(directory)/cluster.json")
+        #expect(cluster.nodes[0].public == "https://us.verdict.example")
+        #expect(cluster.nodes[0].http == "https://10.0.0.1:8443")
+    }
+
+    @Test(
+        "a bad option for a live cluster writes nothing",
+        arguments: [
+            ["--public", "us=https://us.verdict.example"], ["--public", "mars=https://a.example"],
+            ["--public", "https://a.example"], ["--public", "us=https://a.example/"],
+            ["--decimal-mark", ";"], ["--webhook", "http://bank.example/hooks"],
+            ["--webhook", "https://bank.example/\"\n"],
+        ]
+    )
+    func badOption(words: [String]) {
+        #expect(run("init", ["--cluster", "prod"] + nodes + words) == .usage)
+        #expect(!FileManager.default.fileExists(atPath: directory))
+    }
+
+    @Test("a wrong file gets one message, which names the right one")
+    func wrongFile() throws {
+        #expect(run("init", ["--cluster", "prod"] + nodes) == .done)
+        for name in ["node-1/secrets.json5", "cluster.json"] {
+            let error = #expect(throws: ConfigurationError.self) {
+                try NodeConfiguration.load("\(self.directory)/\(name)")
+            }
+            #expect(error?.findings.map { $0.problem.contains("verdict.json5") } == [true])
+        }
+        let failure = #expect(throws: CommandFailure.self) { try ClusterFile.load(self.directory) }
+        #expect(failure?.message.hasSuffix("name the file \(directory)/cluster.json") == true)
+    }
+
+    @Test("--cluster may stand before the command")
+    func clusterFirst() throws {
+        #expect(Commands.run(["--cluster", "prod", "init", "--dir", directory] + nodes) == .done)
+        #expect(Commands.run(["--cluster=b", "init", "--dir", "\(root)/b"] + nodes) == .done)
+        #expect(try NodeConfiguration.load("\(root)/b/node-1/verdict.json5").cluster == "b")
+        #expect(Commands.run(["--cluster"]) == .usage)
+    }
+
     @Test("a tie-breaker has no public origin and no checker, and gets no warning for that")
     func tieBreaker() throws {
         let words = ["--cluster", "prod"] + nodes.prefix(4) + ["--tie-breaker"]

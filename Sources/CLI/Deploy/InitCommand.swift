@@ -38,6 +38,23 @@ package enum InitCommand {
                 help: "a URL prefix that calls may be redirected to; repeatable",
                 isRepeatable: true
             ),
+            .init(
+                name: "--public",
+                value: "REGION=ORIGIN",
+                help: "where voice platforms reach a region; once for each region",
+                isRepeatable: true
+            ),
+            .init(
+                name: "--decimal-mark",
+                value: "MARK",
+                help:
+                    "the . or , in your backend's amounts; the sample payments then check their variables"
+            ),
+            .init(
+                name: "--webhook",
+                value: "URL",
+                help: "where to post outcomes, with a new secret"
+            ),
         ]
     ) { arguments throws(CommandFailure) in
         let directory = try arguments.directory()
@@ -59,9 +76,14 @@ private struct DeploymentPlan {
         var origin: String { WebOrigin("https://\(http)")?.description ?? "" }
     }
 
+    private static let webhookName = "backend"
+
     private let name: String
     private let targets: [String]
-    private var nodes: [Node] = []
+    private let decimalMark: String?
+    private let webhook: String?
+    private let origins: PublicOrigins
+    private let nodes: [Node]
 
     init(_ arguments: Arguments) throws(CommandFailure) {
         name = try arguments.clusterName()
@@ -76,6 +98,15 @@ private struct DeploymentPlan {
                 "--allow-target must be a URL such as https://bank.example/ivr/, without a query, is \"\(target)\""
             )
         }
+        decimalMark = arguments.value("--decimal-mark")
+        guard [nil, ".", ","].contains(decimalMark) else {
+            throw arguments.failure("--decimal-mark must be . as in 12.50, or , as in 12,50")
+        }
+        webhook = arguments.value("--webhook")
+        if let problem = webhook.flatMap(WebhookSettings.problem(withURL:)) {
+            throw arguments.failure("--webhook \(problem)")
+        }
+        var nodes: [Node] = []
         let given = arguments.all("--node").map { ("--node", $0) }
         let tieBreaker = arguments.all("--tie-breaker").map { ("--tie-breaker", $0) }
         let most = NodeConfiguration.maxNodes - tieBreaker.count
@@ -104,6 +135,21 @@ private struct DeploymentPlan {
                 )
             )
         }
+        self.nodes = nodes
+        origins = try PublicOrigins(
+            arguments,
+            regions: nodes.filter { !$0.isTieBreaker }.map(\.region)
+        )
+    }
+
+    private func publicOrigin(of node: Node) -> String {
+        node.isTieBreaker ? node.origin : origins[node.region] ?? node.origin
+    }
+
+    /// The line for `webhooks` in either file, if the node delivers outcomes.
+    private func webhookLines(of node: Node, _ settings: String) -> [String] {
+        guard webhook != nil, !node.isTieBreaker else { return [] }
+        return ["  webhooks: { \(Self.webhookName): { \(settings) } },"]
     }
 
     /// `cluster.json` comes last, so that it stands for the whole.
@@ -123,7 +169,11 @@ private struct DeploymentPlan {
                 NewFile(path: "\(own)/ca.pem", text: authority.identity.certificate.pem),
                 NewFile(
                     path: "\(own)/secrets.json5",
-                    text: secrets.document(nodes: [node.number], providers: nil),
+                    text: secrets.document(
+                        nodes: [node.number],
+                        providers: nil,
+                        lines: webhookLines(of: node, "secrets: [\"\(secrets.webhook)\"]")
+                    ),
                     isSecret: true
                 ),
                 NewFile(path: "\(own)/verdict.json5", text: configuration(of: node)),
@@ -134,7 +184,7 @@ private struct DeploymentPlan {
                 node: $0.number,
                 region: $0.region,
                 http: $0.origin,
-                public: $0.origin,
+                public: publicOrigin(of: $0),
                 peer: $0.peer.description,
                 pid: nil,
                 data: "node-\($0.number)/data"
@@ -154,14 +204,20 @@ private struct DeploymentPlan {
         }
         let peers = nodes.map {
             "    { node: \($0.number), region: \"\($0.region)\", peer: \"\($0.peer)\", http: \"\($0.http)\", "
-                + "public: \($0.isTieBreaker ? "false" : $0.origin.debugDescription) },"
+                + "public: \($0.isTieBreaker ? "false" : publicOrigin(of: $0).debugDescription) },"
+        }
+        let listed = origins.list(for: node.region).map {
+            "public: [\($0.map(\.debugDescription).joined(separator: ", "))],"
         }
         let role =
             node.isTieBreaker
             ? "placement: { lead: false }, // a tie-breaker needs no public, dialing, checkers or webhooks"
-            : "public: \"\(node.origin)\", // what platforms call and sign; behind a balancer, replace it here and in peers"
+            : listed
+                ?? "public: \"\(node.origin)\", // what platforms call and sign; behind a balancer, replace it here and in peers"
         // A single node has only its log to repair its state from.
         let log = nodes.count > 1 ? "\n  state: { log_days: 7 }," : ""
+        let webhooks = webhookLines(of: node, "url: \((webhook ?? "").debugDescription)")
+        let amounts = SamplePrompts.amountSettings(mark: decimalMark).joined(separator: "\n      ")
         return """
             // Node \(node.number) of the cluster \(name). Paths are relative to this file.
             {
@@ -186,7 +242,7 @@ private struct DeploymentPlan {
               timers: { drain_ms: 12000 },\(log)
 
               // Keep the rest equal on all nodes.
-              allowed_targets: [\(targets.map(\.debugDescription).joined(separator: ", "))],
+              allowed_targets: [\(targets.map(\.debugDescription).joined(separator: ", "))],\(webhooks.map { "\n" + $0 }.joined())
               flows: {
                 // The limits apply to opens that name a subject; require_subject refuses all others.
                 login: {
@@ -198,8 +254,7 @@ private struct DeploymentPlan {
                   kind: "approve", proof: true, require_subject: true,
                   prompt: "\(SamplePrompts.request)",
                   entry_prompt: "\(SamplePrompts.approveKeys)",
-                  \(SamplePrompts.variables)
-                  \(SamplePrompts.decimalMark)
+                  \(amounts)
                   max_attempts: { count: 5, seconds: 600 }, fraud_lock_seconds: 86400,
                 },
                 // Open it with challenge.generate, and show the code to the payer.
@@ -207,8 +262,7 @@ private struct DeploymentPlan {
                   kind: "code", full_prompt: true, fraud_key: "9", proof: true, require_subject: true,
                   prompt: "\(SamplePrompts.request)",
                   entry_prompt: "\(SamplePrompts.transferKeys)",
-                  \(SamplePrompts.variables)
-                  \(SamplePrompts.decimalMark)
+                  \(amounts)
                   max_attempts: { count: 5, seconds: 600 }, max_failures: 5, lock_seconds: 900,
                   fraud_lock_seconds: 86400,
                 },
@@ -227,7 +281,7 @@ private struct DeploymentPlan {
 
             \(Terminal.table(["node", "region", "address", "files"], rows, right: [0]))
             Next steps:
-              1. To take calls, add your platform's secret to secrets.json5 of every node.
+              1. To take calls, add your platform's secret to secrets.json5 of every node; see "Go live" in the manual.
               2. Copy each node's directory to its host. Open port \(nodes[0].peer.port) between the hosts.
               3. Start all nodes; the cluster forms once every node has connected:
                    verdict serve --config \(directory)/node-N/verdict.json5
@@ -251,7 +305,31 @@ private struct DeploymentPlan {
         if targets.isEmpty {
             text += "\nNote: calls cannot be redirected until you list URLs in allowed_targets.\n"
         }
-        return text
+        return text + optionNotes(in: directory).map { "\nNote: \($0).\n" }.joined()
+    }
+
+    /// What remains to be done for each option that a live cluster needs.
+    private func optionNotes(in directory: String) -> [String] {
+        var notes: [String] = []
+        if origins[nodes[0].region] == nil {
+            notes.append(
+                "platforms will call the nodes' own addresses. Behind a balancer, init needs --public REGION=ORIGIN"
+            )
+        }
+        if decimalMark == nil {
+            notes.append(
+                "the sample payments speak any value as an amount. With --decimal-mark MARK they refuse a bad one"
+            )
+        }
+        if webhook == nil {
+            notes.append("outcomes are only in the feed. With --webhook URL they are posted too")
+        } else {
+            notes.append(
+                "give your receiver the secret of the webhook \(Self.webhookName), "
+                    + "which is in \(directory)/node-1/secrets.json5"
+            )
+        }
+        return notes
     }
 }
 

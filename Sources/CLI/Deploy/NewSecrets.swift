@@ -1,4 +1,5 @@
 import Client
+import Digest
 
 /// A new cluster's secrets, drawn at random.
 struct NewSecrets {
@@ -8,6 +9,7 @@ struct NewSecrets {
     private let digestKey = randomHex(bytes: 32)
     private let signingKey = randomHex(bytes: 32)
     private let evidenceKey = randomHex(bytes: 32)
+    let webhook = "whsec_" + Base64.string(SecureRandom.bytes(32))
 
     var tokens: ClusterFile.Tokens { .init(["ingest": ingest, "read": read, "operate": operate]) }
 

@@ -14,4 +14,10 @@ enum SamplePrompts {
     static let variables =
         #"// variables: { amount: "money", payee: "name" }, // refuses values that could be misheard"#
     static let decimalMark = #"// decimal_mark: ".", // if your backend writes 12.50, not 12,50"#
+
+    /// Both settings, which are comments unless the decimal mark is known.
+    static func amountSettings(mark: String?) -> [String] {
+        guard let mark else { return [variables, decimalMark] }
+        return [#"variables: { amount: "money", payee: "name" },"#, "decimal_mark: \"\(mark)\","]
+    }
 }
