@@ -97,6 +97,10 @@ package struct ClusterFile: Codable, Sendable {
     }
 
     package static func load(_ path: String) throws(CommandFailure) -> ClusterFile {
+        let inside = (path.hasSuffix("/") ? path : "\(path)/") + "cluster.json"
+        guard !access(inside) else {
+            throw CommandFailure(.usage, "\(path): is a directory; name the file \(inside)")
+        }
         let source: ConfigurationFile
         var file: ClusterFile
         do throws(ConfigurationError) {

@@ -67,7 +67,15 @@ package enum Commands {
         }
     }
 
-    private static func dispatch(_ words: [String]) throws(CommandFailure) -> ExitStatus {
+    /// Separates a `--cluster` before the command, where an alias puts it.
+    private static func splitOffCluster(_ words: [String]) -> (option: [String], rest: [String]) {
+        let first = words.first ?? ""
+        let count = first == "--cluster" ? 2 : first.hasPrefix("--cluster=") ? 1 : 0
+        return (Array(words.prefix(count)), Array(words.dropFirst(count)))
+    }
+
+    private static func dispatch(_ line: [String]) throws(CommandFailure) -> ExitStatus {
+        let (cluster, words) = splitOffCluster(line)
         guard let first = words.first else {
             Terminal.error(overview)
             return .usage
@@ -102,7 +110,7 @@ package enum Commands {
                 "\(first) needs one of: \(names)\nTry: verdict \(first) --help"
             )
         }
-        let arguments = try Arguments(words[command.words.count...], for: command)
+        let arguments = try Arguments(cluster[...] + words[command.words.count...], for: command)
         if arguments.wantsHelp {
             Terminal.print(command.help)
             return .done

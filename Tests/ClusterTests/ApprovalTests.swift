@@ -174,7 +174,12 @@ extension ClusterTests {
                     locked.problem?.name == "subject-locked" && locked.text.contains("locked_until")
                 )
                 #expect(try cluster.verdict("subject", "show", "ann").contains("for fraud, until"))
-                _ = try cluster.verdict("subject", "unlock", "ann", "--node", "1")
+                for (subject, isMistyped) in [("Ann", true), ("ann", false)] {
+                    let at = ["--node", "1", "--cluster", cluster.clusterFile]
+                    let unlocked = try cluster.command(["subject", "unlock", subject] + at)
+                    #expect(unlocked.status == 0)
+                    #expect(unlocked.errors.contains("nothing was locked") == isMistyped)
+                }
                 try cluster.awaitLog("subject_of_attempt=va_2", at: 1)
                 #expect(try cluster.pay("va_4", at: 3).status == 201)
             }

@@ -61,7 +61,15 @@ package enum SearchCommands {
         options: [.json] + ClusterClient.options
     ) { arguments throws(CommandFailure) in
         let name = try subject(arguments.operands[0], arguments)
-        let reply = try ClusterClient(arguments).send(.unlock(name))
+        let client = try ClusterClient(arguments)
+        // The response is the same whether or not there was a lock. An operator may lack the token to read.
+        let before = try? client.send(.subject(name)).decoded()
+        let reply = try client.send(.unlock(name))
+        if reply.isSuccess, before?.locked == false {
+            Terminal.error(
+                "note: nothing was locked; a subject must match exactly, also in upper and lower case"
+            )
+        }
         return try AttemptCommands.finish(reply, arguments, show: \.table)
     }
 

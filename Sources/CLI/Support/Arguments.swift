@@ -137,7 +137,8 @@ package struct Arguments: Sendable {
         guard let number = Int(text) ?? (isDuration ? TimeText.seconds(text) : nil),
             range.contains(number)
         else {
-            let unit = isDuration ? " seconds, as a number or with a unit such as 10m" : ""
+            let form = Int(text) == nil ? ", as a whole number without separators or a unit" : ""
+            let unit = isDuration ? " seconds, as a number or with a unit such as 10m" : form
             throw failure(
                 "\(name) must be \(range.lowerBound)…\(range.upperBound)\(unit), is \"\(text)\""
             )
