@@ -25,12 +25,20 @@ struct CommandReferences {
         return text + "  \(names.joined(separator: ", "))\n"
     }
 
-    @Test("docs/reference/commands.md has the help of every command")
-    func isCurrent() throws {
-        var expected = """
+    private static let generated =
+        "<!-- Generated from the commands' help. To update it, run: UPDATE_DOCS=1 Tests/run --filter References -->"
+
+    private static func isInternal(_ command: Command) -> Bool {
+        command.isForScripts
+            || ["bench", "compare", "explore", "regions", "simulate"].contains(command.name)
+    }
+
+    @Test("docs/reference/commands.md has the help of every command for users")
+    func usersCommands() throws {
+        let head = """
             # Commands
 
-            <!-- Generated from the commands' help. To update it, run: UPDATE_DOCS=1 Tests/run --filter References -->
+            \(Self.generated)
 
             This page has what `verdict COMMAND --help` prints. Under each command, these common options are only named:
 
@@ -39,22 +47,45 @@ struct CommandReferences {
             ```
 
             Exit status 0 means success, 1 a refusal or a failed check, 2 a usage or configuration error, and 3 that the cluster
-            is unreachable.
+            is unreachable. [Developers' commands](../internals/commands.md) has those that measure, simulate or serve scripts.
 
             """
-        for command in Commands.all.sorted(by: { $0.name < $1.name }) {
+        try compare(
+            "docs/reference/commands.md",
+            head,
+            Commands.all.filter { !Self.isInternal($0) }
+        )
+    }
+
+    @Test("docs/internals/commands.md has the help of the others")
+    func internalCommands() throws {
+        let head = """
+            # Developers' commands
+
+            \(Self.generated)
+
+            These commands measure or simulate a cluster, or serve the scripts in `cluster`. [Commands](../reference/commands.md)
+            has all others, and explains the common options and the exit statuses.
+
+            """
+        try compare("docs/internals/commands.md", head, Commands.all.filter(Self.isInternal))
+    }
+
+    private func compare(_ path: String, _ head: String, _ commands: [Command]) throws {
+        var expected = head
+        for command in commands.sorted(by: { $0.name < $1.name }) {
             expected +=
                 "\n## verdict \(command.name)\n\n```text\n\(Self.shortened(command.help))```\n"
         }
         let root = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
-        let page = URL(filePath: root + "/docs/reference/commands.md")
+        let page = URL(filePath: "\(root)/\(path)")
         if ProcessInfo.processInfo.environment["UPDATE_DOCS"] == "1" {
             try Data(expected.utf8).write(to: page)
         }
         let isCurrent = try Data(contentsOf: page) == Data(expected.utf8)
         #expect(
             isCurrent,
-            "docs/reference/commands.md is stale; run UPDATE_DOCS=1 Tests/run --filter References"
+            "\(path) is stale; run UPDATE_DOCS=1 Tests/run --filter References"
         )
     }
 }

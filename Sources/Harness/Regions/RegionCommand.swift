@@ -36,7 +36,7 @@ package enum RegionCommand {
             ),
             .init(
                 name: "--capacity",
-                help: "find the highest sustained rate of whole verifications"
+                help: "find the highest sustained rate of dialled verifications"
             ),
             .init(
                 name: "--service-ms",

@@ -82,7 +82,7 @@ struct CapacityReport: Encodable {
 
     var text: String {
         let table = Terminal.table(Self.headings, rows, right: Set(1..<Self.headings.count))
-        let title = "\(matrix): whole verifications at rising rates\n"
+        let title = "\(matrix): dialled verifications at rising rates\n"
         return [[title, table], notes, [""], faults, [result, explanation]].joined()
             .joined(separator: "\n")
     }
