@@ -9,7 +9,7 @@ struct SettingsTests {
     func isComplete() throws {
         let pages = [
             "docs/reference/settings.md", "docs/reference/flow-settings.md",
-            "docs/operate/rotate-secrets.md",
+            "docs/reference/secrets.md",
         ]
         let lines = try pages.flatMap { try Repository.files(under: $0).flatMap(\.lines) }
         // Only tables count: a setting needs its type and default, not just a mention.
