@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Runs every sh block of recover.md and certificates.md on three packaged hosts, as an operator who has sudo.
+# Before the first backup, the cluster goes through the changes of the other guides.
 source Tests/InteropChecks/common.bash
 need age
 source Tests/InteropChecks/lib/packaged_hosts.bash
@@ -19,6 +20,7 @@ is_restored() {
     cli attempt timeline va_1 | grep verified
     eventually status_says 'bank.*paused'
     cli webhook resume bank
+    is_up_to_date
 }
 
 echo "== Deploy"
@@ -48,6 +50,59 @@ echo "== The advice for readable secrets works"
 chmod 644 1/etc/secrets.json5
 advice=$(fails on 1 'sudo -u verdict verdict check-config /etc/verdict/verdict.json5' 2>&1 | grep -o 'chmod g-w,o=')
 on 1 "sudo $advice /etc/verdict/secrets.json5 && sudo systemctl reload verdict"
+
+echo "== Name the origins, as regions.md prints them"
+# edit FILE SCRIPT: changes that file of every node in the configuration's home.
+edit() { sed -i "$2" admin/home/prod/node-?/"$1".json5; }
+install_files() {
+    for n in 1 2 3; do
+        send $n prod/node-$n
+        on $n "$(block deploy 'Change the configuration' | sed "s/node-1/node-$n/")"
+    done
+}
+restart_all() {
+    for n in 1 2 3; do
+        eventually cli status --can-stop $n >/dev/null
+        on $n "$1; sudo systemctl enable --now verdict"
+        ready $n
+    done
+}
+block regions 'Name the origins' | sed 's/10\.0\.1\.1/127.0.0.2/g; s/10\.0\.2\.1/127.0.0.3/g; s/10\.0\.3\.1/127.0.0.4/g' >origins
+edit verdict $'/^  public:/d; /^  peers: \\[/,/^  \\],/d; /^  peer_tls:/r origins\n'
+install_files
+restart_all 'sudo systemctl disable --now verdict'
+
+echo "== Rotate a token, and add a client and a webhook"
+# status_with TOKEN: the status of an open with it.
+status_with() {
+    curl -s -o /dev/null -w '%{http_code}' --retry 5 --cacert "admin/home/$cluster/ca.pem" -H "Authorization: Bearer $1" \
+        -X PUT "https://127.0.0.4:8443/v1/attempts/va_$RANDOM$RANDOM" -d '{"flow": "app"}'
+}
+is_up_to_date() {
+    same "$(status_with "$revoked") $(status_with "$rotated") $(status_with "$added")" "401 201 201"
+    cli webhook list | grep backend
+}
+revoked=$(verdict local token ingest --dir admin/home/prod) rotated=$(openssl rand -hex 24) added=$(openssl rand -hex 24)
+cp admin/home/prod/node-1/secrets.json5 outdated-secrets
+edit secrets "s/\"$revoked\"/&, \"$rotated\"/"
+install_files
+sed -i "s/$revoked/$rotated/" admin/home/prod/cluster.json
+same "$(status_with "$revoked")" 201
+edit secrets "s/\"$revoked\", //"
+edit secrets "s|providers:|clients: { shop: { tokens: ['$added'], scopes: ['open'] } },\\n  &|"
+edit secrets "s|providers:|webhooks: { backend: { secrets: ['whsec_$(openssl rand -base64 32)'] } },\\n  &|"
+edit verdict 's|allowed_targets:|webhooks: { backend: { url: "http://127.0.0.1:8000/" } },\n  &|'
+install_files
+is_up_to_date
+
+echo "== Move the data directories"
+edit verdict 's/journal: { /&may_move: true, /'
+install_files
+restart_all 'sudo systemctl disable --now verdict; sudo cp -a --reflink=never /var/lib/verdict /var/lib/moved
+    sudo find /var/lib/verdict/ -mindepth 1 -delete; sudo cp -a --reflink=never /var/lib/moved/. /var/lib/verdict/'
+edit verdict 's/may_move: true, //'
+install_files
+fails status_says 'restored or recovered\|excluded'
 
 echo "== A backup job that never succeeded says so"
 backups=1/lib/verdict-backup
@@ -106,9 +161,8 @@ fails status_says 'restored or recovered'
 echo "== Return to file copies, with a webhook that the old data lacks"
 cli attempt open va_late --flow login --digits 482913
 stop_old_cluster 1 2 3
-sed -i 's|allowed_targets:|webhooks: { bank: { url: "http://127.0.0.1:8000/" } }, &|' \
-    {admin/home/prod/node-?,?/etc}/verdict.json5
-sed -i "s|providers:|webhooks: { bank: { secrets: ['whsec_$(openssl rand -base64 32)'] } }, &|" \
+sed -i 's|webhooks: {|& bank: { url: "http://127.0.0.1:8000/" },|' {admin/home/prod/node-?,?/etc}/verdict.json5
+sed -i "s|webhooks: {|& bank: { secrets: ['whsec_$(openssl rand -base64 32)'] },|" \
     {admin/home/prod/node-?,?/etc}/secrets.json5
 for n in 1 2 3; do
     cp -R $n/lib/verdict-old $n/home/copy
@@ -122,7 +176,10 @@ cluster=second
 on admin "$(block recover 'Create the new files')"
 # The command asks for the new name on a terminal.
 on 3 "script -qec '$(block recover 'Recover from a lost majority')' /dev/null" <<<second | grep '^open '
-on admin "$(block recover 'Recover from a lost majority' 2)"
+same "$(on admin "$(block recover 'Recover from a lost majority' 2)" | xargs)" 'nodes 3 (ap-south)'
+send 3 second/node-3
+cp outdated-secrets 3/home/node-3/secrets.json5
+fails on 3 "$(block recover 'Recover from a lost majority' 3)" | grep "^> .*$revoked"
 send 3 second/node-3
 on 3 "$(block recover 'Recover from a lost majority' 3)"
 is_restored 3
@@ -133,6 +190,12 @@ echo "== Restore"
 stop_old_cluster 3
 rm -r admin/home/second
 on admin "$(block recover 'Create the new files')"
+send 1 second/node-1
+cp outdated-secrets 1/home/node-1/secrets.json5
+fails on 1 "$(block recover 'Restore each node')" | grep "^> .*$revoked"
+fails grep "$revoked" 1/etc/secrets.json5
+# A new host has no secrets yet.
+rm 2/etc/secrets.json5
 for n in 1 2 3; do
     send $n second/node-$n
     on $n "$(block recover 'Restore each node' | sed "s/^n=1/n=$n/")" | grep '^open '

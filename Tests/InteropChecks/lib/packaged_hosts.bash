@@ -40,7 +40,7 @@ for host in /run/hosts/{admin,1,2,3}; do
     cp -a /var/lib/verdict "$host/disk"
     mkdir -m 700 "$host/disk/lost+found"
 done
-cd /run/hosts
+cd /run/hosts || exit
 trap '[ $? -eq 0 ] || tail -n 12 ./?/log' EXIT
 
 # on HOST COMMANDS: runs them as the operator. Each host has its data on a disk of its own.

@@ -1,0 +1,69 @@
+#!/usr/bin/env bash
+# Follows go-live.md on three packaged hosts, behind HAProxy, with a carrier and a receiver of its own.
+source Tests/InteropChecks/common.bash
+need python3
+need_server haproxy
+need_example_packages
+repository=$PWD
+source Tests/InteropChecks/lib/packaged_hosts.bash
+
+outside() { PYTHONPATH=$repository/.build-tools/examples python3 "$repository/Tests/InteropChecks/lib/go_live.py" "$@"; }
+step() { block go-live "$@"; }
+on_node() { on "$1" "$(step "${@:2}" | sed "s/^n=1$/n=$1/")"; }
+# The page keeps one shell open on the administration machine.
+administer() { on admin "$(grep -hE '^(us|phone|attempt)=' $manual/go-live.md)"$'\n'"$(step "$@")"; }
+
+echo "== What the reader brings: addresses, names, a certificate and HAProxy"
+printf '%s\n' '127.0.0.1 localhost' '10.0.1.1 us.verdict.example' '10.0.2.1 eu.verdict.example' \
+    '10.0.3.1 ap.verdict.example' '10.0.9.1 bank.example' >/etc/hosts
+for address in 10.0.{1,2,3,9}.1; do ip address add "$address/32" dev lo; done
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=public -keyout public.key \
+    -addext "subjectAltName=$(printf 'DNS:%s,' {us,eu,ap}.verdict.example)DNS:bank.example" \
+    -out /usr/local/share/ca-certificates/public.crt 2>/dev/null
+update-ca-certificates >/dev/null
+cat /usr/local/share/ca-certificates/public.crt public.key >admin/home/verdict.example.pem
+chown runbook admin/home/verdict.example.pem
+haproxy=$repository/.build-interop/packages/haproxy
+install "$haproxy/usr/sbin/haproxy" /usr/sbin/
+find "$haproxy" -name '*.so.*' -exec cp -a {} /usr/local/lib/ \;
+ldconfig
+useradd --system haproxy || id haproxy
+mkdir -p /etc/haproxy
+
+echo "== The finished files are those of the page, and earn no note"
+administer '1. Create the files' | grep 'prod/node-1/secrets.json5'
+outside edit $manual/go-live.md admin/home/prod
+summaries=$(administer '2. Add the carrier' 3 2>&1)
+same "$(grep -c ': good$' <<<"$summaries")" 3
+fails grep -E '^(note|warning)' <<<"$summaries"
+
+echo "== Start"
+secret=$(administer '3. Give the receiver its secret')
+outside serve admin/home/verdict.example.pem "$secret" >outside.log &
+eventually grep -q listening outside.log
+for n in 1 2 3; do
+    send $n prod/node-$n
+    on_node $n '4. Start the nodes'
+done
+administer '5. Start the balancers'
+for n in 1 2 3; do
+    send $n prod/haproxy.cfg verdict.example.pem
+    on_node $n '5. Start the balancers' 2
+    same "$(grep 'weight 256 check' /etc/haproxy/haproxy.cfg | awk '{ print $2 }')" node$n
+done
+
+echo "== Test the carrier, and verify a payment"
+administer '6. Test the carrier'
+for region in us eu ap; do grep "called back at https://$region.verdict.example" outside.log; done
+administer '7. Verify a payment' | tee opened.new
+# The payer reads the code from the screen.
+mv opened.new opened
+result=$(administer '7. Verify a payment' 2)
+echo "$result"
+grep -q '"state":"verified"' <<<"$result"
+fails grep warnings opened
+grep 'heard .*You are paying 12 euros.* 50 cents to Acme' outside.log
+eventually grep 'received pay_1 verified' outside.log
+
+echo "== No block was left out"
+same "$(sort -u used | grep -c '^go-live ')" "$(grep -c '```sh' $manual/go-live.md)"
