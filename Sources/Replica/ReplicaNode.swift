@@ -380,6 +380,8 @@ package struct ReplicaNode: ~Copyable {
 
     /// Carries out what the core asked for.
     mutating func settle(at now: Instant) {
+        // A leader may come and go between two rounds of the house-keeping.
+        if cannotCommitSince != nil, canCommit { cannotCommitSince = nil }
         var doMembersChange = peers.version != raft.membershipVersion
         guard !actions.isEmpty || doMembersChange else { return refreshRoom() }
         if doMembersChange { followMembership() }

@@ -93,6 +93,39 @@ struct ListeningTests {
         }
     }
 
+    @Test("the end of a keyed code is no confirmation, since it has no pound key")
+    func doubledDigit() throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            try cluster.start(flows: Self.otp)
+            try cluster.begin("va_1", flow: "otp9", code: "482799")
+            let phone = Phone(cluster, "va_1")
+            try phone.post()
+            try phone.press("1")
+            for (key, state) in [("", "open"), ("", "open"), ("#", "rejected")] {
+                let action = try #require(phone.document.text.firstMatch(of: /action="([^"]*)"/))
+                try phone.post(
+                    Phone.query(of: String(action.1)),
+                    ["Digits": "9", "FinishedOnKey": key]
+                )
+                #expect(try cluster.attempt("va_1").state == state)
+            }
+        }
+    }
+
+    @Test("after a decision the caller cannot be asked again, so the fraud digit counts")
+    func lateReport() throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            try cluster.start(flows: Self.otp)
+            try cluster.begin("va_1", flow: "otp9", code: "982713")
+            let phone = Phone(cluster, "va_1")
+            try phone.post()
+            try phone.press("1")
+            try cluster.report("va_1", #"{"event":"cancel"}"#)
+            try phone.press("9")
+            #expect(try cluster.get("/v1/attempts/va_1", at: 1).text.contains("fraud_reported_at"))
+        }
+    }
+
     @Test("wrong drawn digits are called wrong", arguments: ["approve", "speak"])
     func wrongDraw(kind: String) throws {
         try withCluster(nodes: 1, starts: false) { cluster in
@@ -146,7 +179,8 @@ struct ListeningTests {
             )
             let rows = [
                 ("es-419", "es-MX"), ("es", "es-ES"), ("es-MX", "es-MX"), ("fr", "fr-FR"),
-                ("fr_CA", "fr-CA"), ("zh-Hant-HK", "zh-HK"), ("zh-Hans", "zh-CN"), ("no", "nb-NO"),
+                ("fr_CA", "fr-CA"), ("zh-Hant-HK", "zh-HK"), ("zh_CN_#Hans", "zh-CN"),
+                ("no", "nb-NO"),
                 ("it-CH-u-ca-gregory", "it-CH"), ("de", "de-CH"), ("sw", "en-US"),
             ]
             for (number, (asked, given)) in rows.enumerated() {

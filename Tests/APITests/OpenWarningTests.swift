@@ -36,11 +36,13 @@ struct OpenWarningTests {
                     == first.text
             )
             #expect(
-                try cluster.open("va_2?%22", at: 1, body: body).text.contains(
+                try cluster.open("va_2?%22&482913", at: 1, body: body).text.contains(
                     "the query is ignored"
                 )
             )
-            #expect(try !cluster.open("va_3?", at: 1, body: body).text.contains("warnings"))
+            #expect(
+                try !cluster.open("va_3?hold_ms=5000", at: 1, body: body).text.contains("warnings")
+            )
         }
     }
 

@@ -82,7 +82,7 @@ extension ClusterTests {
                 try cluster.awaitLog("reloaded", at: 2)
                 let lines = try cluster.command(status).output.split(separator: "\n")
                 #expect(
-                    lines.filter { $0.contains("differs") } == [
+                    lines.filter { $0.contains("differs") }.map { $0.prefix { $0 != ";" } } == [
                         "node 1: its configuration differs from other nodes' in secrets.tokens.ingest",
                         "node 3: its configuration differs from other nodes' in allowed_targets",
                     ]

@@ -233,7 +233,7 @@ struct StatusTests {
             }
             return ClusterSummary(members, answers: answers, failures: [:]).table
         }
-        let advice = "2 of 3 nodes cannot vote, and an election needs 2 voters: "
+        let advice = "2 of 3 nodes cannot vote, and an election needs 2 voters; put back"
         #expect(try table(["healthy", "repairing", "excluded"]).contains("\n" + advice))
         #expect(try !table(["healthy", "repairing", "healthy"]).contains("cannot vote"))
         #expect(

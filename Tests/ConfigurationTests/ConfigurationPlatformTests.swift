@@ -136,7 +136,7 @@ struct ConfigurationPlatformTests {
         #expect(set.protections.limits.guessLimit == GuessLimit(failures: 100, lockSeconds: 60))
         #expect(set.protections.limits.fraudLockSeconds == 3600 && set.protections.requiresSubject)
         #expect(
-            set.definition.words(.first, variables: []).hasSuffix(
+            set.definition.words(.entry, variables: []).hasSuffix(
                 "Press 7 if you did not ask for it."
             )
         )

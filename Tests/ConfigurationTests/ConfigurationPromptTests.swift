@@ -48,10 +48,15 @@ struct ConfigurationPromptTests {
         #expect(flow.definition.speech(.entry).text.contains(name))
         let released = flow.levelSevenDefinitions[0].speech(.entry).text
         #expect(released.contains(/pound key|almohadilla|dièse|sustenido/))
-        // No caller hears it, but it is part of the digest.
-        let plain = try self.flow("kind: 'approve', language: '\(language)'")
-        let retryPrompts = [flow, plain].map { $0.levelSevenDefinitions[0].retryPrompt }
-        #expect(retryPrompts[0] == retryPrompts[1])
+    }
+
+    @Test("an older level keeps the unheard retry prompt, which is part of the digest")
+    func releasedDigest() throws {
+        let own = try flow("kind: 'approve', drawn_digits: 3, prompt: 'Pay with {drawn_digits}.'")
+        let builtIn = try flow("kind: 'approve', drawn_digits: 3")
+        #expect(
+            own.levelSevenDefinitions[0].retryPrompt == builtIn.levelSevenDefinitions[0].retryPrompt
+        )
     }
 
     @Test("a speak flow's own prompts keep their words")

@@ -17,17 +17,19 @@ enum OpenWarnings {
                     + "name a configured flow in the body"
             )
         }
-        if view.level.rules.warnsOfOpens, let query, !query.isEmpty {
-            warnings.append("\(ignored(query)); an open takes its members in the body")
+        let ignored = (query?.split(separator: "&") ?? []).map { $0.prefix { $0 != "=" } }
+            .filter { $0 != HoldLimit.parameter }
+        if view.level.rules.warnsOfOpens, !ignored.isEmpty {
+            warnings.append("\(describe(ignored)); an open takes its members in the body")
         }
         return warnings
     }
 
-    /// Names no values, which may be digits.
-    private static func ignored(_ query: Substring) -> String {
-        let names = query.split(separator: "&").prefix(maxNames)
-            .map { $0.prefix { $0 != "=" } }
-            .filter { $0.utf8.count <= maxNameBytes && Token.isValid($0.utf8) }
+    /// Leaves out whatever may be a code.
+    private static func describe(_ ignored: [Substring]) -> String {
+        let names = ignored.prefix(maxNames).filter {
+            $0.utf8.count <= maxNameBytes && Token.isValid($0.utf8) && $0.first?.isLetter == true
+        }
         return switch names.count {
         case 0: "the query is ignored"
         case 1: "the query parameter \(names[0]) is ignored"

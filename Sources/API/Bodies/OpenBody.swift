@@ -57,8 +57,8 @@ struct OpenBody {
             self.dial = Callee(number, extension: keys, carrier: carrier)
         }
         proof = try object.flag("proof")
-        // Phones write a locale as en_US.
-        language = try object.string("language")?.replacing("_", with: "-")
+        // Phones write a locale as en_US, or as zh_CN_#Hans.
+        language = try object.string("language")?.replacing(/_#?/, with: "-")
         if let language, !LanguageTag.isValid(language) {
             throw .invalid(field: "language", "must be \(LanguageTag.form)")
         }

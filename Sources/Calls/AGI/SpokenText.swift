@@ -65,6 +65,8 @@ package enum SpokenText {
             let isSigned = "-−.,".unicodeScalars.contains(text[index - 1])
             return !isNumeral(index) ? .inWord : isSigned ? .inNumber : .beforeNumberOrName
         }
+        // A unit belongs to its number.
+        if isNumeral(index - 1) { return .inWord }
         let wordStart = text[..<index].lastIndex(of: " ").map { $0 + 1 } ?? 0
         let isInName =
             index + 1 < text.count && text[wordStart].properties.isUppercase
@@ -101,7 +103,7 @@ package enum SpokenText {
     /// A character that the voice does not know is spelled out by its name.
     private static func mostPhonemes(of scalar: Unicode.Scalar) -> Int {
         switch scalar {
-        case " ": 1
+        case " ", "。": 1
         case "a"..."z", "A"..."Z": 7
         case "0"..."9": 14
         case ..<"\u{250}": 20

@@ -23,6 +23,7 @@ extension Speech {
             let end =
                 places.last { rest[$0] == UInt8(ascii: " ") }
                 ?? places.last { !UTF8.isContinuation(rest[$0]) && !rest[$0].isDigit }
+                ?? candidates.lastIndex(of: UInt8(ascii: " "))
                 ?? candidates.lastIndex { !UTF8.isContinuation($0) } ?? candidates.endIndex - 1
             parts.append(String(decoding: rest[..<end], as: UTF8.self))
             rest = rest[end...]

@@ -22,7 +22,10 @@ enum LoneFraudKey {
             $0.call == callback.call && $0.event == .digits && $0.key != callback.key
                 && $0.disposition == .accepted
         }
-        guard previous?.check != .loneFraudKey else { return false }
+        // A keyed code may have the digit twice, so the call has asked for `#` behind it.
+        guard previous?.check != .loneFraudKey else {
+            return isKeyedCode && callback.terminator == .missing
+        }
         if isKeyedCode { return true }
         if attempt.stated.contains(.fraudKeyAtEdge) || attempt.flow.definition.checker != nil {
             return true
@@ -56,10 +59,11 @@ enum LoneFraudKey {
 
     /// Whether the call has heard a code with this digit, and may be keying it into the phone.
     ///
-    /// Whoever has verified the attempt knows where the code goes, and cannot be asked again.
+    /// After a decision the caller cannot be asked again, so the digit counts unless they have left.
     private static func mayBeKeyedCode(_ callback: Callback, in attempt: AttemptRecord) -> Bool {
         attempt.stated.contains(.fraudKeyInSpokenCode) && callback.isFromPlatform
-            && attempt.state != .verified && attempt.readings(to: callback.call) > 0
+            && [.open, .abandoned].contains(attempt.state)
+            && attempt.readings(to: callback.call) > 0
     }
 
     /// Whether a call's last entry among the first `lines` was such a digit.

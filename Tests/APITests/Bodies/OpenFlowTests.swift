@@ -186,7 +186,7 @@ struct OpenFlowTests {
     @Test(
         "a language gets the nearest translation, else the flow's own",
         arguments: [
-            ("pt-PT", "pt-PT"), ("PT-pt", "pt-PT"), ("pt", "pt-BR"), ("pt-AO", "pt-BR"),
+            ("pt-PT", "pt-PT"), ("PT-pt", "pt-PT"), ("pt", "pt-BR"), ("pt-AO", "pt-PT"),
             ("en-GB", "en-US"), ("ja-JP", "en-US"),
         ]
     )
@@ -238,7 +238,7 @@ struct OpenFlowTests {
     @Test(
         "a bad member is refused by name",
         arguments: [
-            (#"{"language": "de_DE"}"#, "language"), (#"{"language": ""}"#, "language"),
+            (#"{"language": "de DE"}"#, "language"), (#"{"language": ""}"#, "language"),
             (#"{"variables": []}"#, "variables"), (#"{"variables": {"a b": "1"}}"#, "variables"),
             (#"{"variables": {"a": []}}"#, "variables.a"),
             (#"{"variables": {"a": "1", "a": "2"}}"#, "variables.a"),

@@ -77,7 +77,7 @@ final class Phone {
         )
     }
 
-    private static func query(of url: String) -> String {
+    static func query(of url: String) -> String {
         String(url.drop { $0 != "?" }.prefix { $0 != "#" }).replacing("&amp;", with: "&")
     }
 }
