@@ -50,7 +50,7 @@ else:
     commands = "".join((manual / "containers.md").read_text().split("```")[1::2])
     assert f"/namespaces/{budget['metadata']['namespace']}/pods/{metadata['name']}-$n/eviction" in commands
     assert not re.search(r"kubectl.* (rollout|delete) ", commands)
-    smallest = re.findall(r"(?m)^\| [\d,]+ \| \d+ \| (\d+) GB \|", (manual / "deploy.md").read_text())[0]
+    smallest = re.findall(r"(?m)^\| [\d,]+ \| [^|]+ \| \d+ \| (\d+) GB \|", (manual / "deploy.md").read_text())[0]
     assert container["resources"]["requests"]["memory"] == f"{smallest}Gi"
     # Lays the Secrets out as the kubelet would.
     volume = pod["volumes"][0]["projected"]

@@ -87,7 +87,7 @@ class Call:
             if document.action:
                 # Those who know their code may type ahead; an approval or a reading must be heard first.
                 assert document.speech
-                instructions = "".join(document.speech.partition("To approve, enter")[1:])
+                instructions = "".join(re.findall("(?:To approve, enter|Press 1 to hear).*", document.speech))
                 assert document.interruptible == (instructions if self.needs_whole_prompt else document.speech)
         except Exception as error:
             raise AssertionError(f"{self.platform.name}: {request}: {response.status} {body!r}") from error

@@ -76,7 +76,9 @@ def long_payees(cluster: Cluster) -> None:
         speech, texts = noting(cluster, attempt, 0)
         agi.play(cluster, attempt, speech, "1")
         request = texts.read_text().splitlines()[0]
-        assert phonemes([98500], "cmn")[0] in "".join(phonemes([request], "cmn")), request
+        # Without the tones, since the last one depends on what follows.
+        alone, whole = (re.sub(r"\d", "", "".join(phonemes([text], "cmn"))) for text in (98500, request))
+        assert alone in whole, request
         assert number > 0 or f"{payee}支付98500" in request, request
 
 
