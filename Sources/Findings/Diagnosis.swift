@@ -23,7 +23,7 @@ package enum Diagnosis {
         }
     }
 
-    /// Several nodes can report one flow or carrier. The leader's account is the newest.
+    /// Several nodes can report one flow or carrier; the leader's account is the newest.
     private static func reported(in cluster: ClusterFacts) -> [Finding] {
         let leader = cluster.nodes.filter { $0.number == cluster.leader }
         let others = cluster.nodes.filter { $0.number != cluster.leader }

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("status --can-stop")
 struct StopCheckTests {
-    /// Node 1 leads. `own` has what a node says of itself, if that is unusual.
+    /// Node 1 leads, and `own` has what a node says of itself, if that is unusual.
     private func reasons(
         stopping node: Int,
         of count: Int = 3,
