@@ -4,6 +4,7 @@ internal import Verification
 /// Reads the bodies of opens and callbacks, which IVRs send as JSON or as a form.
 enum FormBody {
     private static let contentType = "application/x-www-form-urlencoded"
+    private static let acceptedTypes = "application/json or \(contentType)"
 
     static func parse(_ request: Request) throws(Problem) -> JSONNode {
         if try isForm(request) { return try object(request.body) }
@@ -13,7 +14,7 @@ enum FormBody {
     /// Whether the body is a form; `curl -d` and Asterisk declare JSON as one too.
     private static func isForm(_ request: Request) throws(Problem) -> Bool {
         guard request.headers.hasMediaType(contentType) else {
-            try JSONBody.checkType(request.headers, expected: "application/json or \(contentType)")
+            try JSONBody.checkType(request.headers, expected: acceptedTypes)
             return false
         }
         // Skips white space and a byte order mark.

@@ -9,12 +9,14 @@ struct TwilioRequest {
     let request: Request
     let form: Form
     let level: FeatureLevel
-    /// A request to a step's URL wants a document, whatever other fields it has.
-    private let isStep: Bool
 
-    init(request: Request, form: Form, level: FeatureLevel) {
-        (self.request, self.form, self.level) = (request, form, level)
-        isStep = level.rules.tellsRequestsApart && StepQuery.isHandedOut(request)
+    /// A request to a step's URL wants a document, whatever other fields it has.
+    ///
+    /// This parses the query, so conditions ask it last.
+    private var isStep: Bool { level.rules.tellsRequestsApart && StepQuery.isHandedOut(request) }
+
+    private var isFromCall: Bool {
+        level.rules.tellsRequestsApart && (isAtFallbackURL || form.count("Digits") > 0) || isStep
     }
 
     /// Fields of callbacks about a recording, stream, transcription or conference; Twilio plays no response to them.
@@ -76,9 +78,6 @@ struct TwilioRequest {
     private func readUnnamed(into report: inout CallReport) throws(CallbackError) {
         let status = try form.text("CallStatus")
         if form.count("RecordingStatus") > 0, !isStep { return }
-        let isFromCall =
-            isStep
-            || level.rules.tellsRequestsApart && (isAtFallbackURL || form.count("Digits") > 0)
         if status == nil, form.count("AnsweredBy") > 0, !isFromCall {
             report.kind = .detection
             return
@@ -86,7 +85,7 @@ struct TwilioRequest {
         _ = try form.single("ErrorUrl")
         var digits = try form.single("Digits")
         if level.rules.tellsRequestsApart {
-            if !isStep, Self.otherSubjects.contains(where: { form.count($0) > 0 }) { return }
+            if Self.otherSubjects.contains(where: { form.count($0) > 0 }), !isStep { return }
             // After a `<Record>`, `Digits` is the key that stopped the recording.
             if form.count("RecordingUrl") > 0, try StepQuery.parse(request).count("step") == 0 {
                 digits = nil
