@@ -31,9 +31,13 @@ def members(value: object, path: str = "") -> set[str]:
     return {f"{path} " + {bool: "boolean", str: "string"}.get(type(value), "number")}
 
 
-def status(cluster: Cluster) -> set[str]:
+def summary(cluster: Cluster) -> dict:
     command = [cluster.binary, "status", "--json", "--cluster", cluster.directory / "cluster.json"]
-    return members(json.loads(subprocess.run(command, capture_output=True, check=False).stdout))
+    return json.loads(subprocess.run(command, capture_output=True, check=False).stdout)
+
+
+def status(cluster: Cluster) -> set[str]:
+    return members(summary(cluster))
 
 
 def situations(cluster: Cluster) -> Iterator[tuple[str, str]]:
@@ -58,6 +62,11 @@ def situations(cluster: Cluster) -> Iterator[tuple[str, str]]:
     restart()
     dial(BLOCKED, 3)
     yield "carrier that refuses many dials", "failed_dials"
+    # A follower probes the receiver only while a peer reports its failure, and the last node is soon alone.
+    wait_until(
+        "no node reaches the receiver",
+        lambda: all(node.get("avoids_leading") for node in summary(cluster)["nodes"]),
+    )
     assert cluster.request(1, "POST", "/v1/webhooks/crm/pause", role="operate")[0] == 200
     yield "paused webhook", "paused_webhooks[]"
     cluster.stop(3, signal.SIGKILL)
