@@ -160,7 +160,13 @@ struct ServiceFaultPropertyTests {
         #expect(moved == 0)
         guard draw.kind == .checker || draw.failure != .status(429) && draw.extent != .realLimit
         else { return }
-        let (late, allowed) = (others.late(at: draw.kind), others.count / 100)
+        // If HEAD cannot clear a few failures in a row, the leader's work waits for its peers' probes.
+        let leader = try traffic.cluster.leader()
+        let waitsForPeers =
+            draw.probeFailure != nil && service.probes.contains { $0.node != leader }
+        let limit = Duration.seconds(draw.kind == .receiver && waitsForPeers ? 5 : 2)
+        let late = others.late(at: draw.kind, after: limit)
+        let allowed = others.count / 100
         #expect(late <= allowed, "only the failed requests suffer")
     }
 
@@ -218,6 +224,12 @@ struct ServiceFaultPropertyTests {
         let allowed = draw.kind == .receiver && status == 503 ? 7 * limit / 2 : 2 * limit
         // Where HEAD always fails, each node may send one whole series of probes, whatever the limit.
         let series = draw.probeFailure == nil ? 0 : 17 * traffic.cluster.numbers.count
+        guard draw.kind != .carrier || draw.carriers == 1 else {
+            // A dial that can fail over does not wait for a full carrier, but asks it only once.
+            let dials = service.exchanges[before...].map { traffic.call(of: $0).number }
+            #expect(Set(dials).count == dials.count && service.probes.isEmpty, "no storm")
+            return
+        }
         #expect(requests < allowed * seconds + series, "no storm")
     }
 }

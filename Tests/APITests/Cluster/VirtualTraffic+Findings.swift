@@ -50,7 +50,7 @@ extension Sequence<VirtualTraffic.Call> {
     }
 
     /// Counted from the open, which is stricter than a comparison with a run without faults.
-    func late(at kind: VirtualTraffic.Kind) -> Int {
-        count { call in !call.hasPassed || call.wait[kind].map { $0 > .seconds(2) } ?? true }
+    func late(at kind: VirtualTraffic.Kind, after limit: Duration = .seconds(2)) -> Int {
+        count { call in !call.hasPassed || call.wait[kind].map { $0 > limit } ?? true }
     }
 }
