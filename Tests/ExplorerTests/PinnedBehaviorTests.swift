@@ -157,10 +157,12 @@ struct PinnedBehaviorTests {
 
     @Test(
         "every sequence of events gives the pinned bytes",
-        arguments: [FeatureLevel.two, .three, .four, .five, .six]
+        arguments: hashes.keys.sorted()
     )
     func pinned(level: FeatureLevel) {
-        for depth in 3...explorationDepth {
+        // Older levels share most rules with the last one, so only `Tests/run --deep` goes further in them.
+        let goesDeep = level == Self.hashes.keys.max() || explorationDepth >= 5
+        for depth in 3...(goesDeep ? explorationDepth : 3) {
             let hashes = Scenario.all(at: level).map {
                 Exploration($0, depth: depth, playsHonestPerson: false).hash
             }
