@@ -4,9 +4,9 @@ import Verification
 
 /// Responses are recomputed, not stored, so an edit of the rules could change the answers of old attempts.
 ///
-/// There is one hash per scenario. They are from commit 90838736, for level 4 from defb77a7, for 5 from 3cfaaefe, and
-/// for 6 from b8a0e6fc. Change them only together with the explorer's events or scenarios, and take the new ones before
-/// you touch a rule.
+/// There is one hash per scenario. They are from commit 90838736, for level 4 from defb77a7, for 5 from 3cfaaefe, for
+/// 6 from b8a0e6fc, and for 7 from 27d0deb4. Change them only together with the explorer's events or scenarios, and take
+/// the new ones before you touch a rule.
 @Suite("the released levels keep their responses and state digests")
 struct PinnedBehaviorTests {
     /// By level and depth.
@@ -151,6 +151,41 @@ struct PinnedBehaviorTests {
                 0x7541_b37b_7378_37c5, 0x9e2b_76c2_8f2f_6dbb, 0x6174_2dce_0b13_77af,
                 0xd959_0e27_2e99_30ce, 0x9c01_dbcd_321a_dc9a, 0x10df_c6a7_c517_1810,
                 0x44f7_ee6e_1b77_c260,
+            ],
+        ],
+        .seven: [
+            3: [
+                0x97a6_8826_9391_ae6e, 0x6e64_3257_b693_97b3, 0x1272_3187_773c_bf8f,
+                0x1406_1ed8_d0c5_384a, 0x9a1b_89f3_6971_a5e9, 0x8d3b_9e60_d356_9f8f,
+                0x5c80_f4d6_dd83_890a, 0x7110_d7c1_af37_b88c, 0x6c1a_f984_0ea5_daf8,
+                0x3d8a_f7c5_1cb3_92f9, 0x682c_9d31_7ba3_703e, 0xd05c_3665_2da0_34ef,
+                0x9f61_74ff_66b1_b1bb, 0xd758_f6d4_b777_b8a9, 0xdea1_66a0_b2f8_85d6,
+                0xc83a_978f_4432_710a, 0x7c0d_1467_2b64_6808, 0xf47a_8d2a_0b8e_3907,
+                0x46d9_3350_50dd_b1d9, 0x486f_f2b8_f1ea_6bb7, 0xbf01_881b_cf8f_db17,
+                0x3b31_8220_4dcc_1dd6, 0x608f_0291_e888_5898, 0xc4ab_d1d5_b494_c4a9,
+                0xce08_cb9b_4b54_8cbd,
+            ],
+            4: [
+                0x139d_8b40_84a7_966a, 0x36bd_a8f9_1842_4201, 0x5f99_9e17_8a92_01b2,
+                0xdb13_0acc_e23e_8489, 0xd35b_c011_de3c_d5f1, 0xcbf7_4be1_1947_17d6,
+                0xd4e1_7f9f_26d1_c59c, 0xa99d_286c_dd45_7c47, 0x2021_cbaf_6d8b_474b,
+                0xab23_cd4c_907b_694b, 0xb4b4_11b0_c315_4171, 0x6f5b_7980_35df_7660,
+                0x4e4b_f32b_a2f0_cadb, 0x555d_e8cc_318f_3396, 0x811b_57eb_ba04_9be6,
+                0xd8b9_c802_9859_5a46, 0x96ac_5077_703e_39d0, 0x28b1_644d_0fd0_2e12,
+                0xa3fd_b4c4_bccd_9535, 0xd8f6_afe8_15d8_2c53, 0x9380_70fa_f1dc_14a0,
+                0xb05c_7d80_5134_a623, 0x3f1d_1d1c_df78_5550, 0x53dc_8568_6006_67a3,
+                0xa40b_7376_9a94_6863,
+            ],
+            5: [
+                0x2efa_29fd_061a_eff6, 0xd938_1352_b315_1965, 0x7d6e_b1da_d661_4b7c,
+                0xd4b3_e2ae_3fcf_95aa, 0x8cd2_6f77_b380_ffe9, 0x189f_bfd4_aa70_13af,
+                0xc054_89c6_ea95_8071, 0xf7b1_abff_8dcc_6235, 0xa028_bc81_9bc7_85c3,
+                0x21d8_c0c3_851a_b6b6, 0xd0af_4dde_4330_983f, 0x276b_cc47_be01_54d8,
+                0x8db3_a735_ace5_18ee, 0x00f9_f5e0_2997_911e, 0x2d1f_afe7_2c3d_9cd1,
+                0x442c_c1b0_913c_f5e9, 0xa2f3_6f11_0083_f276, 0x9b70_4481_454d_1f74,
+                0xe214_6c21_d683_c332, 0x5af6_c892_70ed_5a65, 0x4769_1d00_404c_806b,
+                0x9edd_9f4c_fae8_d30f, 0x1368_b07a_30db_2150, 0x69fe_b480_9e4d_3b91,
+                0x9d29_ac90_10f8_5c69,
             ],
         ],
     ]
