@@ -289,7 +289,7 @@ package struct WebhookDispatcher {
             // The endpoint may have lost the item's flow since its first try.
             if let item = items.first, filter.allows(item) {
                 deliveries.append(begin(item, isRetry: true, &session))
-            } else if let item = items.first, peerThatSends(item, replica, now) != nil {
+            } else if let item = items.first, !peersThatSend(item, replica, now).isEmpty {
                 let due = time.milliseconds + Self.deferralMilliseconds
                 session.state.retries[place].dueAt.milliseconds = due
                 next = min(next, due)
@@ -331,17 +331,26 @@ package struct WebhookDispatcher {
                 }
                 if filter.allows(item) {
                     deliveries.append(begin(item, isRetry: false, &session))
-                } else if let peer = peerThatSends(item, replica, now) {
+                } else if let peer = reachablePeerThatSends(item, replica, now) {
                     postpone(item, for: peer, &session)
                 }
             }
         }
     }
 
-    private func peerThatSends(_ item: FeedItem, _ replica: borrowing ReplicaNode, _ now: Instant)
-        -> NodeID?
+    private func peersThatSend(_ item: FeedItem, _ replica: borrowing ReplicaNode, _ now: Instant)
+        -> [PeerState]
     {
-        replica.peerStates.first { $0.webhook(name, at: now)?.allows(item) == true }?.node
+        replica.peerStates.filter { $0.webhook(name, at: now)?.allows(item) == true }
+    }
+
+    /// A node that is down cannot be reloaded, so its settings postpone no further item.
+    private func reachablePeerThatSends(
+        _ item: FeedItem,
+        _ replica: borrowing ReplicaNode,
+        _ now: Instant
+    ) -> NodeID? {
+        peersThatSend(item, replica, now).first { replica.isReachable($0, at: now) }?.node
     }
 
     /// Nobody knows whose settings are newer, so the item waits among the retries until they agree.

@@ -87,6 +87,25 @@ struct WebhookReloadTests {
         }
     }
 
+    @Test("a dead node's settings keep no outcome of a dropped flow for its return")
+    func narrowedBesideDeadNode() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app', 'otp']")
+            cluster.replicas.run(for: .seconds(2))
+            let leader = try cluster.leader()
+            let dead = leader % 3 + 1
+            cluster.kill(dead)
+            let running = cluster.numbers.filter { $0 != dead }
+            try cluster.reload(running, replacing: ", 'otp']", with: "]")
+            for (attempt, flow) in [("foreign", "otp"), ("own", "app")] {
+                _ = try cluster.open(attempt, at: leader, body: #"{"flow":"\#(flow)"}"#)
+                try cluster.report(attempt, #"{"event":"cancel"}"#, at: leader)
+            }
+            #expect(cluster.posted() == ["own"])
+            #expect(try cluster.webhooks().contains(#""retries":0"#))
+        }
+    }
+
     @Test("a new webhook starts at the first node's reload")
     func added() throws {
         try withCluster { cluster in
