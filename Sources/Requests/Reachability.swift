@@ -25,6 +25,8 @@ package struct Reachability: Sendable {
     private static let roundIntervalIfLimited = Duration.milliseconds(1200)
     /// How long an answered request shows that this node reaches the service.
     private static let answerLifetime = Duration.seconds(30)
+    /// How long the probe after a shared outage has for its response.
+    private static let lastProbeTime = Duration.milliseconds(500)
     /// Each judgement in a row lasts twice as long as the last, up to so many times.
     private static let maxDoublings = 4
 
@@ -110,8 +112,12 @@ package struct Reachability: Sendable {
     }
 
     /// A peer has begun to reach the service, so an outage may be over.
-    package mutating func probeSoon(at now: Instant) {
-        if let fault { probes[fault]?.start(at: now) }
+    ///
+    /// If it `wasShared` by all nodes, the judgement expires unless a probe clears it first.
+    package mutating func probeSoon(wasShared: Bool, at now: Instant) {
+        guard let fault else { return }
+        probes[fault]?.start(at: now)
+        if wasShared { ejectedUntil = now.advanced(by: Self.lastProbeTime) }
     }
 
     private mutating func suspect(

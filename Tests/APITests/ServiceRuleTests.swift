@@ -81,6 +81,22 @@ struct ServiceRuleTests {
         #expect(traffic.term == term)
     }
 
+    @Test("all nodes try a checker again once their shared outage ends, although HEAD still fails")
+    func sharedOutage() throws {
+        let traffic = try VirtualTraffic([.checker])
+        traffic[.checker].probeFailure = .status(502)
+        traffic[.checker].faults = [.init(failure: .status(502))]
+        try traffic.play(perSecond: 6, seconds: 6)
+        traffic[.checker].faults = []
+        traffic.nodes = [1]
+        try traffic.burst(1)
+        try traffic.wait(seconds: 2)
+        traffic.nodes = [2, 3]
+        let later = try traffic.play(perSecond: 2, seconds: 3)
+        try traffic.wait(seconds: 2)
+        #expect(later.lost(at: .checker) == [])
+    }
+
     @Test("a judgement expires without another request", arguments: VirtualTraffic.Kind.allCases)
     func expiry(kind: VirtualTraffic.Kind) throws {
         let traffic = try VirtualTraffic([kind])

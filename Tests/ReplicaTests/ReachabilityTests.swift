@@ -44,7 +44,7 @@ struct ReachabilityTests {
         #expect(service.isUnreachable == (result != nil))
         #expect(sweep(18, result: result) == [1, 1])
         #expect(service.isUnreachable)
-        service.probeSoon(at: now)
+        service.probeSoon(wasShared: false, at: now)
         #expect(sweep(1, result: .probePassed(.connection)) == [1])
         #expect(!service.isUnreachable)
     }

@@ -44,7 +44,7 @@ struct ServiceGroup {
     /// Sends the probes that are due; call it a few times a second, in any role.
     mutating func probe(_ replica: inout ReplicaNode, at now: Instant) {
         let before = exchange(&alternatives, with: [:])
-        down = []
+        let wereDown = exchange(&down, with: [])
         for member in members {
             let asked = egress.asked(about: member.name, replica, at: now)
             member.client.watch(member.target, asked: asked, log: log, at: now)
@@ -61,7 +61,8 @@ struct ServiceGroup {
             )
             if !found.peers.isEmpty {
                 alternatives[member.name] = found.peers
-                if before[member.name] == nil { member.client.monitor.probeSoon(at: now) }
+                guard before[member.name] == nil else { continue }
+                member.client.monitor.probeSoon(wasShared: wereDown.contains(member.name), at: now)
             } else if found.isComplete {
                 down.insert(member.name)
             }

@@ -49,7 +49,9 @@ package final class ServiceMonitor {
         )
     }
 
-    func probeSoon(at now: Instant) { reachability.probeSoon(at: now) }
+    func probeSoon(wasShared: Bool, at now: Instant) {
+        reachability.probeSoon(wasShared: wasShared, at: now)
+    }
 
     /// Also keeps the error for the log.
     private func failedStep(of result: OutboundResult?) -> Reachability.Step? {
