@@ -39,6 +39,21 @@ struct CutOffCallTests {
         #expect(try phone.follow().status == (isDialled && peers == .unreachable ? 503 : 200))
     }
 
+    @Test(
+        "stays if the peers were lost in turn, since the fallback URL's node has no majority either"
+    )
+    func lostInTurn() throws {
+        let cluster = try VirtualCluster(nodes: 3, timers: "")
+        let phone = try call(isDialled: true, in: cluster)
+        cluster.healthOfDeadNodes = .unreachable
+        for node in cluster.numbers where node != phone.node {
+            cluster.replicas.run(for: .seconds(5))
+            cluster.kill(node)
+        }
+        #expect(try phone.press(VirtualCluster.digits).isHold)
+        #expect(try phone.follow().isHold)
+    }
+
     @Test("notices nothing of an election")
     func election() throws {
         let cluster = try VirtualCluster(nodes: 3, timers: "")

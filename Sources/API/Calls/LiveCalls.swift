@@ -23,6 +23,8 @@ package final class LiveCalls {
 
     /// A call that is held for so long goes to its fallback URL, if others may be able to decide.
     private static let fallbackAfterMilliseconds: UInt64 = 8000
+    /// One cut of the network silences all peers within so long.
+    private static let cutSpread = Duration.seconds(2)
     /// About a minute, after which no node is taken to have the checker.
     private static let maxHoldsForChecker: UInt32 = 30
 
@@ -172,11 +174,22 @@ package final class LiveCalls {
             metrics.movedCalls += 1
             return .refuse(reason)
         case .fallbackURL
-        where replica.isWithoutQuorum(at: clocks.now) && hasOwnFallback(platform, exchange, replica):
+        where isCutOff(replica, at: clocks.now) && hasOwnFallback(platform, exchange, replica):
             // The hold has no pause: it only puts the digits' digest into the URL that will fail.
             return received.hold == nil
                 ? .hold(movingTo: received.calledOrigin, else: reason) : .refuse(reason)
         case .here, .fallbackURL: return .hold(movingTo: nil, else: reason)
+        }
+    }
+
+    /// Whether a majority has fallen silent together; peers that did so in turn have probably failed.
+    private func isCutOff(_ replica: borrowing ReplicaNode, at now: Instant) -> Bool {
+        guard replica.isWithoutQuorum(at: now) else { return false }
+        let members = replica.raft.membership
+        let times = replica.peerStates.filter { members.isVoter($0.node) }.compactMap(\.lastHeardAt)
+        return times.contains { first in
+            times.count(where: (first...first.advanced(by: Self.cutSpread)).contains)
+                >= members.quorum
         }
     }
 
