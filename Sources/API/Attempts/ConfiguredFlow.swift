@@ -68,10 +68,17 @@ package struct ConfiguredFlow: Sendable {
     private func definition(in language: String?) -> FlowDefinition {
         guard let language else { return definition }
         let all = [definition] + translations
-        return all.first { $0.language.lowercased() == language.lowercased() }
-            ?? SpokenLanguage(language).nearest(in: all) { SpokenLanguage($0.language) }
-            ?? all.first { LanguageTag.primary($0.language) == LanguageTag.primary(language) }
-            ?? definition
+        if let exact = all.first(where: { $0.language.lowercased() == language.lowercased() }) {
+            return exact
+        }
+        let asked = SpokenLanguage(language)
+        let primary = LanguageTag.primary(language)
+        // A similar region is only a guess, and may have another currency than the flow's own.
+        guard LanguageTag.primary(definition.language) != primary else {
+            return all.first { asked.isSame(as: SpokenLanguage($0.language)) } ?? definition
+        }
+        return asked.nearest(in: all) { SpokenLanguage($0.language) }
+            ?? all.first { LanguageTag.primary($0.language) == primary } ?? definition
     }
 }
 

@@ -27,7 +27,9 @@ package struct SpokenLanguage: Sendable {
     /// In lower case; empty if the tag has none.
     var region: String { place.first ?? "" }
 
-    func isSame(as other: SpokenLanguage) -> Bool { name == other.name && place == other.place }
+    package func isSame(as other: SpokenLanguage) -> Bool {
+        name == other.name && place == other.place
+    }
 
     func nearest(in entries: [VoiceCatalog.Entry]) -> VoiceCatalog.Entry? {
         nearest(in: entries, by: \.language)
