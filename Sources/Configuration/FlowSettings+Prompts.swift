@@ -45,6 +45,7 @@ extension FlowSettings {
             (builtIn ?? .english).revised(for: language),
             voice: voice
         )
+        separateNumbers()
         checkFullPrompt(fields)
         checkVariables(fields)
         if builtIn == nil { warnOfMissingTranslations(given, fields) }
@@ -96,6 +97,14 @@ extension FlowSettings {
             for occasion in Prompt.allCases {
                 call?[occasion].text.replace("{\(name)}", with: word)
             }
+        }
+    }
+
+    /// Full-width marks have no space behind them, so voices would read `{card}，{amount}` as one number.
+    private mutating func separateNumbers() {
+        let joint = /\}[，！？；：](?=[{\d])|\d[，！？；：](?=\{)/
+        for occasion in Prompt.allCases {
+            call?[occasion].text.replace(joint) { "\($0.output) " }
         }
     }
 
@@ -167,6 +176,12 @@ extension FlowSettings {
                     + (repeats ? "prompt instead" : "the English default")
             )
         }
+        guard Prompt.keyedCode.isHeard(in: flow) else { return }
+        fields.document.warn(
+            fields.path.appending(Prompt.code.setting),
+            "after it, callers in \(language) are asked in English to confirm a fraud digit that is in the code; "
+                + "set the flow's fraud_key to \"*\", which needs no confirmation"
+        )
     }
 
     /// Reads one voice for all platforms, or an object of voices by platform.

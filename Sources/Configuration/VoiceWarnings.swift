@@ -26,14 +26,14 @@ package enum VoiceWarnings {
             let limits = EspeakLimits(language: language)
             let problem =
                 if let numbers = limits.wrongNumbers {
-                    "espeak-ng and Piper cannot say \(numbers) in \(language), so verdict agi ends such calls"
+                    "espeak-ng and Piper cannot say \(numbers) in \(language), so verdict agi ends such calls if they have variables"
                 } else if limits.lacksKanji {
                     "espeak-ng, the default voice, cannot read the kanji of \(language)"
                 } else {
                     "the speech command must choose its voice by {voice} or {language}, or \(language) gets English numbers"
                 }
             return
-                "flows.\(flow.name): on Asterisk, \(problem); once the PBX has a voice for it, name that in voice.asterisk"
+                "flows.\(flow.name): on Asterisk, \(problem); once the PBX has a voice without that fault, name it in voice.asterisk"
         }
     }
 

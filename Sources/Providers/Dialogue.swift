@@ -295,6 +295,9 @@ package struct Dialogue {
                 "\(speech.audio) \(PercentEncoding.encode(speech.text.utf8))"
             )
         }
+        if provider.name == AsteriskProvider.name, !variables.isEmpty {
+            response.headers.append(AsteriskProvider.variablesHeader, "true")
+        }
         return response
     }
 

@@ -195,4 +195,40 @@ struct ListeningTests {
             }
         }
     }
+
+    @Test("a similar region does not replace the flow's own language")
+    func ownLanguage() throws {
+        let rows = [
+            (own: "es-MX", other: "es-ES", asked: "es", given: "es-MX"),
+            (own: "es-US", other: "es-MX", asked: "es-CO", given: "es-US"),
+            (own: "es-US", other: "es-MX", asked: "es_MX", given: "es-MX"),
+            (own: "zh-HK", other: "zh-CN", asked: "zh", given: "zh-HK"),
+            (own: "zh-CN", other: "zh-HK", asked: "zh-Hant-HK", given: "zh-HK"),
+        ]
+        try withCluster(nodes: 1, starts: false) { cluster in
+            let flows = rows.enumerated().map {
+                "f\($0): { kind: 'approve', language: '\($1.own)', prompt: 'Pay?', "
+                    + "languages: { '\($1.other)': { prompt: 'Pay?' } } }"
+            }
+            try cluster.start(flows: flows.joined(separator: ","))
+            for (number, row) in rows.enumerated() {
+                let body = #"{"flow":"f\#(number)","language":"\#(row.asked)"}"#
+                let response = try cluster.open("va_\(number)", at: 1, body: body).text
+                #expect(response.contains(#""language":"\#(row.given)""#), "\(row): \(response)")
+            }
+        }
+    }
+
+    @Test("a full-width comma does not join a variable to another number")
+    func fullWidthComma() throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            try cluster.start(
+                flows: "pay: { kind: 'approve', prompt: '{card}，{sum}，7，{sum}元，费1，500元' }"
+            )
+            let body = #"{"flow":"pay","variables":{"card":"4","sum":"500"}}"#
+            _ = try cluster.open("va_1", at: 1, body: body)
+            let document = try Phone(cluster, "va_1").post().text
+            #expect(document.contains("4， 500， 7， 500元，费1，500元"), "\(document)")
+        }
+    }
 }

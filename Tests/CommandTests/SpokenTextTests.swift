@@ -28,9 +28,10 @@ struct SpokenTextTests {
         #expect(SpokenText.of(text.replacing("您好, ", with: "您好，")) == text)
     }
 
-    @Test("a full-width mark does not join two numbers", arguments: "，！？；：")
-    func separateNumbers(mark: Character) {
-        #expect(SpokenText.of("尾号1 2 3 4\(mark)500 元").contains(" 500 元"))
+    @Test("a full-width comma between digits does not split their number")
+    func fullWidthComma() {
+        #expect(SpokenText.of("９８，５００円，费1，500元") == "98,500円, 费1,500元")
+        #expect(SpokenText.of("尾号1 2 3 4， 500 元").contains(" 500 元"))
     }
 
     @Test("the voice gets each number and short name whole", arguments: 1...300)

@@ -80,6 +80,16 @@ struct ConfigurationPromptTests {
         #expect(notes[2].contains("cannot say numbers from 11 on in gn"))
     }
 
+    @Test(
+        "a language without built-in prompts is warned of the English one after a keyed code",
+        arguments: [("nl", "9", true), ("nl", "*", false), ("de", "9", false)]
+    )
+    func keyedCode(language: String, key: String, warns: Bool) throws {
+        let settings = "kind: 'speak', language: '\(language)', fraud_key: '\(key)'"
+        let warnings = try read("app: { \(settings) },").warnings(with: SecretsFixture.read())
+        #expect(warnings.contains { $0.contains("asked in English") } == warns)
+    }
+
     @Test("a flow's own prompt gets instructions only if the flow has an entry_prompt")
     func instructions() throws {
         let settings =

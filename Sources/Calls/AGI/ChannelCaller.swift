@@ -30,6 +30,7 @@ final class ChannelCaller: Caller {
 
     /// A slow voice gets a code at once, with a sentence for each digit, so that it still pauses between them.
     func steps(of document: CallDocument) -> [CallDocument.Step] {
+        speechCommand.checksNumbers = document.hasVariables
         // A full stop after a digit would make an ordinal in some languages.
         let steps =
             speechCommand.isSlow

@@ -18,6 +18,8 @@ final class SpeechCommand {
     private(set) var hasTimedOut = false
 
     private(set) var isSlow = false
+    /// Whether a number that the voice would say like another is a failure, as it is in a payment.
+    var checksNumbers = false
     /// The prompt that is being made while another one plays.
     private var ahead: (speech: CallDocument.Speech, child: ChildProcess)?
 
@@ -42,7 +44,9 @@ final class SpeechCommand {
             $0.replacing("{language}", with: language).replacing("{voice}", with: voice)
         }
         let text = SpokenText.of(speech.text)
-        if let limits = limits(with: arguments, in: language), !limits.saysNumbers(in: text) {
+        if checksNumbers, let limits = limits(with: arguments, in: language),
+            !limits.saysNumbers(in: text)
+        {
             throw failure("cannot say \(limits.wrongNumbers ?? "numbers"); use another", speech)
         }
         do {
@@ -54,15 +58,14 @@ final class SpeechCommand {
 
     /// `nil` for a program whose faults are unknown.
     private func limits(with arguments: [String], in language: String) -> EspeakLimits? {
-        switch words[0].split(separator: "/").last {
-        case "piper": return EspeakLimits(language: language)
-        case "espeak-ng", "espeak":
-            // As in `-v uk+f3`; its default is English.
-            let voice = arguments.drop { $0 != "-v" }.dropFirst().first ?? "en"
-            return EspeakLimits(language: String(voice.prefix { $0 != "+" }))
-        default: return nil
-        }
+        guard isEspeak else { return program == "piper" ? EspeakLimits(language: language) : nil }
+        // As in `-v uk+f3`; its default is English.
+        let voice = arguments.drop { $0 != "-v" }.dropFirst().first ?? "en"
+        return EspeakLimits(language: String(voice.prefix { $0 != "+" }))
     }
+
+    private var program: Substring? { words[0].split(separator: "/").last }
+    private var isEspeak: Bool { program == "espeak-ng" || program == "espeak" }
 
     private func failure(_ problem: String, _ speech: CallDocument.Speech) -> CommandFailure {
         let language = speech.language ?? "en-US"
@@ -96,7 +99,8 @@ final class SpeechCommand {
                 return nil
             }
         }
-        if start.duration(to: .now) >= Self.slowTime { isSlow = true }
+        // A late espeak-ng means a busy host, and it would hurry through a joined code.
+        if start.duration(to: .now) >= Self.slowTime, !isEspeak { isSlow = true }
         switch child.end() {
         case .exited(0): break
         case .exited(let status): throw failure("has exited with status \(status)")

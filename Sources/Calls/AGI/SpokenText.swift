@@ -75,9 +75,16 @@ package enum SpokenText {
     }
 
     private static func normalized(_ text: String) -> [Unicode.Scalar] {
-        text.unicodeScalars.flatMap { scalar in
-            // Unlike the full-width marks, the plain ones end a clause only before a space, and join two numbers.
-            "，！？；：".unicodeScalars.contains(scalar) ? [plain(scalar), " "] : [plain(scalar)]
+        let written = Array(text.unicodeScalars)
+        let scalars = written.map(plain)
+        func isDigit(_ at: Int) -> Bool {
+            scalars.indices.contains(at) && ("0"..."9").contains(scalars[at])
+        }
+        return scalars.indices.flatMap { at -> [Unicode.Scalar] in
+            let isInNumber = isDigit(at - 1) && isDigit(at + 1)
+            // Unlike the full-width marks, the plain ones end a clause only before a space.
+            let endsClause = "，！？；：".unicodeScalars.contains(written[at]) && !isInNumber
+            return endsClause ? [scalars[at], " "] : [scalars[at]]
         }
     }
 

@@ -150,12 +150,13 @@ package struct CallPlayer {
             if case .first = kind { request.isAnsweredByMachine = caller.isMachine }
             if case .gathered = kind { request.hasTimedOut = caller.hasTimedOut }
             guard let page = try fetch(request, from: link) else { return nil }
-            let document: CallDocument
+            var document: CallDocument
             do throws(DocumentError) {
                 document = try platform.document(page.body, from: page.url)
             } catch {
                 throw CommandFailure(.no, "\(platform.name) cannot run the response: \(error)")
             }
+            document.hasVariables = page.delivery?.hasVariables == true
             var next = try run(document, recordings: page.delivery?.recordings ?? [:], caller)
             if case .request = next {
                 if document.asksForKeys {

@@ -1,6 +1,7 @@
 package import Client
 import Glibc
 package import HTTP
+import Providers
 
 /// Carries the requests of a call to the nodes of a cluster file, and never to another host.
 package final class CallTransport {
@@ -34,6 +35,9 @@ package final class CallTransport {
         var disposition: String? { response.headers.first("verdict-disposition") }
         var pending: String? { response.headers.first("verdict-pending") }
         var isHold: Bool { pending == "hold" }
+        var hasVariables: Bool {
+            response.headers.count(AsteriskProvider.variablesHeader.lowercased()) > 0
+        }
         var isAtFallbackURL: Bool { request.url.target.hasSuffix("fallback=1") }
 
         /// The words of the document's recordings, by URL.

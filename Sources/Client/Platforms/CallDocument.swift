@@ -60,6 +60,8 @@ package struct CallDocument: Sendable {
     package var steps: [Step]
     /// Where a platform without status callbacks reports a hang-up during this document.
     package var hangupLink: CallLink?
+    /// Its attempt has variables, such as an amount; only responses for Asterisk say so.
+    package var hasVariables = false
 
     /// The steps with words that only pauses divide, such as a spoken code, joined into one.
     package func joinedSteps(by join: (String, String) -> String) -> [Step] {

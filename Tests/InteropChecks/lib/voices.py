@@ -61,6 +61,9 @@ def voice_without_numbers(cluster: Cluster) -> None:
         attempt = open_attempt(cluster, language, flow="all", language=language, variables={"amount": "250 EUR"})
         error = agi.play(cluster, attempt, ESPEAK, "1")["error"]
         assert (state(cluster, attempt), "cannot say numbers" in error) == (expected, expected == "open"), error
+    # A number in the operator's own words is no amount.
+    assert not agi.play(cluster, open_attempt(cluster, "hotline", flow="hotline"), ESPEAK, "1")["error"]
+    assert state(cluster, "hotline") == "verified"
 
 
 def noting(cluster: Cluster, attempt: str, delay: float) -> tuple[list[str], Path]:
@@ -90,6 +93,16 @@ def slow_voice(cluster: Cluster) -> None:
     assert "4! 8! 2! 7! 1! 3." in reading, reading
 
 
+def late_espeak(cluster: Cluster) -> None:
+    attempt = open_attempt(cluster, "late", flow="otp", challenge={"digits": "482713"})
+    speech, texts = noting(cluster, attempt, 0.6)
+    program = cluster.directory / "espeak-ng"
+    program.write_text(f"#!/bin/sh\n{speech[-1].replace('{language}', 'en')}\n")
+    program.chmod(0o755)
+    assert not agi.play(cluster, attempt, [str(program)], "1")["error"]
+    assert "8," in texts.read_text().splitlines(), "each digit is a text of its own"
+
+
 def time_piper(cluster: Cluster) -> None:
     listed = re.search(r"^speech: (\[.*?),\s*\],", Path("docs/connect/asterisk.md").read_text(), re.M | re.S)
     seconds = {}
@@ -106,6 +119,7 @@ def main() -> None:
         prompt = {"prompt": "{amount}."}
         flows = {
             "all": prompt | {"kind": "approve", "languages": dict.fromkeys(espeak_voices(), prompt)},
+            "hotline": {"kind": "approve", "language": "uk", "prompt": "(044) 3901234. 1."},
             "chinese": {"kind": "approve", "language": "zh-CN", "prompt": CHINESE},
         }
         cluster.configure({"flows: {": f"flows: {json.dumps(flows)[:-1]},"})
@@ -114,6 +128,7 @@ def main() -> None:
         voice_without_numbers(cluster)
         long_payees(cluster)
         slow_voice(cluster)
+        late_espeak(cluster)
         if os.environ.get("PIPER"):
             time_piper(cluster)
 
