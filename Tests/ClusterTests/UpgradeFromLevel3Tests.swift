@@ -32,14 +32,14 @@ extension ClusterTests {
     /// No answer depends on the date: the log sets a retention of 100 years, the guess locks have no end,
     /// and the fraud locks ended during the recording.
     ///
-    /// Levels 4 to 7 have their additions twice: attempts named `*_1` are in the directory's checkpoint, and `*_2`
+    /// Levels 4 to 8 have their additions twice: attempts named `*_1` are in the directory's checkpoint, and `*_2`
     /// in the log after it. `spanning` is open in the checkpoint. `f0` and its like fill the first index file.
     /// From level 6, the clock leapt five minutes ahead and returned, once before the checkpoint and once after it.
-    /// At level 7, the node twice started from a copy. The checkpoint is that of the second restore entry, so
+    /// From level 7, the node twice started from a copy. The checkpoint is that of the second restore entry, so
     /// `resumed_2`, `lost_2` and `queued*_1` are open in it.
     @Suite("upgrades from level 3 and later")
     struct UpgradesFromLevel3 {
-        static let releases = (3...7).map(OldRelease.init)
+        static let releases = (3...8).map(OldRelease.init)
 
         private func prepare(_ cluster: LocalCluster, for old: OldRelease) throws -> Services {
             try old.adopt(cluster)
