@@ -219,17 +219,21 @@ struct ServiceFaultPropertyTests {
             perSecond: draw.kind == .checker ? limit * 3 / 2 : limit * 3,
             seconds: seconds
         )
-        let requests = service.exchanges.count - before + service.probes.count
+        var requests = service.exchanges.count - before
+        if draw.probeFailure == nil {
+            requests += service.probes.count
+        } else {
+            // Only a real request can end a series of probes, whatever the limit.
+            #expect(service.probes.count < 2 * seconds * traffic.cluster.numbers.count, "no storm")
+        }
         // A bare 503 lowers the rate only once two thirds of the tries fail.
         let allowed = draw.kind == .receiver && status == 503 ? 7 * limit / 2 : 2 * limit
-        // Where HEAD always fails, each node may send one whole series of probes, whatever the limit.
-        let series = draw.probeFailure == nil ? 0 : 17 * traffic.cluster.numbers.count
         guard draw.kind != .carrier || draw.carriers == 1 else {
             // A dial that can fail over does not wait for a full carrier, but asks it only once.
             let dials = service.exchanges[before...].map { traffic.call(of: $0).number }
             #expect(Set(dials).count == dials.count && service.probes.isEmpty, "no storm")
             return
         }
-        #expect(requests < allowed * seconds + series, "no storm")
+        #expect(requests < allowed * seconds, "no storm")
     }
 }
