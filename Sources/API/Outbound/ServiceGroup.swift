@@ -21,8 +21,8 @@ struct ServiceGroup {
 
     /// For each unreachable service that others reach, by its name: those peers.
     private(set) var alternatives: [String: [NodeID]] = [:]
-    /// The unreachable services that no peer reaches either.
-    private var down: Set<String> = []
+    /// The unreachable services that no peer reaches either, with their counts of ended requests.
+    private var down: [String: Int] = [:]
     /// As of the last report; while that holds, a success changes nothing.
     private(set) var wereAllReached = true
     private var egress: Egress
@@ -38,13 +38,13 @@ struct ServiceGroup {
 
     /// For an unreachable service: whether it is known yet if a peer reaches it.
     func havePeersAnswered(about name: String) -> Bool {
-        alternatives[name] != nil || down.contains(name)
+        alternatives[name] != nil || down[name] != nil
     }
 
     /// Sends the probes that are due; call it a few times a second, in any role.
     mutating func probe(_ replica: inout ReplicaNode, at now: Instant) {
         let before = exchange(&alternatives, with: [:])
-        let wereDown = exchange(&down, with: [])
+        let wereDown = exchange(&down, with: [:])
         for member in members {
             let asked = egress.asked(about: member.name, replica, at: now)
             member.client.watch(member.target, asked: asked, log: log, at: now)
@@ -62,9 +62,11 @@ struct ServiceGroup {
             if !found.peers.isEmpty {
                 alternatives[member.name] = found.peers
                 guard before[member.name] == nil else { continue }
-                member.client.monitor.probeSoon(wasShared: wereDown.contains(member.name), at: now)
+                // After a further failure here, the peers may have reached it all along.
+                let wasShared = wereDown[member.name] == member.client.monitor.endedRequests
+                member.client.monitor.probeSoon(wasShared: wasShared, at: now)
             } else if found.isComplete {
-                down.insert(member.name)
+                down[member.name] = member.client.monitor.endedRequests
             }
         }
     }

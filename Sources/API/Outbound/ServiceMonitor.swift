@@ -7,6 +7,8 @@ import Requests
 /// Feeds one service's `Reachability` with what its client reports, and logs each change.
 package final class ServiceMonitor {
     fileprivate var reachability = Reachability()
+    /// Real requests, without probes.
+    private(set) var endedRequests = 0
     private let origin: WebOrigin
     private let mayLimitWith503: Bool
     private var lastError: String?
@@ -23,6 +25,7 @@ package final class ServiceMonitor {
 
     package func requestEnded(_ result: OutboundResult, at now: Instant) {
         if case .failed(let failure) = result, failure.isStaleConnection { return }
+        endedRequests += 1
         guard let step = failedStep(of: result) else {
             return reachability.record(.answered, at: now)
         }
