@@ -26,6 +26,8 @@ MACHINE_WARNINGS = {"VerdictCommitsSlow", "VerdictDiskSlow", "VerdictCheckerSlow
 # Rows mostly wait, so several run at once. They share the browser.
 LANES = 4
 BROWSER = threading.Lock()
+# Nodes sample and share results once a second, so a row's few failures must be this much later than its successes.
+ORDER_SECONDS = 2.5
 
 Findings = list[dict[str, str]]
 
@@ -100,6 +102,7 @@ def play(row: Row, page: Browser) -> str:
         wait_until("the webhook is registered", lambda: scene.read("webhooks")["webhooks"][0]["registered"])
         scene.record(BEFORE, row.healthy)
         expect("a healthy cluster", lambda: scene.read("cluster")["findings"], {})
+        time.sleep(ORDER_SECONDS)
         row.cause(scene)
         scene.record(DURING, row.during or row.healthy, row.delay)
         judge_findings(scene, row.findings)
