@@ -39,7 +39,7 @@ STAND_INS = {
     "Tests/InteropChecks/tls.sh": "part tls",
     "Tests/seeds.txt": "1\n2",
 }
-LINT = {"format", "mutants--compile", "shellcheck", "ruff", "mypy", "eslint", "tsc"}
+LINT = {"format", "shellcheck", "ruff", "mypy", "eslint", "tsc"}
 TESTS = {"build", "mutants--check", "seeds-1", "seeds-2", "Explorer", "Raft", "Regions"}
 INTEROP = {"build", "sip", "tls"}
 ALL = LINT | TESTS | INTEROP
