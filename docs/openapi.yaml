@@ -402,6 +402,7 @@ paths:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
             Verdict-Pending: { $ref: "#/components/headers/Verdict-Pending" }
+            Verdict-Variables: { $ref: "#/components/headers/Verdict-Variables" }
           content:
             text/xml:
               schema: { type: string }
@@ -441,6 +442,7 @@ paths:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
             Verdict-Pending: { $ref: "#/components/headers/Verdict-Pending" }
+            Verdict-Variables: { $ref: "#/components/headers/Verdict-Variables" }
           content:
             text/xml:
               schema: { type: string }
@@ -483,6 +485,7 @@ paths:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
             Verdict-Pending: { $ref: "#/components/headers/Verdict-Pending" }
+            Verdict-Variables: { $ref: "#/components/headers/Verdict-Variables" }
           content:
             text/xml:
               schema: { type: string }
@@ -520,6 +523,7 @@ paths:
             Verdict-Node: { $ref: "#/components/headers/Verdict-Node" }
             Verdict-Disposition: { $ref: "#/components/headers/Verdict-Disposition" }
             Verdict-Pending: { $ref: "#/components/headers/Verdict-Pending" }
+            Verdict-Variables: { $ref: "#/components/headers/Verdict-Variables" }
           content:
             text/xml:
               schema: { type: string }
@@ -1488,6 +1492,11 @@ components:
         Marks a 2xx that is not a decision. `hold`: the call waits and repeats its request.
         `intake`: the status callback is queued durably on this node and is committed later.
       schema: { type: string, enum: [hold, intake] }
+    Verdict-Variables:
+      description: >-
+        Only for `asterisk`, where it marks each document of an attempt that has variables. `verdict agi` then refuses
+        a number that its voice cannot say, so a proxy must pass this header on.
+      schema: { type: string, const: "true" }
     Allow:
       description: The route's methods.
       schema: { type: string }
