@@ -96,7 +96,11 @@ struct RegionTests {
             cluster.healthOfDeadNodes = .unreachable
             for node in [2, 3] { cluster.kill(node) }
             try phone.press(VirtualCluster.digits)
-            for _ in 1...3 { try #require(try phone.follow().isHold) }
+            // The pauses outlast the 8 s after which a call with a fallback URL is refused.
+            for _ in 1...3 {
+                cluster.replicas.run(for: .seconds(4))
+                try #require(try phone.follow().isHold)
+            }
             for node in [2, 3] { try cluster.start(node) }
             try cluster.awaitReady()
             #expect(try phone.follow().passes)
