@@ -43,6 +43,8 @@ package struct Reachability: Sendable {
     private var ejections = 0
     private var inUseUntil = Instant(nanoseconds: 0)
     private var probes: [Step: ProbeSeries] = [:]
+    /// The steps at which peers fail; they need the results of those probes.
+    private var askedByPeers: Set<Step> = []
 
     package init() {}
 
@@ -68,6 +70,8 @@ package struct Reachability: Sendable {
             failedRequests = 0
             inUseUntil = now.advanced(by: Self.answerLifetime)
             probes[.connection]?.passed(at: now)
+            // Otherwise the probes that have failed so far would count against the next failed request.
+            if !askedByPeers.contains(.response) { probes[.response] = nil }
             clear()
         case .requestFailed(let step):
             failedRequests += 1
@@ -89,6 +93,7 @@ package struct Reachability: Sendable {
 
     /// Returns the probes to send; `asked` are the steps at which peers fail.
     package mutating func takeProbes(asked: Set<Step>, at now: Instant) -> [Step] {
+        askedByPeers = asked
         if let ejectedUntil, ejectedUntil <= now, failedStep == .response {
             self.ejectedUntil = nil
             failedStep = nil

@@ -3,11 +3,16 @@ import FoundationEssentials
 import Raft
 import Testing
 
+/// Seeds that have found a bug.
+private let pinnedSeeds: [UInt64] = [12_300_122]
+
 /// `FAULT_SEED` and `FAULT_RUNS` select other seeds.
-private func seeds() -> Range<UInt64> {
+private func seeds() -> [UInt64] {
     let environment = ProcessInfo.processInfo.environment
-    let first = environment["FAULT_SEED"].flatMap { UInt64($0) } ?? 1
-    return first..<first + (environment["FAULT_RUNS"].flatMap { UInt64($0) } ?? 24)
+    let chosen = environment["FAULT_SEED"].flatMap { UInt64($0) }
+    let first = chosen ?? 1
+    let runs = environment["FAULT_RUNS"].flatMap { UInt64($0) } ?? 24
+    return Array(first..<first + runs) + (chosen == nil ? pinnedSeeds : [])
 }
 
 @Suite("a small fault of another service does small harm")

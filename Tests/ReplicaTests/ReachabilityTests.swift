@@ -34,6 +34,19 @@ struct ReachabilityTests {
         #expect(!service.isSuspect && !service.isUnreachable)
     }
 
+    @Test("probes that failed before an answered request do not count after it")
+    mutating func answeredInBetween() {
+        let failure = Reachability.Event.probeFailed(.response, at: .response)
+        service.record(.requestFailed(.response), at: now)
+        #expect(sweep(3, result: failure) == [1, 4, 12])
+        #expect(service.isUnreachable)
+        service.record(.answered, at: now)
+        service.record(.requestFailed(.response), at: now)
+        #expect(!service.isUnreachable)
+        #expect(sweep(3, result: failure) == [1, 4, 12])
+        #expect(service.isUnreachable)
+    }
+
     @Test(
         "only all probes' failure or silence makes it unreachable",
         arguments: [Reachability.Event.probeFailed(.connection, at: .connection), nil]
