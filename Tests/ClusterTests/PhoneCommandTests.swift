@@ -166,7 +166,11 @@ extension ClusterTests {
                 #expect(try create(["StatusCallback": url, "SendDigits": "W321"]).status == 201)
                 #expect(try phone.exitStatus() == 0, "\(phone.errors)")
                 #expect(phone.output.contains("extension ,321"))
-                let events = try cluster.timeline("va_1", at: 1).entries.map(\.event)
+                // A late callback is acknowledged from the intake, before it is in the log.
+                let events: [String] = try eventually("the call's end is in the timeline") {
+                    let events = try cluster.timeline("va_1", at: 1).entries.map(\.event)
+                    return events.contains("ended") ? events : nil
+                }
                 #expect(events == ["opened", "answered", "digits", "ended"])
                 withExtendedLifetime(idle) {}
             }
