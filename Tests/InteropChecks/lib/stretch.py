@@ -19,7 +19,11 @@ BACKLOGS = ("verdict_webhook_lag", "verdict_webhook_retries")
 # These move only once an attempt has ended.
 OUTCOMES = ("verdict_flow_outcomes_total", "verdict_outcome_causes_total", "verdict_webhook_deliveries_total")
 # No call causes these. A busy machine may, and then they count once.
-ACCIDENTS = ("verdict_raft_leader_changes_total", "verdict_tls_handshake_failures_total")
+ACCIDENTS = (
+    "verdict_raft_leader_changes_total",
+    "verdict_raft_elections_won_total",
+    "verdict_tls_handshake_failures_total",
+)
 
 # A node's values by series. It is empty if the node does not respond, and None if it is no target.
 Scrape = dict[str, float] | None

@@ -262,6 +262,22 @@ tests:
         exp_samples: []
       - {eval_time: 15m, expr: *firing, exp_samples: [{labels: '{instance="a"}', value: 1}]}
 
+  - name: "VerdictLeaderUnstable: re-elections of one node count too"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_raft_leader_changes_total{job="verdict",instance="a"}', values: 1x15}
+      - {series: 'verdict_raft_elections_won_total{job="verdict",instance="a"}', values: 1+1x15}
+      # It wins every election of a rolling restart.
+      - {series: 'verdict_raft_leader_changes_total{job="verdict",instance="b"}', values: 0+1x4 4x10}
+      - {series: 'verdict_raft_elections_won_total{job="verdict",instance="b"}', values: 0+1x4 4x10}
+      # Both counts are high, and give one alert.
+      - {series: 'verdict_raft_leader_changes_total{job="verdict",instance="c"}', values: 0+1x15}
+      - {series: 'verdict_raft_elections_won_total{job="verdict",instance="c"}', values: 0+1x15}
+    promql_expr_test:
+      - eval_time: 15m
+        expr: 'count by (instance) (ALERTS{alertname="VerdictLeaderUnstable", alertstate="firing"})'
+        exp_samples: [{labels: '{instance="a"}', value: 1}, {labels: '{instance="c"}', value: 1}]
+
   - name: "VerdictRequestsFailing: failed health checks do not count"
     interval: 1m
     input_series:

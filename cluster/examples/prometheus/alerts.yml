@@ -64,7 +64,8 @@ groups:
         annotations:
           summary: >-
             Callers fail and nobody verifies, in these flows:
-            {{- range printf "work:verdict_failing:present{work='attempt', job=%q}" $labels.job | query }}
+            {{- range printf "work:verdict_failing:present{work='attempt', job=%q}" $labels.job
+            | query | sortByLabel "flow" }}
             {{ .Labels.flow }}{{ end }}.
           runbook_url: docs/operate/troubleshoot-calls.md#nobody-verifies
 
@@ -169,10 +170,13 @@ groups:
           runbook_url: docs/operate/troubleshoot-nodes.md#network
 
       - alert: VerdictLeaderUnstable
-        expr: increase(verdict_raft_leader_changes_total[15m]) > 6
+        # A starved leader may win each election that its pauses cause, which is no change of leader.
+        expr: |
+          increase(verdict_raft_leader_changes_total[15m]) > 6
+          or increase(verdict_raft_elections_won_total[15m]) > 6
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} saw more than 6 leader changes in 15 minutes."
+          summary: "{{ $labels.instance }} saw more than 6 leader changes or re-elections in 15 minutes."
           runbook_url: docs/operate/troubleshoot-nodes.md#network
 
   - name: verdict-requests
