@@ -6,6 +6,7 @@ struct ProgressOracle {
     let failover: UInt64
     private let began: UInt64
     private(set) var lastDecision: UInt64
+    private var lastLeader: Int?
     private var lateLeaders = 0
     private var transfersForReach = 0
     private var latePlacements = 0
@@ -28,12 +29,18 @@ struct ProgressOracle {
         // The first failover's time is for noticing the loss, and for a term that fails.
         bound = allowance + max(failover, previous?.failover ?? 0) + failover
         (began, lastDecision) = (now, now)
+        lastLeader = previous?.lastLeader
     }
 
     mutating func decided(at now: UInt64) { lastDecision = now }
 
-    mutating func leaderElected(at now: UInt64) {
-        defer { isPlacing = false }
+    /// A starved minority lengthens no timer, so such a leader's pauses cause elections, which it may win again.
+    mutating func leaderElected(_ node: Int, isStarvedMinority: Bool, at now: UInt64) {
+        defer {
+            isPlacing = false
+            lastLeader = node
+        }
+        if node == lastLeader, isStarvedMinority { return }
         guard now > began + 2 * bound else { return }
         lateLeaders += 1
         if isPlacing { latePlacements += 1 }

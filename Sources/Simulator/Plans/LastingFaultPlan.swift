@@ -11,6 +11,11 @@ struct LastingFaultPlan: Sendable {
         /// The process waits up to this long for each of its time slices.
         var starvation: UInt64 = 0
 
+        /// Nodes take a disk for slow from this time on.
+        private static let slowSync = 200 * WorldPlan.millisecond
+
+        var isPrompt: Bool { starvation == 0 && sync < Self.slowSync }
+
         func transmissionTime(bytes: Int) -> UInt64 {
             bytesPerSecond.map { UInt64(bytes) * WorldPlan.second / $0 } ?? 0
         }

@@ -43,6 +43,11 @@ extension World {
         queue.schedule(.probeProgress, at: now)
     }
 
+    /// Whether a majority runs without a starved process or a slow disk.
+    var hasPromptMajority: Bool {
+        hosts.count { $0.process != nil && $0.slowness.isPrompt } > hosts.count / 2
+    }
+
     /// Tries every majority of the running nodes.
     private func fastestFailover() -> UInt64 {
         let running = hosts.filter { $0.process != nil }

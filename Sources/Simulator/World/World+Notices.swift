@@ -12,7 +12,8 @@ extension World {
         case .roleChanged(let change):
             if change.role == .leader {
                 leaderSince = now
-                progress?.leaderElected(at: now)
+                let isStarvedMinority = host.slowness.starvation > 0 && hasPromptMajority
+                progress?.leaderElected(host.number, isStarvedMinority: isStarvedMinority, at: now)
             }
             trace.fold(change.term.number << 8 | UInt64(host.number))
             trace.note(
