@@ -76,21 +76,22 @@ let package = Package(
         .systemLibrary(name: "CLibSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
 
         // Pure: no clock, file, socket, thread or global randomness.
-        room("Digest", ["COpenSSL", "CCRC32C"]),
-        room("Raft"),
-        room("Verification", ["Digest"]),
-        room("HTTP", ["Digest"]),
+        room("Text"),
+        room("Digest", ["COpenSSL", "CCRC32C", "Text"]),
+        room("Raft", ["Text"]),
+        room("Verification", ["Digest", "Text"]),
+        room("HTTP", ["Digest", "Text"]),
         room("Audio", flags: []),
-        room("Providers", ["Verification", "HTTP", "Digest"]),
+        room("Providers", ["Verification", "HTTP", "Digest", "Text"]),
         room("Chaos", flags: unoptimized),
         room("Findings", flags: []),
 
         // Wiring: still sans-I/O.
-        room("Journal", ["Raft", "Digest"]),
-        room("Store", ["Raft", "Verification", "Journal", "Digest"]),
-        room("Replica", ["Raft", "Verification", "Journal", "Store", "Digest"]),
+        room("Journal", ["Raft", "Digest", "Text"]),
+        room("Store", ["Raft", "Verification", "Journal", "Digest", "Text"]),
+        room("Replica", ["Raft", "Verification", "Journal", "Store", "Digest", "Text"]),
         room("Requests", ["Raft", "Verification", "Replica", "Providers", "HTTP", "Digest"]),
-        room("Backup", ["Raft", "Verification", "Journal", "Store", "Digest"]),
+        room("Backup", ["Raft", "Verification", "Journal", "Store", "Digest", "Text"]),
         room(
             "Explorer",
             ["Requests", "Providers", "Verification", "HTTP", "Digest"],
@@ -135,8 +136,8 @@ let package = Package(
         ),
 
         // Effects.
-        room("TLS", ["CLibSSL"]),
-        room("Reactor", ["CLinux", "Journal", "TLS"], flags: inlinable + unchecked),
+        room("TLS", ["CLibSSL", "Text"]),
+        room("Reactor", ["CLinux", "Journal", "TLS", "Text"], flags: inlinable + unchecked),
         room(
             "Configuration",
             ["Raft", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS"]
@@ -146,7 +147,7 @@ let package = Package(
             "API",
             [
                 "Configuration", "Raft", "Verification", "Replica", "Requests", "Providers", "HTTP",
-                "Digest", "Journal",
+                "Digest", "Journal", "Text",
             ],
             flags: inlinable + unchecked
         ),
@@ -156,7 +157,7 @@ let package = Package(
                 "API", "Configuration", "Raft", "Verification", "Journal", "Store", "Replica",
                 "Digest",
                 "HTTP",
-                "Providers", "Reactor", "Requests", "TLS", "Console", "Findings",
+                "Providers", "Reactor", "Requests", "TLS", "Console", "Findings", "Text",
             ],
             flags: unchecked
         ),
@@ -166,7 +167,7 @@ let package = Package(
             "Client",
             [
                 "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS",
-                "CLinux", "Findings",
+                "CLinux", "Findings", "Text",
             ],
             flags: unoptimized
         ),
@@ -175,7 +176,7 @@ let package = Package(
             "Calls",
             [
                 "Client", "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor",
-                "Audio",
+                "Audio", "Text",
             ],
             flags: []
         ),
@@ -184,6 +185,7 @@ let package = Package(
             [
                 "Client", "Configuration", "Backup", "Raft", "Verification", "Journal", "Store",
                 "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux", "Calls", "Findings",
+                "Text",
             ],
             flags: unoptimized
         ),
@@ -227,6 +229,7 @@ let package = Package(
             ],
             swiftSettings: strict + unoptimized + [.unsafeFlags(["-enable-testing"])]
         ),
+        tests(of: "Text", ["Text"]),
         tests(of: "Digest", ["Digest"]),
         tests(of: "Raft", ["Raft"]),
         tests(of: "Verification", ["Verification", "Digest", "TestSupport"]),

@@ -1,6 +1,7 @@
 import Digest
 package import Journal
 package import Raft
+import Text
 
 /// What a backup is of, and of which files it consists; the file `BACKUP`, which docs/internals/formats.md has byte by byte.
 ///
@@ -110,7 +111,7 @@ package struct BackupManifest: Hashable, Sendable {
         var at = Self.fixedSize
         func text(_ length: Int) throws(JournalError) -> String {
             guard length <= end - at,
-                let text = String(validating: bytes[at..<at + length], as: UTF8.self)
+                let text = String(boundedIfUTF8: bytes[at..<at + length])
             else { throw damaged("a name in it is none") }
             return text
         }

@@ -1,5 +1,6 @@
 import Glibc
 import Reactor
+import Text
 
 /// A program, as a rule this one once more, with what it prints read line by line.
 ///
@@ -153,12 +154,12 @@ package final class ChildProcess {
     package func nextLine() -> String? {
         guard let end = buffer.firstIndex(of: UInt8(ascii: "\n")) else { return nil }
         defer { buffer.removeFirst(end + 1) }
-        return String(decoding: buffer[..<end], as: UTF8.self)
+        return String(bounded: buffer[..<end])
     }
 
     /// The last words on standard error that tell why it trapped.
     package var lastWords: String {
-        let lines = String(decoding: errorTail, as: UTF8.self).split(separator: "\n")
+        let lines = String(bounded: errorTail).split(separator: "\n")
         let reason = lines.last { $0.contains("error:") } ?? lines.last ?? "no error output"
         return String(reason)
     }

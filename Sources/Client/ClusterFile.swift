@@ -3,6 +3,7 @@ import FoundationEssentials
 import HTTP
 import Reactor
 package import TLS
+import Text
 
 /// A `cluster.json`: where the nodes of a cluster are, and what its callers need to be let in.
 package struct ClusterFile: Codable, Sendable {
@@ -159,7 +160,7 @@ package struct ClusterFile: Codable, Sendable {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
         do {
-            var text = String(decoding: try encoder.encode(self), as: UTF8.self) + "\n"
+            var text = String(bounded: try encoder.encode(self)) + "\n"
             // Scripts from the first release find Twilio's secret as the only line with `"secret" : `.
             let others = [
                 providers?.signalwire?.secret, providers?.plivo?.secret, providers?.jambonz?.secret,

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Text
 
 /// JSON as the commands send and read it.
 package enum JSON {
@@ -26,7 +27,7 @@ package enum JSON {
     }
 
     package static func text(_ value: some Encodable) throws(CommandFailure) -> String {
-        String(decoding: try encode(value), as: UTF8.self)
+        String(bounded: try encode(value))
     }
     static func encode(_ value: some Encodable) throws(CommandFailure) -> [UInt8] {
         let encoder = JSONEncoder()

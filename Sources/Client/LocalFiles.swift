@@ -1,5 +1,6 @@
 import Glibc
 import Reactor
+import Text
 
 // What the commands for clusters on this machine need of the file system.
 
@@ -76,5 +77,5 @@ package func commandLine(of pid: Int32) -> [String] {
         guard count > 0 else { break }
         bytes += chunk.prefix(count)
     }
-    return bytes.split(separator: 0).map { String(decoding: $0, as: UTF8.self) }
+    return bytes.split(separator: 0).map { String(bounded: $0) }
 }

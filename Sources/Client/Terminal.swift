@@ -2,6 +2,7 @@ import Configuration
 import Glibc
 import Reactor
 import Synchronization
+import Text
 
 /// Standard output and standard error.
 ///
@@ -22,6 +23,9 @@ package enum Terminal {
     }
 
     package static func error(_ text: String) { _ = write(text, to: STDERR_FILENO) }
+
+    /// The next line of standard input, without its line end.
+    package static func nextLine() -> String? { readLine().map { String(bounded: $0.utf8) } }
 
     private static func write(_ text: String, to descriptor: Int32) -> Int32? {
         var bytes = Array(text.escapingControls(keepingLayout: true).utf8)

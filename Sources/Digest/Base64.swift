@@ -1,3 +1,5 @@
+import Text
+
 /// Base64 with the standard alphabet and padding (RFC 4648 §4).
 package enum Base64 {
     package static func encode(_ bytes: [UInt8]) -> [UInt8] {
@@ -19,7 +21,7 @@ package enum Base64 {
     }
 
     package static func string(_ bytes: [UInt8]) -> String {
-        String(decoding: encode(bytes), as: UTF8.self)
+        String(bounded: encode(bytes))
     }
 
     /// With the URL-safe alphabet and no padding (RFC 4648 §5), as JWTs have it.
@@ -28,7 +30,7 @@ package enum Base64 {
             digit == UInt8(ascii: "+")
                 ? UInt8(ascii: "-") : digit == UInt8(ascii: "/") ? UInt8(ascii: "_") : digit
         }
-        return String(decoding: text, as: UTF8.self)
+        return String(bounded: text)
     }
 
     /// Strict decoding of the URL-safe alphabet without padding.

@@ -1,3 +1,5 @@
+import Text
+
 /// Hexadecimal digits; written in lower case, read in either.
 package enum Hex {
     package static func encode(_ bytes: [UInt8]) -> [UInt8] {
@@ -10,7 +12,7 @@ package enum Hex {
     }
 
     package static func string(_ bytes: [UInt8]) -> String {
-        String(decoding: encode(bytes), as: UTF8.self)
+        String(bounded: encode(bytes))
     }
 
     /// - Returns: `nil` for an odd number of digits or a byte that is none.

@@ -1,3 +1,5 @@
+import Text
+
 /// The date of HTTP's header fields (RFC 9110 §5.6.7): `Sun, 06 Nov 1994 08:49:37 GMT`.
 package enum IMFFixdate {
     package static func string(secondsSinceEpoch seconds: UInt64) -> String {
@@ -20,7 +22,7 @@ package enum IMFFixdate {
         bytes.append(UInt8(ascii: ":"))
         CivilTime.append(time.second, digits: 2, into: &bytes)
         bytes.append(contentsOf: " GMT".utf8)
-        return String(decoding: bytes, as: UTF8.self)
+        return String(bounded: bytes)
     }
 }
 
@@ -30,7 +32,7 @@ package enum RFC3339 {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(24)
         append(milliseconds: milliseconds, into: &bytes)
-        return String(decoding: bytes, as: UTF8.self)
+        return String(bounded: bytes)
     }
 
     /// The last millisecond of the year 9999; the format has no later time.

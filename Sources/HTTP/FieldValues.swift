@@ -1,3 +1,5 @@
+import Text
+
 /// `Idempotency-Key`: a Structured Field String (RFC 9651 §3.3.3), or the same without its quotes.
 package enum IdempotencyKey {
     /// The key a field value spells; `"a"` and `a` are the same one.
@@ -19,7 +21,7 @@ package enum IdempotencyKey {
             index += 1
             if byte == UInt8(ascii: "\"") {
                 guard index == bytes.count, !key.isEmpty else { return nil }
-                return String(decoding: key, as: UTF8.self)
+                return String(bounded: key)
             }
             if byte == UInt8(ascii: "\\") {
                 guard index < bytes.count,

@@ -1,4 +1,5 @@
 internal import Digest
+internal import Text
 
 /// Why a query, a form or a path does not decode.
 package enum FormError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -55,7 +56,7 @@ package enum PercentEncoding {
                 bytes.append(hex[Int(byte & 15)])
             }
         }
-        return String(decoding: bytes, as: UTF8.self)
+        return String(bounded: bytes)
     }
 }
 
@@ -157,8 +158,8 @@ package struct Form: Sendable {
     package var pairs: [(name: String, value: String)] {
         places.map {
             (
-                String(decoding: bytes[$0.name], as: UTF8.self),
-                String(decoding: bytes[$0.value], as: UTF8.self)
+                String(bounded: bytes[$0.name]),
+                String(bounded: bytes[$0.value])
             )
         }
     }
@@ -170,7 +171,7 @@ package struct Form: Sendable {
     }
 
     package func firstText(_ name: String) -> String? {
-        first(name).map { String(decoding: $0, as: UTF8.self) }
+        first(name).map { String(bounded: $0) }
     }
 
     /// How often a name occurs.

@@ -1,4 +1,5 @@
 internal import Digest
+internal import Text
 
 /// Header fields in the order they came; names compare without case.
 ///
@@ -53,9 +54,18 @@ package struct Headers: Sendable {
         for field in other.fields { append(field.name, field.value) }
     }
 
-    /// The first value of a field, whose name is given in lower case.
-    package func first(_ name: String) -> String? {
-        firstIndex(of: name.utf8.span, from: 0).map { text(in: places[$0].value) }
+    /// The first value of a field, whose name is given in lower case, with `?` for what is not ASCII.
+    package func first(_ name: String) -> String? { firstBytes(name).map(String.init(asciiOnly:)) }
+
+    /// The same for all its values.
+    package func all(_ name: String) -> [String] {
+        var values: [String] = []
+        var next = 0
+        while let index = firstIndex(of: name.utf8.span, from: next) {
+            values.append(String(asciiOnly: value(index)))
+            next = index + 1
+        }
+        return values
     }
 
     /// The first value of a field, whose name is given in lower case, as bytes.
@@ -98,7 +108,7 @@ package struct Headers: Sendable {
     }
 
     private func text(in range: Range<UInt32>) -> String {
-        String(decoding: bytes[Int(range.lowerBound)..<Int(range.upperBound)], as: UTF8.self)
+        String(bounded: bytes[Int(range.lowerBound)..<Int(range.upperBound)])
     }
 
     @inline(__always)

@@ -1,3 +1,5 @@
+import Text
+
 /// Reads one response of somebody else's server, which may bend the rules.
 ///
 /// Once the final status is known there is a response, whatever follows: the server has acted on the request.
@@ -182,6 +184,6 @@ package struct LenientResponseParser: Sendable {
     private static func text(_ bytes: ArraySlice<UInt8>) -> String {
         var trimmed = bytes.drop { $0 == .space }
         while trimmed.last == .space { trimmed.removeLast() }
-        return String(decoding: trimmed, as: UTF8.self)
+        return String(asciiOnly: trimmed)
     }
 }

@@ -1,3 +1,5 @@
+import Text
+
 /// A request's head: the request line and what the fields say.
 struct RequestHead {
     /// The body is still empty.
@@ -94,7 +96,7 @@ struct RequestHead {
         case (5, UInt8(ascii: "P")) where reads(Self.patchName): return .patch
         case (6, UInt8(ascii: "D")) where reads(Self.deleteName): return .delete
         case (7, UInt8(ascii: "O")) where reads(Self.optionsName): return .options
-        default: return .other(String(decoding: bytes[range], as: UTF8.self))
+        default: return .other(String(bounded: bytes[range]))
         }
     }
 
@@ -107,7 +109,7 @@ struct RequestHead {
             throw MessageError(400, "a fragment in the request target")
         }
         if bytes[range.lowerBound] == UInt8(ascii: "/") {
-            return String(decoding: bytes[range], as: UTF8.self)
+            return String(bounded: bytes[range])
         }
         if range.count == 1, bytes[range.lowerBound] == UInt8(ascii: "*"), method == .options {
             return "*"
@@ -129,7 +131,7 @@ struct RequestHead {
         guard FieldSection.isHost(bytes, start..<end) else {
             throw MessageError(400, "a request target without a valid host")
         }
-        let rest = String(decoding: bytes[end..<range.upperBound], as: UTF8.self)
+        let rest = String(bounded: bytes[end..<range.upperBound])
         return rest.utf8.first == UInt8(ascii: "/") ? rest : "/" + rest
     }
 }

@@ -1,4 +1,5 @@
 internal import Digest
+internal import Text
 
 /// Writes responses in wire form onto the end of a buffer.
 package enum ResponseSerializer {
@@ -64,7 +65,7 @@ package enum ResponseSerializer {
             let name = Int(place.name.lowerBound)..<Int(place.name.upperBound)
             invariant(
                 text.extracting(name).isToken,
-                "header name \(String(decoding: headers.bytes[name], as: UTF8.self)) is no token"
+                "header name \(String(bounded: headers.bytes[name])) is no token"
             )
             bytes.append(span: text.extracting(name))
             bytes.append(utf8: ": ")

@@ -1,3 +1,5 @@
+import Text
+
 /// Names of files of one kind: a prefix, 16 lower-case hexadecimal digits, a suffix.
 ///
 /// Made of bytes, since each batch and each read needs one.
@@ -20,7 +22,7 @@ package struct NumberedName: Sendable {
             name[at] = digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "a") + digit - 10
             rest >>= 4
         }
-        return String(decoding: name, as: UTF8.self)
+        return String(bounded: name)
     }
 
     /// - Returns: `nil` if the name is that of another kind of file.

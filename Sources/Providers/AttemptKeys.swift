@@ -1,5 +1,6 @@
 internal import Digest
 internal import HTTP
+internal import Text
 package import Verification
 
 /// Everything that is derived from an attempt's ID and the nodes' shared key, and so is the same on every node.
@@ -127,7 +128,7 @@ package struct AttemptKeys: Sendable {
             defer { number /= UInt128(choices.count) }
             return choices[Int(number % UInt128(choices.count))]
         }
-        return String(decoding: digits, as: UTF8.self)
+        return String(bounded: digits)
     }
 
     package func sealed(code: String, of attempt: AttemptID, _ salt: Salt) -> [UInt8] {
@@ -159,7 +160,7 @@ package struct AttemptKeys: Sendable {
         -> String?
     {
         AESGCM.open(sealed, oneTimeKey: oneTimeKey(for: use, of: attempt, salt)).map {
-            String(decoding: $0, as: UTF8.self)
+            String(bounded: $0)
         }
     }
 
@@ -186,7 +187,7 @@ package struct AttemptKeys: Sendable {
 
     /// Names an entry to its checker; other digits under the same key get another ID.
     package func checkID(of callback: Callback, digits: [UInt8]) -> String {
-        let entry = "\(String(decoding: digits, as: UTF8.self)) in \(callback.attempt.text)"
+        let entry = "\(String(bounded: digits)) in \(callback.attempt.text)"
         return "msg_" + token("check of \(entry) \(callback.key.text)")
     }
 

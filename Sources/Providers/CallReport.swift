@@ -1,3 +1,4 @@
+import Text
 package import Verification
 
 /// What a platform's own fields say; `Provider.receive` adds what the URL says.
@@ -49,7 +50,7 @@ package struct CallReport: Sendable {
         guard CallID.isValid(value) else {
             throw .malformed(field: field, detail: "must be \(CallID.form)")
         }
-        return String(decoding: value, as: UTF8.self)
+        return String(bounded: value)
     }
 }
 

@@ -1,3 +1,4 @@
+import Text
 package import Verification
 
 /// What a platform's request says, in terms that all platforms share.

@@ -1,4 +1,5 @@
 package import Digest
+import Text
 
 /// What a platform's carrier needs from the configuration and the secrets.
 package struct CarrierKind: Sendable {
@@ -68,5 +69,5 @@ package struct CarrierCredentials: Sendable {
         let user = username.isEmpty ? account : username
         return "Basic " + Base64.string(Array("\(user):".utf8) + password.bytes)
     }
-    var bearer: String { "Bearer " + String(decoding: token.bytes, as: UTF8.self) }
+    var bearer: String { "Bearer " + String(bounded: token.bytes) }
 }

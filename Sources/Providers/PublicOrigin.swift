@@ -1,3 +1,5 @@
+import Text
+
 /// The scheme and authority that platforms know this node by, with a path prefix where a proxy
 /// strips one.
 ///
@@ -40,7 +42,7 @@ package struct PublicOrigin: Hashable, Sendable, CustomStringConvertible {
         if hasPort {
             guard port.removeFirst() == UInt8(ascii: ":"), (1...5).contains(port.count),
                 port.allSatisfy((UInt8(ascii: "0")...UInt8(ascii: "9")).contains),
-                let number = Int(String(decoding: port, as: UTF8.self)),
+                let number = Int(String(bounded: port)),
                 (1...65535).contains(number)
             else { return nil }
         }

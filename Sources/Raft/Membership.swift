@@ -1,3 +1,5 @@
+import Text
+
 /// A node of a cluster; consensus uses only `node` and `isVoter`.
 package struct Member: Hashable, Sendable {
     package var node: NodeID
@@ -95,7 +97,7 @@ extension Membership {
         func number(_ width: Int) -> UInt128 {
             take(width).reversed().reduce(0) { $0 << 8 | UInt128($1) }
         }
-        func text() -> String { String(decoding: take(Int(number(2))), as: UTF8.self) }
+        func text() -> String { String(bounded: take(Int(number(2)))) }
         let index = LogIndex(UInt64(number(8)))
         let members = (0..<Int(number(1))).map { _ in
             var member = Member(NodeID(UInt32(number(2))), isVoter: number(1) == 1)

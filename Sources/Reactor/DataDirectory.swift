@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import Text
 
 /// Why a data directory cannot be used.
 package enum DataDirectoryError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -106,7 +107,7 @@ package struct DataDirectory: ~Copyable {
             unsafe pread(number, buffer.baseAddress, buffer.count, 0)
         }
         let digits = bytes.prefix(max(0, count)).prefix { (48...57).contains($0) }
-        return digits.isEmpty ? nil : String(decoding: digits, as: UTF8.self)
+        return digits.isEmpty ? nil : String(bounded: digits)
     }
 
     /// Makes a directory, with those above it, durably, if it is not there.
@@ -143,6 +144,6 @@ package struct DataDirectory: ~Copyable {
         var bytes = Array(path.utf8)[...]
         while bytes.count > 1, bytes.last == UInt8(ascii: "/") { bytes.removeLast() }
         guard let slash = bytes.lastIndex(of: UInt8(ascii: "/")) else { return "." }
-        return slash == 0 ? "/" : String(decoding: bytes[..<slash], as: UTF8.self)
+        return slash == 0 ? "/" : String(bounded: bytes[..<slash])
     }
 }

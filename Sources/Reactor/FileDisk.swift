@@ -1,6 +1,7 @@
 import CLinux
 import Glibc
 package import Journal
+import Text
 
 /// The files of a directory, as the `Disk` of a journal.
 ///
@@ -86,7 +87,7 @@ package struct FileDisk: Disk, Sendable {
                 return names.sorted()
             }
             let name = unsafe withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-                unsafe String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
+                unsafe String(bounded: bytes.prefix { $0 != 0 })
             }
             if !Self.notFiles.contains(name) { names.append(name) }
         }

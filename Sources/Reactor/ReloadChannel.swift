@@ -1,4 +1,5 @@
 import Glibc
+import Text
 
 /// Carries the result of a `SIGHUP` back to its sender, which a signal cannot do.
 ///
@@ -44,7 +45,7 @@ package struct ReloadChannel: ~Copyable {
             var bytes = [UInt8](repeating: 0, count: maxBytes)
             let count = unsafe recv(connection.number, &bytes, maxBytes, 0)
             guard count > 0 else { break }
-            return (bytes[0] == 1, String(decoding: bytes[1..<count], as: UTF8.self))
+            return (bytes[0] == 1, String(bounded: bytes[1..<count]))
         }
         return nil
     }

@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import Text
 
 /// What became of reading from or writing to a socket.
 package enum Transfer: Hashable, Sendable {
@@ -121,7 +122,7 @@ extension Socket {
                 unsafe getnameinfo(address, length, &host, 64, nil, 0, NI_NUMERICHOST) == 0
             else { return nil }
             return HostPort(
-                host: String(decoding: host.prefix { $0 != 0 }.map { UInt8($0) }, as: UTF8.self),
+                host: String(bounded: host.prefix { $0 != 0 }.map { UInt8($0) }),
                 port: unsafe UInt16(bigEndian: raw.load(fromByteOffset: 2, as: UInt16.self))
             )
         }

@@ -1,6 +1,7 @@
 import Digest
 package import Journal
 package import Raft
+import Text
 import Verification
 
 /// What a checkpoint stands for, and of which runs it consists; the file `CHECKPOINT`.
@@ -135,7 +136,7 @@ package struct Manifest: Hashable, Sendable {
             parts + Int(headLength) + 4 == bytes.count
         else { throw damaged("its parts do not add up") }
         var at = Self.fixedSize
-        guard let name = String(validating: bytes[at..<at + nameLength], as: UTF8.self) else {
+        guard let name = String(boundedIfUTF8: bytes[at..<at + nameLength]) else {
             throw damaged("its cluster's name is not text")
         }
         cluster = name

@@ -1,4 +1,5 @@
 internal import CLibSSL
+internal import Text
 
 /// An X.509 certificate; immutable, so OpenSSL lets threads share it.
 @safe package final class Certificate: Sendable {
@@ -46,7 +47,7 @@ internal import CLibSSL
     package var validUntil: Int { unsafe seconds(X509_get0_notAfter(pointer)) }
 
     /// The URIs among its subject alternative names.
-    package var uris: [String] { names(GEN_URI).map { String(decoding: $0, as: UTF8.self) } }
+    package var uris: [String] { names(GEN_URI).map { String(bounded: $0) } }
 
     /// The DNS names and IP addresses among them.
     package var hosts: [String] {
@@ -55,7 +56,7 @@ internal import CLibSSL
             _ = unsafe inet_ntop(bytes.count == 4 ? AF_INET : AF_INET6, bytes, &text, 64)
             return text.prefix { $0 != 0 }.map { UInt8($0) }
         }
-        return (names(GEN_DNS) + addresses).map { String(decoding: $0, as: UTF8.self) }
+        return (names(GEN_DNS) + addresses).map { String(bounded: $0) }
     }
 
     /// Why this certificate has none of the `expected` URIs or hosts; nil if it has one.
@@ -87,7 +88,8 @@ internal import CLibSSL
         var text = [CChar](repeating: 0, count: 256)
         let subject = unsafe X509_get_subject_name(pointer)
         let count = unsafe X509_NAME_get_text_by_NID(subject, NID_organizationName, &text, 256)
-        return count > 0 ? String(validating: text[..<Int(count)], as: UTF8.self) : nil
+        guard count > 0 else { return nil }
+        return String(boundedIfUTF8: text[..<Int(count)].map(UInt8.init(bitPattern:)))
     }
 
     package func belongs(to key: PrivateKey) -> Bool {

@@ -1,4 +1,5 @@
 internal import CLibSSL
+internal import Text
 
 /// An OpenSSL memory BIO: a queue of bytes.
 @safe final class MemoryBuffer {
@@ -36,6 +37,6 @@ internal import CLibSSL
         guard unsafe write(buffer.pointer) == 1 else { fatalError("OpenSSL: no memory") }
         var bytes: [UInt8] = []
         buffer.drain(into: &bytes)
-        return String(decoding: bytes, as: UTF8.self)
+        return String(bounded: bytes)
     }
 }

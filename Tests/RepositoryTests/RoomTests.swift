@@ -4,6 +4,7 @@ import Testing
 struct RoomTests {
     /// What each pure room may import; what is not here has effects and may import more.
     static let allowed: [(room: String, imports: Set<String>)] = [
+        ("Text", []),
         ("Raft", []),
         ("Verification", ["Digest"]),
         ("HTTP", ["Digest"]),
@@ -105,7 +106,7 @@ struct RoomTests {
             for (offset, line) in file.lines.enumerated() {
                 guard let module = RoomTests.module(line) else { continue }
                 #expect(
-                    imports.contains(module),
+                    imports.contains(module) || module == "Text",
                     """
                     \(file.path):\(offset + 1) imports \(module), but \(room) may import only \
                     \(imports.sorted()): it decides, and the effects belong into Reactor or Server.

@@ -1,6 +1,7 @@
 import Configuration
 package import HTTP
 package import Providers
+import Text
 package import Verification
 
 /// Turns the bodies of the API into commands, or into the problem that names what is wrong.
@@ -312,11 +313,11 @@ package struct BodyReader {
 
     /// The key that the caller chose, with or without quotes; `nil` if there is no such header.
     static func idempotencyKey(_ headers: Headers) throws(Problem) -> CallbackKey? {
-        guard let value = headers.first("idempotency-key") else { return nil }
+        guard let value = headers.firstBytes("idempotency-key") else { return nil }
         guard headers.count("idempotency-key") == 1 else {
             throw .invalid(field: "Idempotency-Key", "must appear only once")
         }
-        guard let text = IdempotencyKey.parse(value),
+        guard let text = IdempotencyKey.parse(String(bounded: value)),
             let key = CallbackKey(provider: provider, chosen: text)
         else {
             throw .invalid(

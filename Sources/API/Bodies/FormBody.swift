@@ -1,4 +1,5 @@
 internal import HTTP
+internal import Text
 internal import Verification
 
 /// Reads the bodies of opens and callbacks, which IVRs send as JSON or as a form.
@@ -31,8 +32,8 @@ enum FormBody {
             guard isName(form.name(index)) else {
                 throw .invalid(field: "body", "must be a JSON object or NAME=VALUE fields")
             }
-            let name = String(decoding: form.name(index), as: UTF8.self)
-            guard let text = String(validating: form.value(index), as: UTF8.self) else {
+            let name = String(bounded: form.name(index))
+            guard let text = String(boundedIfUTF8: form.value(index)) else {
                 throw .invalid(field: name, "must be percent-encoded UTF-8")
             }
             guard let dot = name.firstIndex(of: ".") else {

@@ -4,7 +4,6 @@ package import HTTP
 ///
 /// Numbers and Booleans may be strings, since forms and many IVRs have nothing else.
 /// Errors name the member by its path and never quote a value, since a value may be digits.
-/// Only texts of equal length are compared: `==` normalizes them, in quadratic time for combining marks.
 package struct StrictObject {
     private let entries: [JSONNode.Entry]
     private let path: FieldPath
@@ -114,7 +113,7 @@ package struct StrictObject {
 extension String {
     @inline(__always)
     fileprivate func hasSameBytes(as other: String) -> Bool {
-        // One side is always a short ASCII name, so `==` has little to normalize.
+        // Most names differ in length, which costs less to compare.
         utf8.count == other.utf8.count && self == other
     }
 }

@@ -1,5 +1,6 @@
 import Configuration
 import HTTP
+import Text
 import Verification
 
 /// A subject in URLs and in responses.
@@ -22,7 +23,7 @@ enum Subject {
     /// Refuses invalid UTF-8, since repairing it would name another subject.
     static func text(_ bytes: ArraySlice<UInt8>) throws(Problem) -> String {
         guard (1...BodyLimits.subjectLength).contains(bytes.count) else { throw badLength }
-        guard let text = String(validating: bytes, as: UTF8.self) else {
+        guard let text = String(boundedIfUTF8: bytes) else {
             throw .invalid(field: "subject", "must be UTF-8")
         }
         return text

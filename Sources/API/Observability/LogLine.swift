@@ -1,5 +1,6 @@
 import Configuration
 internal import HTTP
+internal import Text
 
 /// Builds one log line, escaped so that no value can end the line or pass for another field.
 struct LogLine {
@@ -55,7 +56,7 @@ struct LogLine {
         case .json:
             json.endObject()
             // JSON itself escapes only the controls below U+0020.
-            var line = Array(String(decoding: json.bytes, as: UTF8.self).escapingControls().utf8)
+            var line = Array(String(bounded: json.bytes).escapingControls().utf8)
             line.append(UInt8(ascii: "\n"))
             return line
         }

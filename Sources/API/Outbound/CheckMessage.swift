@@ -2,6 +2,7 @@ import Configuration
 import HTTP
 import Providers
 import Requests
+import Text
 import Verification
 
 /// The HTTP messages of a check.
@@ -23,7 +24,7 @@ enum CheckMessage {
         json.member("flow", order.permit.flow)
         json.member("subject", order.permit.subject)
         if let call = order.callback.call { json.member("call", call) }
-        json.member("digits", String(decoding: order.keys.bytes, as: UTF8.self))
+        json.member("digits", String(bounded: order.keys.bytes))
         json.endObject()
         json.endObject()
         return WebhookMessage.signed(

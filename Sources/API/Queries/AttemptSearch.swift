@@ -1,6 +1,7 @@
 import Digest
 import HTTP
 import Requests
+import Text
 import Verification
 
 /// The query string of `GET /v1/attempts`, and its cursors.
@@ -43,7 +44,7 @@ struct AttemptSearch {
         }
         for index in 0..<form.count {
             let bytes = form.name(index)
-            let name = Token.isValid(bytes) ? String(decoding: bytes, as: UTF8.self) : "query"
+            let name = Token.isValid(bytes) ? String(bounded: bytes) : "query"
             guard parameters.contains(name) else {
                 let known = parameters.joined(separator: ", ")
                 throw .invalid(field: name, "unknown parameter; this route takes \(known)")
@@ -64,7 +65,7 @@ struct AttemptSearch {
             guard CallID.isValid(call) else {
                 throw .invalid(field: "call", "must be \(CallID.form), with + written as %2B")
             }
-            return .call(String(decoding: call, as: UTF8.self))
+            return .call(String(bounded: call))
         }
         guard form.first("state")?.elementsEqual("open".utf8) == true else {
             throw .invalid(field: "state", "must be open; decided attempts are in /v1/feed")
@@ -84,7 +85,7 @@ struct AttemptSearch {
         let position = Array(bytes.dropFirst(AttemptSearch.checksumLength))
         guard bytes.starts(with: checksum(position)) else { return nil }
         let parts = position.split(separator: UInt8(ascii: " ")).map {
-            String(decoding: $0, as: UTF8.self)
+            String(bounded: $0)
         }
         guard let ordinal = parts.first.flatMap({ UInt64($0) }) else { return nil }
         return SearchCursor(ordinal: ordinal, next: parts.count > 1 ? AttemptID(parts[1]) : nil)

@@ -9,8 +9,8 @@ enum ContentCoding {
 
     static func check(_ request: Request) throws(Problem) {
         guard !request.body.isEmpty, request.headers.count("content-encoding") > 0 else { return }
-        let codings = request.headers.fields.filter { $0.name.lowercased() == "content-encoding" }
-            .flatMap { $0.value.lowercased().split { $0 == "," || $0.isWhitespace } }
+        let codings = request.headers.all("content-encoding")
+            .flatMap { $0.lowercased().split { $0 == "," || $0.isWhitespace } }
             .map(String.init)
         guard let coding = codings.first(where: { !plain.contains($0) }) else { return }
         let name = known.contains(coding) ? "the encoding \(coding)" : "this encoding"

@@ -1,4 +1,5 @@
 package import HTTP
+import Text
 
 /// A client's limit on how long its request is held: `hold_ms`, or `Prefer: wait` (RFC 7240).
 package enum HoldLimit {
@@ -27,10 +28,10 @@ package enum HoldLimit {
     /// Only the first `wait` counts, and a preference that cannot be read is ignored.
     private static func preferredWait(_ headers: Headers) -> Duration? {
         guard headers.count("prefer") > 0 else { return nil }
-        for field in headers.fields where field.name.lowercased() == "prefer" {
+        for value in headers.all("prefer") {
             var isQuoted = false
             var isEscaped = false
-            let preferences = field.value.utf8.split { byte in
+            let preferences = value.utf8.split { byte in
                 defer { isEscaped = !isEscaped && byte == UInt8(ascii: "\\") }
                 if byte == UInt8(ascii: "\""), !isEscaped { isQuoted.toggle() }
                 return byte == UInt8(ascii: ",") && !isQuoted
@@ -49,6 +50,6 @@ package enum HoldLimit {
 
     private static func number(_ digits: some Collection<UInt8>) -> UInt64? {
         guard !digits.isEmpty, digits.allSatisfy({ (0x30...0x39).contains($0) }) else { return nil }
-        return UInt64(String(decoding: digits, as: UTF8.self)) ?? .max
+        return UInt64(String(bounded: digits)) ?? .max
     }
 }

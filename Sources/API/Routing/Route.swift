@@ -1,6 +1,7 @@
 package import Configuration
 package import HTTP
 internal import Providers
+internal import Text
 package import Verification
 
 /// The routes of the API, in the order of the metrics page.
@@ -326,7 +327,7 @@ private final class Pattern: Sendable {
         guard let attempt else { return .route(route) }
         route.attemptID = AttemptID(attempt)
         if route.attemptID == nil, let decoded = try? PercentDecoding.decode(attempt.utf8) {
-            route.attemptID = AttemptID(String(decoding: decoded, as: UTF8.self))
+            route.attemptID = AttemptID(String(bounded: decoded))
         }
         return route.attemptID == nil ? .invalidAttempt : .route(route)
     }
@@ -335,8 +336,7 @@ private final class Pattern: Sendable {
 extension Span<UInt8> {
     /// The text between two ASCII characters of a string.
     fileprivate var text: String {
-        guard let text = try? UTF8Span(validating: self) else { return "" }
-        return String(copying: text)
+        String(boundedIfUTF8: self) ?? ""
     }
 
     /// Returns `nil` where the path of a request target ends.

@@ -77,7 +77,7 @@ package enum AttemptCommands {
         )
         let tries = try arguments.integer("--max-tries", 1...255)
         if let text = arguments.value("--digits") {
-            guard let digits = text == "-" ? readLine(strippingNewline: true) : text else {
+            guard let digits = text == "-" ? Terminal.nextLine() : text else {
                 throw arguments.failure("--digits - needs a line on standard input")
             }
             guard !arguments.has("--generate") else {

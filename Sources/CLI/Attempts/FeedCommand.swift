@@ -1,6 +1,7 @@
 import Client
 import Glibc
 import HTTP
+import Text
 import Verification
 
 /// Prints the feed or the alerts, and moves to another node when one fails.
@@ -173,6 +174,6 @@ extension FeedPage.Item {
         if let index { json.member("index", index) }
         add(["decided_at": decided_at, "leaf": leaf, "at": at])
         json.endObject()
-        return String(decoding: json.bytes, as: UTF8.self)
+        return String(bounded: json.bytes)
     }
 }

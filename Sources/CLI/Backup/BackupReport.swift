@@ -4,6 +4,7 @@ import Digest
 import HTTP
 import Journal
 import Raft
+import Text
 import Verification
 
 /// What is said of a backup, for people and for scripts.
@@ -106,6 +107,6 @@ package enum BackupReport {
         }
         json.member("damage", backup.damage)
         json.endObject()
-        return String(decoding: json.bytes, as: UTF8.self)
+        return String(bounded: json.bytes)
     }
 }

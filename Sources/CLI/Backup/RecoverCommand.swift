@@ -125,7 +125,7 @@ package enum RecoverCommand {
             throw CommandFailure(.no, "nothing was written; confirm on a terminal, or add --yes")
         }
         Terminal.error("If the majority is lost for good, type the new name (\(cluster)) to go on:")
-        guard readLine() == cluster else {
+        guard Terminal.nextLine() == cluster else {
             throw CommandFailure(.no, "not confirmed; nothing was written")
         }
     }

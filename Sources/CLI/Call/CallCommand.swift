@@ -2,6 +2,7 @@ import Calls
 package import Client
 import Configuration
 import Providers
+import Text
 import Verification
 
 /// `verdict call`: plays a call against a cluster and prints its transcript.
@@ -244,8 +245,8 @@ extension Arguments {
             guard !bytes.isEmpty, bytes.count < text.utf8.count else {
                 throw failure("--variable must be NAME=VALUE")
             }
-            let name = String(decoding: bytes, as: UTF8.self)
-            let value = String(decoding: text.utf8.dropFirst(bytes.count + 1), as: UTF8.self)
+            let name = String(bounded: bytes)
+            let value = String(bounded: text.utf8.dropFirst(bytes.count + 1))
             guard variables.updateValue(value, forKey: name) == nil else {
                 throw failure("--variable \(name) is given twice")
             }

@@ -1,6 +1,7 @@
 package import Calls
 package import Client
 import Glibc
+import Text
 
 /// Enters given keys, one entry for each request, and is silent afterwards.
 final class ScriptedCaller: Caller {
@@ -32,7 +33,7 @@ final class TerminalCaller: Caller {
         while line.count < Self.maxLineBytes, let byte = UInt8(exactly: getchar()), byte != 0x0a {
             line.append(byte)
         }
-        let keys = String(decoding: line, as: UTF8.self).filter { !$0.isWhitespace }
+        let keys = String(bounded: line).filter { !$0.isWhitespace }
         guard line.count < Self.maxLineBytes, ScriptedCaller.isEntry(keys) else {
             throw CommandFailure(.usage, "a line of standard input must be \(ScriptedCaller.form)")
         }

@@ -3,6 +3,7 @@ import Digest
 import FoundationEssentials
 import Glibc
 import Reactor
+import Text
 import Verification
 
 /// What an audit keeps between runs: a JSON file, and a side file of the attempt IDs that it has seen.
@@ -148,5 +149,5 @@ final class AuditState {
 }
 
 extension SignedCheckpoint {
-    fileprivate var note: String { String(decoding: bytes, as: UTF8.self) }
+    fileprivate var note: String { String(bounded: bytes) }
 }

@@ -2,6 +2,7 @@ import Client
 import Digest
 import Glibc
 import Reactor
+import Text
 import Verification
 
 /// Export, verify and audit the evidence of outcomes.
@@ -119,7 +120,7 @@ package enum EvidenceCommands {
         guard isValid else {
             throw CommandFailure(.unreachable, "cannot parse the cluster's response")
         }
-        Terminal.print(String(decoding: bytes, as: UTF8.self))
+        Terminal.print(String(bounded: bytes))
         return .done
     }
 }

@@ -4,6 +4,7 @@ import Journal
 import Raft
 import Reactor
 import Store
+import Text
 import Verification
 
 /// `verdict inspect --compare`: which attempts two states do not say the same of.
@@ -90,7 +91,7 @@ extension InspectCommand {
         }
         json.endArray()
         json.endObject()
-        return String(decoding: json.bytes, as: UTF8.self)
+        return String(bounded: json.bytes)
     }
 
     private static func append(_ sketch: AttemptSketch?, as name: String, to json: inout JSONText) {

@@ -6,6 +6,7 @@ import Journal
 import Raft
 import Reactor
 import Store
+import Text
 import Verification
 
 /// Looks into a data directory without a node.
@@ -336,7 +337,7 @@ package enum InspectCommand {
         }
         json.member("damage", damage)
         json.endObject()
-        return String(decoding: json.bytes, as: UTF8.self)
+        return String(bounded: json.bytes)
     }
 }
 

@@ -2,6 +2,7 @@ import Client
 import FoundationEssentials
 import Glibc
 import Reactor
+import Text
 
 /// Runs the nodes of a local cluster as child processes until a signal arrives or none is left.
 ///
@@ -122,7 +123,7 @@ final class LocalSupervisor {
 
     private func logTail(of node: Int) -> String {
         let data = FileManager.default.contents(atPath: log(of: node)) ?? Data()
-        return String(decoding: data.suffix(4000), as: UTF8.self)
+        return String(bounded: data.suffix(4000))
             .split(separator: "\n").suffix(5).joined(separator: "\n")
     }
 

@@ -4,6 +4,7 @@ import HTTP
 import Providers
 import Raft
 import TLS
+import Text
 
 /// A JSON5 file whose values can be replaced without losing its comments.
 package struct SettingsText {
@@ -42,7 +43,7 @@ package struct SettingsText {
     }
 
     package func file(at path: String) -> NewFile {
-        NewFile(path: path, text: String(decoding: source.bytes, as: UTF8.self), isSecret: isSecret)
+        NewFile(path: path, text: String(bounded: source.bytes), isSecret: isSecret)
     }
 }
 

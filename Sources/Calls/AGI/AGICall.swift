@@ -1,6 +1,7 @@
 package import Client
 package import Configuration
 import Providers
+import Text
 import Verification
 
 /// What `verdict agi` does on a channel.
@@ -132,7 +133,7 @@ package struct AGICall {
             .joined(separator: "; ")
         if failure.status == .unreachable { cause = "no node can serve it: \(cause)" }
         let line = "verdict agi: call \(channel.id) \(effect): \(cause)"
-        let text = String(decoding: line.utf8.prefix(Self.maxMessageBytes), as: UTF8.self)
+        let text = String(bounded: line.utf8.prefix(Self.maxMessageBytes))
         channel.set(AsteriskVariable.error, to: text)
         if !channel.execute("Log", "ERROR,\(text)") { Terminal.error(text) }
     }

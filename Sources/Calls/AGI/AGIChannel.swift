@@ -1,5 +1,6 @@
 package import Client
 import Configuration
+import Text
 
 /// One Asterisk channel, controlled through the Asterisk Gateway Interface on standard input and output.
 package final class AGIChannel {
@@ -21,7 +22,7 @@ package final class AGIChannel {
     /// Reads the lines with which Asterisk starts a program.
     package init() throws(CommandFailure) {
         var id: String?
-        while let line = readLine(), line.hasPrefix("agi_") {
+        while let line = Terminal.nextLine(), line.hasPrefix("agi_") {
             // The first one counts: later lines hold the caller ID, which the caller chooses.
             if line.hasPrefix("agi_uniqueid: ") { id = id ?? String(line.dropFirst(14)) }
         }
@@ -112,7 +113,7 @@ package final class AGIChannel {
     private func run(_ command: String) -> Reply? {
         guard command.utf8.count <= Self.maxCommandBytes else { return nil }
         Terminal.print(command)
-        while let line = readLine() {
+        while let line = Terminal.nextLine() {
             if line == "HANGUP" || line.hasPrefix("511 ") { hasHungUp = true }
             // A final line has a status and a space; notices and help texts come before it.
             guard line.prefix(3).allSatisfy(\.isNumber), line.dropFirst(3).first == " " else {
@@ -135,6 +136,6 @@ package final class AGIChannel {
             if "\"\\".utf8.contains(byte) { bytes.append(UInt8(ascii: "\\")) }
             bytes.append(byte)
         }
-        return String(decoding: bytes, as: UTF8.self) + "\""
+        return String(bounded: bytes) + "\""
     }
 }

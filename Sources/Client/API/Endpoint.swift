@@ -1,4 +1,5 @@
 package import HTTP
+import Text
 
 /// A request to the API whose successful response is a `Body`; `Void` for one that is not decoded.
 ///
@@ -45,7 +46,7 @@ package struct Reply<Body> {
 
     package var status: Int { response.status }
     package var isSuccess: Bool { (200..<300).contains(status) }
-    package var text: String { String(decoding: response.body, as: UTF8.self) }
+    package var text: String { String(bounded: response.body) }
 
     /// The body; an error response throws its description.
     package func bytes() throws(CommandFailure) -> [UInt8] {

@@ -1,3 +1,5 @@
+import Text
+
 /// An element of the XML that Verdict writes: no comments, CDATA sections or DTDs.
 struct XMLElement {
     var name = ""
@@ -49,7 +51,7 @@ struct XMLElement {
         mutating func read(until stops: String) -> String {
             let bytes = rest.prefix { !stops.utf8.contains($0) }
             rest = rest.dropFirst(bytes.count)
-            return String(decoding: bytes, as: UTF8.self)
+            return String(bounded: bytes)
         }
 
         mutating func element(depth: Int) throws(DocumentError) -> XMLElement {

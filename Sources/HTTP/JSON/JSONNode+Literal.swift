@@ -1,3 +1,5 @@
+import Text
+
 extension JSONNode {
     /// Reads a number, `true`, `false` or `null`; `nil` for any other token.
     init?(literal token: ArraySlice<UInt8>, as dialect: JSONParser.Dialect) {
@@ -13,7 +15,7 @@ extension JSONNode {
             self = .outOfRange
         } else if isJSON5, rest.take("0x") || rest.take("0X") {
             guard !rest.isEmpty, rest.allSatisfy(\.isHexDigit) else { return nil }
-            let value = Int128(String(decoding: rest, as: UTF8.self), radix: 16)
+            let value = Int128(String(bounded: rest), radix: 16)
             self = value.map { .integer(isNegative ? -$0 : $0) } ?? .outOfRange
         } else {
             self.init(decimal: rest, isNegative: isNegative, isJSON5: isJSON5)

@@ -1,7 +1,9 @@
+import Text
+
 /// Walks the tokens of a JSON or JSON5 text and counts its lines.
 struct JSONScanner {
     private static let maxNameBytes = 512
-    /// As in Unicode's Stream-Safe Text Format (UAX #15): normalizing a run takes quadratic time.
+    /// A setting with a longer run is a mistake, which its author should hear of (UAX #15).
     private static let maxCombiningMarks = 30
 
     private let text: [UInt8]
@@ -29,7 +31,7 @@ struct JSONScanner {
     private var scalar: Unicode.Scalar? {
         guard let byte = current else { return nil }
         if byte < 0x80 { return Unicode.Scalar(byte) }
-        return String(decoding: text[position...].prefix(4), as: UTF8.self).unicodeScalars.first
+        return String(bounded: text[position...].prefix(4)).unicodeScalars.first
     }
 
     private mutating func advance() {
@@ -200,7 +202,7 @@ struct JSONScanner {
         }
         let bytes =
             unescaped.isEmpty ? text[start..<position] : unescaped[...] + text[start..<position]
-        guard let string = String(validating: bytes, as: UTF8.self) else {
+        guard let string = String(boundedIfUTF8: bytes) else {
             throw fault("is not UTF-8; convert the text from its encoding, such as Latin-1")
         }
         position += 1
@@ -212,12 +214,12 @@ struct JSONScanner {
     private func plainString(until quote: UInt8) -> String? {
         let end = text.span.firstIndex(in: position..<text.count, below: 0x20, or: quote, 0x5c)
         guard end < text.count, text[end] == quote else { return nil }
-        let string = String(decoding: text[position..<end], as: UTF8.self)
+        let string = String(bounded: text[position..<end])
         return string.utf8Span.isKnownASCII ? string : nil
     }
 
     private func unclosed(_ content: ArraySlice<UInt8>) -> String {
-        let scalars = String(decoding: content, as: UTF8.self).unicodeScalars
+        let scalars = String(bounded: content).unicodeScalars
         if scalars.contains("”") {
             return "a string is not closed; replace the curly quotes with straight ones"
         }
@@ -275,7 +277,7 @@ struct JSONScanner {
     private mutating func hexadecimal(digits count: Int) throws(JSONSyntaxError) -> UInt32 {
         let digits = text[position...].prefix(count)
         guard digits.count == count, digits.allSatisfy(\.isHexDigit),
-            let value = UInt32(String(decoding: digits, as: UTF8.self), radix: 16)
+            let value = UInt32(String(bounded: digits), radix: 16)
         else { throw fault("contains an escape without its \(count) hexadecimal digits") }
         position += count
         return value
@@ -284,7 +286,7 @@ struct JSONScanner {
     private func limitCombiningMarks(in string: String) throws(JSONSyntaxError) {
         var run = 0
         for scalar in string.unicodeScalars {
-            run = !scalar.isASCII && scalar.isCombiningMark ? run + 1 : 0
+            run = scalar.isCombiningMark ? run + 1 : 0
             guard run <= JSONScanner.maxCombiningMarks else {
                 throw fault(
                     "has more than \(JSONScanner.maxCombiningMarks) combining marks in a row"
@@ -303,10 +305,6 @@ extension Unicode.Scalar {
     fileprivate var isJSON5Blank: Bool {
         endsLine || self == "\u{b}" || self == "\u{c}" || self == "\u{feff}"
             || !isASCII && properties.generalCategory == .spaceSeparator
-    }
-
-    fileprivate var isCombiningMark: Bool {
-        [.nonspacingMark, .spacingMark].contains(properties.generalCategory)
     }
 
     fileprivate func isIdentifierPart(isFirst: Bool) -> Bool {

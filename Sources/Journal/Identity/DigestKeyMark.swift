@@ -1,3 +1,5 @@
+import Text
+
 /// The file `DIGEST-KEY`: under which key the digests of a data directory's log were made, without telling the key.
 ///
 /// With another key no digits would match, and each right code would use up a try; so a node does not start with one.
@@ -13,7 +15,7 @@ package enum DigestKeyMark {
             guard try disk.list().contains(file) else { return nil }
             let bytes = try disk.readAround(file, at: 0, count: digits + 1).bytes
             guard bytes.count == digits + 1, bytes.last == 0x0A else { return nil }
-            return UInt64(String(decoding: bytes.dropLast(), as: UTF8.self), radix: 16)
+            return UInt64(String(bounded: bytes.dropLast()), radix: 16)
         } catch { throw .disk(error) }
     }
 

@@ -1,5 +1,6 @@
 import Digest
 package import Raft
+import Text
 
 /// The file `IDENTITY`: two slots that say the same, each with a checksum; docs/internals/formats.md has it
 /// byte by byte.
@@ -168,7 +169,7 @@ package struct IdentityFile: Sendable {
         generation = bytes.uint64(at: 16)
         exists = true
         identity = DirectoryIdentity(
-            cluster: String(decoding: bytes[100..<100 + length], as: UTF8.self),
+            cluster: String(bounded: bytes[100..<100 + length]),
             node: NodeID(bytes.uint32(at: 12)),
             directory: bytes.directory(at: 24),
             run: bytes.uint64(at: 64),

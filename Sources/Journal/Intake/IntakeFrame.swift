@@ -1,5 +1,6 @@
 import Digest
 import Raft
+import Text
 
 /// Something that a frame of an intake file says.
 package enum IntakeItem: Hashable, Sendable {
@@ -141,7 +142,7 @@ struct IntakeFrame: Hashable, Sendable {
             guard count <= offset + length - at - itemSize else { return nil }
             let payload = Array(bytes[at + itemSize..<at + itemSize + count])
             switch Kind(rawValue: bytes[at]) {
-            case .cluster: frame.cluster = String(decoding: payload, as: UTF8.self)
+            case .cluster: frame.cluster = String(bounded: payload)
             case .taken: frame.items.append(.taken(number: number, payload: payload))
             case .done: frame.items.append(.done(number: number))
             case nil: return nil

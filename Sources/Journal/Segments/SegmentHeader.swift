@@ -1,5 +1,6 @@
 import Digest
 import Raft
+import Text
 
 /// The first sector of a segment file; docs/internals/formats.md has it byte by byte.
 ///
@@ -85,7 +86,7 @@ struct SegmentHeader: Hashable, Sendable {
         }
         let length = Int(bytes.uint32(at: 80))
         guard (1...Self.maxClusterBytes).contains(length) else { return nil }
-        cluster = String(decoding: bytes[84..<84 + length], as: UTF8.self)
+        cluster = String(bounded: bytes[84..<84 + length])
         node = NodeID(bytes.uint32(at: 12))
         sequence = bytes.uint64(at: 16)
         salt = bytes.uint64(at: 24)

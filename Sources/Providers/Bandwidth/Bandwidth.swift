@@ -1,5 +1,6 @@
 internal import Digest
 package import HTTP
+internal import Text
 internal import Verification
 
 /// Bandwidth's BXML: JSON requests with HTTP Basic credentials and no signature.

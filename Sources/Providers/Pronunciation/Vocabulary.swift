@@ -1,3 +1,5 @@
+import Text
+
 /// The words of one language that variables need; all but the English ones are machine translations.
 struct Vocabulary {
     /// One word for each of `languages`.
@@ -53,6 +55,6 @@ struct Vocabulary {
         let forms = row.utf8.split(separator: UInt8(ascii: "|"))[column].split(
             separator: UInt8(ascii: "/")
         )
-        return String(decoding: forms[isOne ? 0 : forms.count - 1], as: UTF8.self)
+        return String(bounded: forms[isOne ? 0 : forms.count - 1])
     }
 }

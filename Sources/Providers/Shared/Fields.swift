@@ -1,4 +1,5 @@
 internal import HTTP
+internal import Text
 internal import Verification
 
 extension Form {

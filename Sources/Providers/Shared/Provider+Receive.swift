@@ -1,5 +1,6 @@
 private import Digest
 package import HTTP
+internal import Text
 internal import Verification
 
 extension Provider {
@@ -125,7 +126,7 @@ private struct CallbackReader {
     var failedAttempt: AttemptID? {
         guard let (path, text) = failedURL,
             let last = path.split(separator: UInt8(ascii: "/")).last,
-            let attempt = AttemptID(String(decoding: last, as: UTF8.self)),
+            let attempt = AttemptID(String(bounded: last)),
             paths(of: attempt).contains(where: path.ends), let query = try? Form(text)
         else { return nil }
         let token = Array(query.first(StepQuery.token) ?? [])
@@ -294,7 +295,7 @@ private struct CallbackReader {
                 callback.isPIN =
                     shape.length > 1
                     || !mark.elementsEqual(
-                        StepQuery.pinMark(fraudKey: String(decoding: digits.bytes, as: UTF8.self))
+                        StepQuery.pinMark(fraudKey: String(bounded: digits.bytes))
                             .utf8
                     )
             }

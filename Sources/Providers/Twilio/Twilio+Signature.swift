@@ -1,5 +1,6 @@
 package import Digest
 package import HTTP
+import Text
 
 /// A key that Twilio signs with in place of the Auth Token, named in a header.
 package struct TwilioSharedKey: Sendable {

@@ -1,4 +1,5 @@
 internal import HTTP
+internal import Text
 internal import Verification
 
 /// Says what an authentic request in Twilio's form reports; SignalWire and Telnyx use that form too.

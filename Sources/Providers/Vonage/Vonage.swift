@@ -1,5 +1,6 @@
 internal import Digest
 package import HTTP
+internal import Text
 internal import Verification
 
 /// The Vonage Voice API with signed webhooks: JSON requests, and a JWT that holds the body's hash.

@@ -1,4 +1,5 @@
 import Journal
+import Text
 
 /// What one node has found out about those services of one kind that some node cannot reach.
 package struct ServiceReport: Hashable, Sendable {
@@ -50,7 +51,7 @@ extension ServiceReport {
         self.init(kind)
         for _ in 0..<(try reader.count(minimumSize: 8, field: "number of services")) {
             let bytes = try reader.block(limit: Self.maxNameBytes, field: "name")
-            guard let name = String(validating: bytes, as: UTF8.self) else {
+            guard let name = String(boundedIfUTF8: bytes) else {
                 throw .invalid(field: "name")
             }
             var finding = Finding()

@@ -1,4 +1,5 @@
 import Journal
+import Text
 package import Verification
 
 /// The items that one node's settings send to a webhook.
@@ -51,7 +52,7 @@ package struct WebhookFilter: Hashable, Sendable {
 
     private static func name(from reader: inout ByteReader) throws(WireError) -> String {
         let bytes = try reader.block(limit: maxNameBytes, field: "name")
-        guard let name = String(validating: bytes, as: UTF8.self) else {
+        guard let name = String(boundedIfUTF8: bytes) else {
             throw .invalid(field: "name")
         }
         return name

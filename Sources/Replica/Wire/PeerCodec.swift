@@ -1,5 +1,6 @@
 import Journal
 internal import Raft
+internal import Text
 internal import Verification
 
 extension PeerFrame {
@@ -43,7 +44,7 @@ extension PeerFrame {
         case .hello:
             let cluster = try reader.block(limit: PeerFrame.maxTextLength, field: "cluster name")
             var hello = Hello(
-                cluster: String(decoding: cluster, as: UTF8.self),
+                cluster: String(bounded: cluster),
                 from: NodeID(try reader.uint32()),
                 to: NodeID(try reader.uint32()),
                 incarnation: try reader.uint64(),
@@ -66,7 +67,7 @@ extension PeerFrame {
                     throw .invalid(field: "kind of refusal")
                 }
                 let reason = try reader.block(limit: PeerFrame.maxTextLength, field: "reason")
-                self = .helloReply(.refused(String(decoding: reason, as: UTF8.self), kind: kind))
+                self = .helloReply(.refused(String(bounded: reason), kind: kind))
             default: throw .invalid(field: "hello reply")
             }
         case .message:

@@ -1,6 +1,7 @@
 import Journal
 package import Raft
 package import Store
+import Text
 
 /// What nodes fetch from one another: entries that one of them lacks on its disk.
 ///
@@ -138,6 +139,6 @@ extension PullMessage {
 
     private static func name(from reader: inout ByteReader) throws(WireError) -> String {
         let bytes = try reader.block(limit: maxNameLength, field: "file name")
-        return String(decoding: bytes, as: UTF8.self)
+        return String(bounded: bytes)
     }
 }

@@ -1,5 +1,6 @@
 import Glibc
 import Reactor
+import Text
 
 /// The resources that this process uses; a value is `nil` if the system does not report it.
 package struct ProcessUsage: Sendable {
@@ -19,7 +20,7 @@ package struct ProcessUsage: Sendable {
         let status = statusLines()
         func number(_ name: String) -> UInt64? {
             guard let line = status.first(where: { $0.starts(with: name.utf8) }) else { return nil }
-            return UInt64(String(decoding: line.filter { (0x30...0x39) ~= $0 }, as: UTF8.self))
+            return UInt64(String(bounded: line.filter { (0x30...0x39) ~= $0 }))
         }
         usage.residentBytes = number("VmRSS:").map { $0 * 1024 }
         usage.virtualBytes = number("VmSize:").map { $0 * 1024 }

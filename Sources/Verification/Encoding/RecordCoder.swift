@@ -1,3 +1,5 @@
+import Text
+
 /// Writes or reads the fields of one attempt's record that repeat or resemble each other.
 ///
 /// From level 3 on, a text or incarnation is written once and then referred to, a time or index is the difference from
@@ -85,7 +87,7 @@ struct RecordCoder {
         }
         bytes.append(1)
         write(
-            String(decoding: key.text.utf8.dropFirst(prefix.utf8.count), as: UTF8.self),
+            String(bounded: key.text.utf8.dropFirst(prefix.utf8.count)),
             to: &bytes
         )
     }

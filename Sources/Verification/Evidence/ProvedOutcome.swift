@@ -1,4 +1,5 @@
 internal import Digest
+internal import Text
 
 /// What a verified evidence file shows.
 package struct ProvedOutcome: Hashable, Sendable {
@@ -38,7 +39,7 @@ package struct OutcomeLeaf: Hashable, Sendable {
         state = try reader.raw("state")
         flow = FlowDigest(bytes: try reader.bytes(SHA256.byteCount))
         let name = try reader.slice(Int(try reader.byte()))
-        guard let id = AttemptID(String(decoding: name, as: UTF8.self)) else {
+        guard let id = AttemptID(String(bounded: name)) else {
             throw .invalid(field: "attempt")
         }
         attempt = id

@@ -1,4 +1,5 @@
 package import Digest
+import Text
 
 /// Why evidence or a checkpoint is refused; the text never quotes the input.
 package struct EvidenceError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -142,7 +143,7 @@ package struct SignedCheckpoint: Hashable, Sendable {
             let words = line.dropFirst(SignedCheckpoint.dash.count)
                 .split(separator: 0x20, omittingEmptySubsequences: false)
             guard line.starts(with: SignedCheckpoint.dash), words.count == 2,
-                !words[0].isEmpty, let name = String(validating: words[0], as: UTF8.self),
+                !words[0].isEmpty, let name = String(boundedIfUTF8: words[0]),
                 let signature = Base64.decode(words[1])
             else { throw EvidenceError(.format, "signature \(signatures.count + 1) is not valid") }
             signatures.append(NoteSignature(name: name, bytes: signature))
@@ -159,14 +160,14 @@ extension String {
     /// A key's name or an origin; only visible ASCII, so that it is safe to print.
     fileprivate init?(name bytes: ArraySlice<UInt8>) {
         guard CallID.isValid(bytes) else { return nil }
-        self.init(decoding: bytes, as: UTF8.self)
+        self.init(bounded: bytes)
     }
 }
 
 extension UInt64 {
     /// A number in its only spelling: no sign and no leading zero.
     init?(decimal bytes: ArraySlice<UInt8>) {
-        guard bytes.count <= 20, let number = UInt64(String(decoding: bytes, as: UTF8.self)),
+        guard bytes.count <= 20, let number = UInt64(String(bounded: bytes)),
             String(number).utf8.elementsEqual(bytes)
         else { return nil }
         self = number

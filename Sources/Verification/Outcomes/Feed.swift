@@ -1,4 +1,5 @@
 internal import Digest
+internal import Text
 
 /// One terminal outcome, or one alert; it never changes, and is the same on every node.
 package struct FeedItem: Hashable, Sendable {
@@ -318,7 +319,7 @@ extension StateMachine {
                 guard sequence >= wanted.lowerBound, entry.moment.time >= retention.forgetMark
                 else { continue }
                 guard entry.flow < flowList.count,
-                    let id = AttemptID(String(decoding: entry.attempt, as: UTF8.self))
+                    let id = AttemptID(String(bounded: entry.attempt))
                 else { throw .invalid(field: "feed") }
                 var item = FeedItem(
                     entry,

@@ -1,3 +1,5 @@
+import Text
+
 /// Counts of the outcomes of a period, taken from the feed's pages.
 package struct Summary: Sendable {
     package enum Dimension: String, Sendable, CaseIterable {
@@ -78,7 +80,7 @@ package struct Summary: Sendable {
             case .cause: key.cause = entry.cause
             case .carrier:
                 if !entry.carrier.isEmpty {
-                    key.carrier = String(decoding: entry.carrier, as: UTF8.self)
+                    key.carrier = String(bounded: entry.carrier)
                 }
             case .country: if entry.callingCode > 0 { key.callingCode = entry.callingCode }
             case .hour: key.start = time - time % 3_600_000

@@ -1,4 +1,5 @@
 internal import Digest
+internal import Text
 
 /// What an entry of the log asks of the state machine.
 ///
@@ -412,7 +413,7 @@ public struct CallbackKey: Hashable, Sendable, CustomStringConvertible {
         bytes.append(utf8: event.name)
         bytes.append(UInt8(ascii: "/"))
         bytes.append(utf8: number)
-        text = String(decoding: bytes, as: UTF8.self)
+        text = String(bounded: bytes)
     }
     /// A key of digits that came without a step to number the try.
     ///
@@ -427,7 +428,7 @@ public struct CallbackKey: Hashable, Sendable, CustomStringConvertible {
         }
         let call = CallID.escaped(call)
         text =
-            "\(provider)/call/\(call)/\(EventKind.digits.name)/~\(String(decoding: name, as: UTF8.self))"
+            "\(provider)/call/\(call)/\(EventKind.digits.name)/~\(String(bounded: name))"
     }
     /// A key of an event that has no sequence number, and that a label tells from others of its kind.
     package init(provider: String, call: String, event: EventKind, label: String) {

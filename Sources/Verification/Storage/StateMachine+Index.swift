@@ -1,3 +1,5 @@
+import Text
+
 /// Reading, writing and loading index records.
 extension StateMachine {
     /// The value of a record that has not expired; it must be loaded.
@@ -77,7 +79,7 @@ extension StateMachine {
         }
         // An open attempt is always in memory. A decided one, whose fraud report or check can lock, has to be loaded first.
         guard let text = names.judgedAttempt,
-            let id = AttemptID(String(decoding: text, as: UTF8.self)),
+            let id = AttemptID(String(bounded: text)),
             let position = position(of: id),
             attempts[position].state == .open || attempts[position].keys.fraudLockSeconds > 0
                 || attempts[position].flow.definition.checker != nil,
