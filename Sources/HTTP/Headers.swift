@@ -68,6 +68,15 @@ package struct Headers: Sendable {
         return values
     }
 
+    /// The items of a list field in lower case; commas and blanks separate them.
+    package func items(_ name: String) -> [String] {
+        // Splitting bytes is ten times as fast as splitting characters.
+        all(name).flatMap { value in
+            value.utf8.map(\.lowercased).split { $0 == UInt8(ascii: ",") || $0.isBlank }
+                .map(String.init(asciiOnly:))
+        }
+    }
+
     /// The first value of a field, whose name is given in lower case, as bytes.
     package func firstBytes(_ name: String) -> ArraySlice<UInt8>? {
         guard let index = firstIndex(of: name.utf8.span, from: 0) else { return nil }

@@ -145,8 +145,9 @@ package struct LenientResponseParser: Sendable {
             contentType: headers.first("content-type"),
             headers: headers
         )
-        let (codings, lengths) = (items("transfer-encoding"), Set(items("content-length")))
-        if items("connection").contains("close") || !codings.isEmpty && !lengths.isEmpty {
+        let codings = headers.items("transfer-encoding")
+        let lengths = Set(headers.items("content-length"))
+        if headers.items("connection").contains("close") || !codings.isEmpty && !lengths.isEmpty {
             mayKeepAlive = false
         }
         if headOnly || status == 204 || status == 304 {
@@ -173,13 +174,6 @@ package struct LenientResponseParser: Sendable {
     }
 
     private mutating func complete() { (state, isComplete) = (.ended, true) }
-
-    /// The items of a list field, in lower case.
-    private func items(_ name: String) -> [String] {
-        fields.filter { $0.name == name }.flatMap {
-            $0.value.lowercased().split { $0 == "," || $0 == " " }.map(String.init)
-        }
-    }
 
     private static func text(_ bytes: ArraySlice<UInt8>) -> String {
         var trimmed = bytes.drop { $0 == .space }

@@ -54,6 +54,16 @@ struct LenientResponseTests {
         #expect(read("HTTP/1.1 200", inPiecesOf: 1) == "none")
     }
 
+    @Test("text outside ASCII in a header spoils no response, and is not kept")
+    func marks() throws {
+        let marks = String(repeating: "\u{301}\u{316}", count: 8000)
+        let head = "HTTP/1.1 200 OK\r\nConnection: a\(marks)\r\nContent-Length: 0\r\n\r\n"
+        var parser = LenientResponseParser(maxBodyBytes: 0)
+        #expect(try parser.feed(Array(head.utf8)))
+        #expect(parser.response?.status == 200 && parser.isComplete)
+        #expect(parser.response?.headers.fields.first?.value.utf8.max() == UInt8(ascii: "a"))
+    }
+
     @Test("a folded value is joined")
     func folding() throws {
         var parser = LenientResponseParser(maxBodyBytes: 0)

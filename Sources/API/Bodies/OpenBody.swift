@@ -57,10 +57,11 @@ struct OpenBody {
             self.dial = Callee(number, extension: keys, carrier: carrier)
         }
         proof = try object.flag("proof")
-        // Phones write a locale as en_US, or as zh_CN_#Hans.
-        language = try object.string("language")?.replacing(/_#?/, with: "-")
-        if let language, !LanguageTag.isValid(language) {
-            throw .invalid(field: "language", "must be \(LanguageTag.form)")
+        if let locale = try object.string("language") {
+            guard let tag = LanguageTag.tag(ofLocale: locale) else {
+                throw .invalid(field: "language", "must be \(LanguageTag.form)")
+            }
+            language = tag
         }
         variables = try object.strings(
             "variables",

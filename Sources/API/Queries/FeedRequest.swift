@@ -1,5 +1,6 @@
 internal import HTTP
 internal import Requests
+internal import Text
 internal import Verification
 
 /// The parameters of `GET /v1/feed` and `GET /v1/alerts`.
@@ -70,10 +71,11 @@ struct FeedRequest {
     }
 
     static func acceptsEvents(_ headers: Headers) -> Bool {
-        let accepted = (headers.first("accept") ?? "").lowercased().filter { !$0.isWhitespace }
-        return accepted.split(separator: ",").contains { choice in
-            let parts = choice.split(separator: ";")
-            return parts.first == eventStreamType[...]
+        let accepted = (headers.first("accept") ?? "").lowercased().utf8
+            .filter { $0 > UInt8(ascii: " ") }
+        return accepted.split(separator: UInt8(ascii: ",")).contains { choice in
+            let parts = choice.split(separator: UInt8(ascii: ";")).map(String.init(asciiOnly:))
+            return parts.first == eventStreamType
                 && !parts.contains { $0.hasPrefix("q=") && Double($0.dropFirst(2)) == 0 }
         }
     }

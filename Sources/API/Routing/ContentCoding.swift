@@ -9,9 +9,7 @@ enum ContentCoding {
 
     static func check(_ request: Request) throws(Problem) {
         guard !request.body.isEmpty, request.headers.count("content-encoding") > 0 else { return }
-        let codings = request.headers.all("content-encoding")
-            .flatMap { $0.lowercased().split { $0 == "," || $0.isWhitespace } }
-            .map(String.init)
+        let codings = request.headers.items("content-encoding")
         guard let coding = codings.first(where: { !plain.contains($0) }) else { return }
         let name = known.contains(coding) ? "the encoding \(coding)" : "this encoding"
         var problem = Problem(

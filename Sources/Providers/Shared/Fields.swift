@@ -21,7 +21,7 @@ extension Form {
     }
 
     func text(_ name: String) throws(CallbackError) -> String? {
-        try single(name).map(String.init(asciiOnly:))
+        try single(name).map(String.init(word:))
     }
 
     func number(_ name: String, maxDigits: Int = 9) throws(CallbackError) -> UInt64? {
@@ -87,7 +87,16 @@ struct JSONFields {
     }
 
     func text(_ name: String) throws(CallbackError) -> String? {
-        try bytes(name).map(String.init(asciiOnly:))
+        try bytes(name).map(String.init(word:))
+    }
+}
+
+extension String {
+    /// Far more than any status, code or time has; the rest would only slow down a search.
+    private static let maxWordBytes = 512
+
+    fileprivate init(word bytes: ArraySlice<UInt8>) {
+        self.init(asciiOnly: bytes.prefix(Self.maxWordBytes))
     }
 }
 
