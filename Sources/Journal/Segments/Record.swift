@@ -92,7 +92,17 @@ enum Record: Hashable, Sendable {
         guard extent.count >= prefix + entryHeader, bytes[extent.lowerBound + 8] == entryCode else {
             return nil
         }
-        return LogIndex(bytes.uint64(at: extent.lowerBound + 18))
+        return try? index(in: bytes, at: extent.lowerBound + 18, atLeast: 1)
+    }
+
+    private static func index(in bytes: [UInt8], at offset: Int, atLeast least: UInt64)
+        throws(RecordFault) -> LogIndex
+    {
+        let number = bytes.uint64(at: offset)
+        guard number >= least, number.isInCounterRange else {
+            throw RecordFault("record with the impossible log index \(number)")
+        }
+        return LogIndex(number)
     }
 
     /// Reads a record whose extent has been checked.
@@ -108,7 +118,7 @@ enum Record: Hashable, Sendable {
                 Entry(
                     id: EntryID(
                         term: Term(bytes.uint64(at: start + 10)),
-                        index: LogIndex(bytes.uint64(at: start + 18))
+                        index: try Self.index(in: bytes, at: start + 18, atLeast: 1)
                     ),
                     time: Timestamp(milliseconds: bytes.uint64(at: start + 26)),
                     kind: kind,
@@ -116,7 +126,7 @@ enum Record: Hashable, Sendable {
                 )
             )
         case Self.truncateCode where length == 9:
-            self = .truncate(after: LogIndex(bytes.uint64(at: start + 9)))
+            self = .truncate(after: try Self.index(in: bytes, at: start + 9, atLeast: 0))
         case Self.hardStateCode where length == 21 || length == 22:
             let vote = bytes.uint32(at: start + 25)
             self = .hardState(

@@ -107,6 +107,11 @@ struct SegmentHeader: Hashable, Sendable {
             ),
             last: EntryID(term: Term(bytes.uint64(at: 56)), index: LogIndex(bytes.uint64(at: 48)))
         )
+        let counters = [
+            sequence, firstBatch, start.last.index.number, start.hardState.commitIndex.number,
+            start.hardState.currentTerm.number,
+        ]
+        guard counters.allSatisfy(\.isInCounterRange) else { return nil }
     }
 
     init(

@@ -79,6 +79,15 @@ struct SegmentIndex: Hashable, Sendable {
                 )
             )
         }
+        guard lastBatch.isInCounterRange, last.index.number.isInCounterRange,
+            spans.allSatisfy(isInSegment)
+        else { return nil }
+    }
+
+    /// A span sizes the reads of its entries.
+    private func isInSegment(_ span: EntryPositions.Span) -> Bool {
+        span.first > .zero && span.first.number.isInCounterRange && span.offset <= span.end
+            && span.end <= used
     }
 
     init(
