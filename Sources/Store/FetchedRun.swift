@@ -190,6 +190,7 @@ package enum FetchFile {
             guard let theirs = Run(bytes, at: entry) else { return nil }
             var ours = theirs
             ours.sequence = bytes.uint64(at: entry + Run.encodedSize)
+            guard ours.sequence.isInCounterRange else { return nil }
             let run = FetchedRun(
                 source: NodeID(bytes.uint32(at: 12)),
                 directory: directory == .none ? nil : directory,
@@ -207,7 +208,8 @@ package enum FetchFile {
             mark.uint32(at: 24) == UInt32(truncatingIfNeeded: run.sequence),
             let position = Int(exactly: mark.uint64(at: 0)),
             let listed = Int(exactly: mark.uint64(at: 8)),
-            position > 0, position <= run.bytes, listed <= run.bytes - position
+            position > 0, position <= run.bytes, listed <= run.bytes - position,
+            listed <= run.records * FooterEntry.size
         else { return nil }
         return RunScan.Progress(
             position: position,

@@ -135,6 +135,9 @@ package struct Manifest: Hashable, Sendable {
         guard headLength <= UInt64(bytes.count),
             parts + Int(headLength) + 4 == bytes.count
         else { throw damaged("its parts do not add up") }
+        guard [entry.term.number, entry.index.number, nextRun].allSatisfy(\.isInCounterRange),
+            runCount <= RecordLocation.maxRun + 1
+        else { throw damaged("its term, log index or number of data files is out of range") }
         var at = Self.fixedSize
         guard let name = String(boundedIfUTF8: bytes[at..<at + nameLength]) else {
             throw damaged("its cluster's name is not text")
@@ -153,7 +156,9 @@ package struct Manifest: Hashable, Sendable {
         }
         runs = []
         for _ in 0..<runCount {
-            guard let run = Run(bytes, at: at) else { throw damaged("a run's size is none") }
+            guard let run = Run(bytes, at: at) else {
+                throw damaged("a data file has an impossible number, size or record count")
+            }
             runs.append(run)
             at += Run.encodedSize
         }

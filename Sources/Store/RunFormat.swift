@@ -1,5 +1,6 @@
 import Digest
 import Journal
+import Raft
 package import Verification
 
 /// A run: a file of attempt records that is written once and never changed, only mended; docs/internals/formats.md has it byte
@@ -48,6 +49,14 @@ package struct Run: Hashable, Sendable {
 
     package var file: String { RunName.file(sequence) }
 
+    var invalidEntryError: JournalError {
+        .damaged(
+            file: file,
+            offset: footerOffset,
+            what: "its list of records has an impossible ordinal, offset or length"
+        )
+    }
+
     /// Bytes of what a manifest says of a run.
     static let encodedSize = 48
 
@@ -61,7 +70,7 @@ package struct Run: Hashable, Sendable {
         bytes.append(littleEndian: writtenAt << 1 | (hasDetails ? 1 : 0))
     }
 
-    /// - Returns: `nil` if its size is none.
+    /// - Returns: `nil` if no data file can have these numbers.
     init?(_ encoded: [UInt8], at start: Int) {
         guard let size = Int(exactly: encoded.uint64(at: start + 8)),
             let footer = Int(exactly: encoded.uint64(at: start + 16) & (1 << 56 - 1))
@@ -77,6 +86,16 @@ package struct Run: Hashable, Sendable {
         )
         writtenAt = encoded.uint64(at: start + 40) >> 1
         spanBits = encoded[start + 23]
+        guard sequence.isInCounterRange, hasValidLayout else { return nil }
+    }
+
+    /// The last record begins at an offset that a `RecordLocation` can hold.
+    private static let maxFooterOffset = RecordLocation.maxOffset + RunRecord.maxSize
+
+    /// Whether its parts add up to its size, which then bounds the record count.
+    var hasValidLayout: Bool {
+        (RunHeader.size...Self.maxFooterOffset).contains(footerOffset)
+            && bytes == footerOffset + records * FooterEntry.size + RunTrailer.size
     }
 
     /// Gives a piece of a copy of another node's run the number that it has here, which is in header and trailer.
@@ -260,6 +279,19 @@ package struct FooterEntry: Hashable, Sendable {
         offset = Int(bytes.uint32(at: start + 16)) * Self.offsetUnit
         length = Int(bytes.uint16(at: start + 20)) * Self.lengthUnit
         isOpen = bytes.uint16(at: start + 22) & 1 == 1
+    }
+
+    /// A generous bound on the average: an attempt or a callback creates a handful of records.
+    private static let maxRecordsPerLogEntry: UInt64 = 64
+
+    /// Whether a checkpoint at this log index can have it.
+    ///
+    /// The ordinal sizes an `OrdinalSet`. It counts all records ever created, so compaction leaves
+    /// large ordinals in small files, and only the length of the history bounds it.
+    func isValid(asOf index: LogIndex) -> Bool {
+        let number = ordinal & ~RecordPlace.indexOrdinalBit
+        return number / Self.maxRecordsPerLogEntry <= index.number && length > 0
+            && offset < RecordLocation.maxOffset
     }
 }
 

@@ -186,9 +186,7 @@ package struct RunScan: Sendable {
         switch part {
         case .header:
             guard at + RunHeader.size <= piece.count else { return nil }
-            guard run.footerOffset >= RunHeader.size, run.footerOffset <= run.bytes,
-                run.bytes - run.footerOffset == listBytes + RunTrailer.size
-            else { throw damage(.list, "its parts do not add up") }
+            guard run.hasValidLayout else { throw damage(.list, "its parts do not add up") }
             damaged = .header
             if checksEnds {
                 try RunHeader.check(

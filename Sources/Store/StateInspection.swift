@@ -230,7 +230,7 @@ package struct StateInspection: Sendable {
         of run: Run,
         _ disk: inout some Disk
     ) throws(JournalError) -> [FooterEntry] {
-        var scan = FooterScan(run)
+        var scan = FooterScan(run, asOf: manifest?.entry.index ?? .zero)
         while let (offset, count) = scan.next {
             let bytes: [UInt8]
             do { bytes = try disk.read(run.file, at: offset, count: count) } catch {

@@ -195,7 +195,12 @@ extension StateStore {
             try checkFile(of: run, on: &disk)
             guard !isCovered(handle) else { continue }
             var live = 0
-            let damage = try FooterReader.forEachEntry(of: run, hash, on: &disk) { entry in
+            let damage = try FooterReader.forEachEntry(
+                of: run,
+                asOf: checkpointIndex,
+                hash,
+                on: &disk
+            ) { entry in
                 guard seen.insert(entry.ordinal) else { return }
                 indexing.supersede(entry.ordinal)
                 live += entry.length
@@ -204,6 +209,11 @@ extension StateStore {
             if let damage { mended.append("\(damage)") }
             held[handle]?.liveBytes = live
         }
+    }
+
+    /// A record count may size an allocation only once its file is known to be that large.
+    func checkSizes(on disk: inout some Disk) throws(JournalError) {
+        for run in order.reversed().compactMap(run) { try StateStore.checkSize(run, on: &disk) }
     }
 
     /// Checks the size of a data file, and repairs its header.
@@ -273,10 +283,18 @@ enum FooterReader {
     /// - Returns: how it was damaged, if the records have made it again.
     static func forEachEntry(
         of run: Run,
+        asOf checkpoint: LogIndex,
         _ hash: AttemptHash,
         on disk: inout some Disk,
         _ body: (FooterEntry) -> Void
     ) throws(JournalError) -> JournalError? {
+        func deliver(_ bytes: [UInt8], count: Int) throws(JournalError) {
+            for position in 0..<count {
+                let entry = FooterEntry(bytes, at: position * FooterEntry.size)
+                guard entry.isValid(asOf: checkpoint) else { throw run.invalidEntryError }
+                body(entry)
+            }
+        }
         var damage: JournalError?
         do throws(JournalError) {
             try read(run, on: &disk) { _, _ in }
@@ -285,14 +303,10 @@ enum FooterReader {
                 throw error
             }
             mend(run, list, on: &disk)
-            for entry in 0..<run.records { body(FooterEntry(list, at: entry * FooterEntry.size)) }
+            try deliver(list, count: run.records)
             damage = error
         }
-        if damage == nil {
-            try read(run, on: &disk) { bytes, count in
-                for entry in 0..<count { body(FooterEntry(bytes, at: entry * FooterEntry.size)) }
-            }
-        }
+        if damage == nil { try read(run, on: &disk, deliver) }
         return damage
     }
 
@@ -348,7 +362,7 @@ enum FooterReader {
     private static func read(
         _ run: Run,
         on disk: inout some Disk,
-        _ body: (_ piece: [UInt8], _ entries: Int) -> Void
+        _ body: (_ piece: [UInt8], _ entries: Int) throws(JournalError) -> Void
     ) throws(JournalError) {
         var checksum: UInt32 = 0
         var left = run.records
@@ -360,7 +374,7 @@ enum FooterReader {
                 throw .damaged(file: run.file, offset: at, what: "its list of records is cut off")
             }
             checksum = CRC32C.checksum(of: bytes, continuing: checksum)
-            body(bytes, count)
+            try body(bytes, count)
             left -= count
             at += bytes.count
         }

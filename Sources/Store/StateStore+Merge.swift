@@ -1,6 +1,6 @@
 import Digest
 package import Journal
-import Raft
+package import Raft
 package import Verification
 
 /// Bounds of merging.
@@ -88,7 +88,9 @@ extension StateStore {
         if dead > policy.minDeadBytes, dead > all / 2 {
             return fitting(
                 runs.sorted {
-                    $0.held.liveBytes * $1.held.run.bytes < $1.held.liveBytes * $0.held.run.bytes
+                    Int128($0.held.liveBytes) * Int128($1.held.run.bytes) < Int128(
+                        $1.held.liveBytes
+                    ) * Int128($0.held.run.bytes)
                 }
             )
         }
@@ -190,9 +192,13 @@ package struct FooterScan: Sendable {
     package let run: Run
     package private(set) var entries: [FooterEntry] = []
     private var checksum: UInt32 = 0
+    private let checkpoint: LogIndex
+    private var hasInvalidEntry = false
 
-    package init(_ run: Run) {
+    /// `checkpoint` is the log index of a checkpoint that has the file.
+    package init(_ run: Run, asOf checkpoint: LogIndex) {
         self.run = run
+        self.checkpoint = checkpoint
         entries.reserveCapacity(run.records)
     }
 
@@ -213,15 +219,19 @@ package struct FooterScan: Sendable {
             )
         }
         checksum = CRC32C.checksum(of: bytes, continuing: checksum)
-        for entry in 0..<bytes.count / FooterEntry.size {
-            entries.append(FooterEntry(bytes, at: entry * FooterEntry.size))
+        for position in 0..<bytes.count / FooterEntry.size {
+            let entry = FooterEntry(bytes, at: position * FooterEntry.size)
+            if !entry.isValid(asOf: checkpoint) { hasInvalidEntry = true }
+            entries.append(entry)
         }
-        guard entries.count < run.records || checksum == run.footerChecksum else {
+        guard entries.count == run.records else { return }
+        guard checksum == run.footerChecksum else {
             throw .damaged(
                 file: run.file,
                 offset: run.footerOffset,
                 what: "the checksum of its list of records does not match"
             )
         }
+        if hasInvalidEntry { throw run.invalidEntryError }
     }
 }

@@ -103,6 +103,7 @@ package struct StateStore: Sendable {
     /// The entry that it stands for; asked for in each turn, for which a manifest is too large to copy.
     package private(set) var checkpointEntry: EntryID?
     package private(set) var checkpointTime: Timestamp?
+    package var checkpointIndex: LogIndex { checkpointEntry?.index ?? .zero }
     /// Numbers from here on are no file's.
     package private(set) var nextRun: UInt64
     /// What is here of another node's checkpoint.

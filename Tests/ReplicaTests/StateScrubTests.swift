@@ -381,7 +381,7 @@ struct StateScrubTests {
     private func records(_ cluster: Cluster, _ node: Int) throws -> [FooterEntry] {
         var disk = cluster.members[node].disk
         let manifest = try Manifest.read(RunName.manifest, on: &disk).manifest
-        var scan = FooterScan(try #require(manifest.runs.first))
+        var scan = FooterScan(try #require(manifest.runs.first), asOf: manifest.entry.index)
         while let (offset, count) = scan.next {
             try scan.take(try disk.read(scan.run.file, at: offset, count: count))
         }

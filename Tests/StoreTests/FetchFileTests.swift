@@ -1,4 +1,5 @@
 @testable import TestSupport
+import Digest
 import Journal
 import Raft
 import Store
@@ -94,6 +95,19 @@ struct FetchFileTests {
                 #expect(found.count <= run.count, "byte \(at)")
             }
         }
+    }
+
+    @Test("has a run begin anew whose mark counts more of the record index than there is")
+    func impossibleMark() throws {
+        var (disk, runs) = try fetched()
+        var bytes = try disk.contents(FetchFile.name)
+        let mark = bytes.count - 32
+        let run = runs[1].theirs
+        bytes.replace(at: mark, littleEndian: UInt64(run.footerOffset))
+        bytes.replace(at: mark + 8, littleEndian: UInt64(run.bytes - run.footerOffset))
+        bytes.replace(at: mark + 28, littleEndian: CRC32C.checksum(of: bytes[mark..<mark + 28]))
+        disk.replace(FetchFile.name, with: bytes)
+        #expect(try open(&disk).map(\.ours) == [runs[0].ours])
     }
 
     @Test("and what it names go where a start needs the room, also what was not begun")

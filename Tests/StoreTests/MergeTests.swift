@@ -170,7 +170,7 @@ extension Life {
         store.beginMerge(inputs)
         var merge = Merge(inputs: inputs)
         for input in inputs {
-            var list = FooterScan(try #require(store.run(input)))
+            var list = FooterScan(try #require(store.run(input)), asOf: store.checkpointIndex)
             while let (offset, count) = list.next {
                 try list.take(try disk.read(list.run.file, at: offset, count: count))
             }

@@ -21,7 +21,7 @@ struct RunScanTests {
         try life.live(1)
         #expect(life.checkpoint() == nil)
         let run = try #require(life.store.manifest).runs[0]
-        var scan = FooterScan(run)
+        var scan = FooterScan(run, asOf: life.store.checkpointIndex)
         while let (offset, count) = scan.next {
             try scan.take(try life.disk.read(run.file, at: offset, count: count))
         }

@@ -168,6 +168,7 @@ extension ReplicaNode {
     }
 
     private mutating func note(_ status: NodeStatus, of peer: NodeID) {
+        guard status.isInRange else { return }
         peers.received(status, from: peer)
         guard status.role != .repairing, status.condition != .excluded else { return }
         guard status.promised > .zero else { return }

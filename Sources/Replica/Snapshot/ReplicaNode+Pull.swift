@@ -166,9 +166,11 @@ extension ReplicaNode {
     // MARK: Answering
 
     private mutating func serve(_ peer: NodeID, from: LogIndex, maxBytes: Int) {
+        // The log begins at index 1, and a reply from index 0 would not decode.
+        guard from > .zero else { return }
         for case .pull(let underWay) in diskReads.owners where underWay.peer == peer { return }
         let maxBytes = min(maxBytes, PieceSize.largest)
-        guard from > .zero, from <= raft.commitIndex else {
+        guard from <= raft.commitIndex else {
             answer(peer, from, [])
             return
         }

@@ -208,7 +208,7 @@ struct Compactor {
     private mutating func startInput(_ position: Int, _ store: inout StateStore) {
         (current, live, liveBytes, readsSingleRecords) = (position, [], 0, false)
         if current < inputs.count {
-            phase = .readingIndex(FooterScan(input(store)))
+            phase = .readingIndex(FooterScan(input(store), asOf: store.checkpointIndex))
         } else {
             store.sealMerge()
             phase = .writing

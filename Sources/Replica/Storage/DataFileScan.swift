@@ -29,6 +29,7 @@ struct DataFileScan {
 
     /// The file's handle, pinned in the store.
     let handle: Int
+    private let checkpoint: LogIndex
     private(set) var findings: [Finding] = []
     private(set) var isComplete = false
     private var scan: RunScan
@@ -42,7 +43,11 @@ struct DataFileScan {
     /// An I/O error does not say where in a chunk it is, so records before this are read singly.
     private var singleReadsEnd = 0
 
-    init(_ file: Run, handle: Int) { (scan, self.handle) = (RunScan(file), handle) }
+    init(_ file: Run, handle: Int, asOf checkpoint: LogIndex) {
+        scan = RunScan(file)
+        self.handle = handle
+        self.checkpoint = checkpoint
+    }
 
     var file: Run { scan.run }
 
@@ -84,7 +89,9 @@ struct DataFileScan {
         guard fault.isIOError, scan.position >= singleReadsEnd else { return add(fault) }
         singleReadsEnd = read.offset + read.count
         failures.count = 0
-        if scan.position < file.footerOffset, index.isEmpty { indexScan = FooterScan(file) }
+        if scan.position < file.footerOffset, index.isEmpty {
+            indexScan = FooterScan(file, asOf: checkpoint)
+        }
     }
 
     /// Chooses a finding's remedy; a record that is in memory is marked to be written again.
@@ -116,7 +123,7 @@ struct DataFileScan {
                 return add(Fault(part: .list, reason: "\(error)"))
             }
             // Any chunk may have been the bad one.
-            indexScan = FooterScan(file)
+            indexScan = FooterScan(file, asOf: checkpoint)
             return
         }
         guard reader.next == nil else {
@@ -144,7 +151,7 @@ struct DataFileScan {
         case .header, .trailer: scan.skipPart()
         case .record, .padding:
             guard !index.isEmpty else {
-                (indexScan, faultAwaitingIndex) = (FooterScan(file), fault)
+                (indexScan, faultAwaitingIndex) = (FooterScan(file, asOf: checkpoint), fault)
                 return
             }
             finding.entry = scan.skipRecord(index)

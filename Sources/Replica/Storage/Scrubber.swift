@@ -157,7 +157,7 @@ struct Scrubber {
             if !store.isCurrent(handle) { endScan(&store) }
         } else if let handle = nextFile(store, at: now), let file = store.run(handle) {
             store.pin(handle)
-            scan = DataFileScan(file, handle: handle)
+            scan = DataFileScan(file, handle: handle, asOf: store.checkpointIndex)
         }
         guard let scan, !scan.isPaused(at: now) else { return nil }
         if scan.isComplete { return scan }

@@ -1,3 +1,4 @@
+import Journal
 package import Raft
 package import Verification
 
@@ -91,6 +92,15 @@ package struct NodeStatus: Hashable, Sendable {
     package var mark: DigestMark?
     /// It serves, and its disk has free space and is not stalled.
     var isWell: Bool { condition.serves && room == .enough && !isDiskStalled }
+
+    /// Its terms and indexes are safe to compute with.
+    var isInRange: Bool {
+        [
+            term.number, commitIndex.number, appliedIndex.number, promised.term.number,
+            promised.index.number,
+        ]
+        .allSatisfy(\.isInCounterRange)
+    }
     package init(
         role: Role,
         term: Term,

@@ -11,6 +11,8 @@ extension IndexFile {
     private static let fixedWords = 9
     private static let sourceWords = 5
     private static let wordsPerRead = 1 << 17
+    /// Above any count or size in one file, and small enough that sums of them cannot overflow.
+    private static let maxQuantity: UInt64 = 1 << 44
 
     var sections: [[UInt64]] {
         var head = [
@@ -58,7 +60,10 @@ extension IndexFile {
     /// Reads the summary; pages are verified when they are read.
     init(_ name: String, on disk: inout some Disk) throws(JournalError) {
         let (trailer, end) = try Self.trailer(of: name, on: &disk)
-        let lengths = (1..<trailer.count / 8 - 1).map { Int(trailer.uint64(at: 8 * $0)) }
+        // A length that is clamped here is beyond the file.
+        let lengths = (1..<trailer.count / 8 - 1).map {
+            Int(min(trailer.uint64(at: 8 * $0), Self.maxQuantity))
+        }
         let start = end - 8 * lengths.reduce(0, +)
         let damage = JournalError.damaged(
             file: name,
@@ -82,12 +87,30 @@ extension IndexFile {
             sections.append(words)
         }
         guard checksum == trailer.uint32(at: trailer.count - 8) else { throw damage }
-        self.init(name, sections: sections)
+        guard let file = IndexFile(name, sections: sections), file.hasValidLayout(pageBytes: start)
+        else {
+            throw .damaged(file: name, offset: start, what: "its summary has an impossible number")
+        }
+        self = file
     }
 
-    private init(_ name: String, sections: [[UInt64]]) {
+    private func hasValidLayout(pageBytes: Int) -> Bool {
+        pageEntries > 0 && fences.count == (count + pageEntries - 1) / pageEntries
+            && fences.count <= pageBytes / pageSize && fences.isAscending
+            && checkpoint.index.isInCounterRange && checkpoint.time.isInCounterRange
+            && ordinals.ends.isAscending && ordinals.ends.last ?? 0 <= ordinals.words.count
+    }
+
+    private init?(_ name: String, sections: [[UInt64]]) {
         let (head, isFirstVersion) = (sections[0], sections.count == 5)
-        func number(_ at: Int) -> Int { Int(head[at]) }
+        guard head.count >= Self.fixedWords,
+            (head.count - Self.fixedWords).isMultiple(of: Self.sourceWords)
+        else { return nil }
+        var isInRange = true
+        func number(_ at: Int) -> Int {
+            if head[at] > Self.maxQuantity { isInRange = false }
+            return Int(min(head[at], Self.maxQuantity))
+        }
         self.init(
             name: name,
             hash: AttemptHash(key: head[0], bits: number(1)),
@@ -101,15 +124,24 @@ extension IndexFile {
             open: sections[4]
         )
         for at in stride(from: Self.fixedWords, to: head.count, by: Self.sourceWords) {
-            var source = Source(sequence: head[at], checksum: UInt32(head[at + 1]))
+            var source = Source(
+                sequence: head[at],
+                checksum: UInt32(truncatingIfNeeded: head[at + 1])
+            )
             source.firstBit = number(at + 2) == 0 ? nil : number(at + 2) - 1
             (source.liveBytes, source.attempts) = (number(at + 3), number(at + 4))
             sources.append(source)
         }
+        guard isInRange else { return nil }
         guard !isFirstVersion else { return }
+        guard sections[5].count.isMultiple(of: 2) else { return nil }
         predecessors = stride(from: 0, to: sections[5].count, by: 2).map {
-            (sections[5][$0], UInt32(sections[5][$0 + 1]))
+            (sections[5][$0], UInt32(truncatingIfNeeded: sections[5][$0 + 1]))
         }
         ordinals = PackedOrdinals(ends: sections[6], words: sections[7])
     }
+}
+
+extension [UInt64] {
+    fileprivate var isAscending: Bool { zip(self, dropFirst()).allSatisfy { $0 <= $1 } }
 }

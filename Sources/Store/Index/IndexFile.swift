@@ -62,6 +62,15 @@ struct IndexFile: Sendable {
             && older.allSatisfy { checksums[$0.sequence] == $0.footerChecksum }
     }
 
+    /// Whether `live` has a bit for each record of the covered data files.
+    func hasRoom(for runs: [Run]) -> Bool {
+        let known = Dictionary(runs.map { ($0.sequence, $0) }) { first, _ in first }
+        return sources.allSatisfy { source in
+            guard let first = source.firstBit, let run = known[source.sequence] else { return true }
+            return first + run.records <= live.count * UInt64.bitWidth
+        }
+    }
+
     /// Whether a record of a covered data file has an entry.
     func lists(_ position: Int, of source: Int) -> Bool {
         guard let first = sources[source].firstBit else { return false }
@@ -104,7 +113,11 @@ struct IndexFile: Sendable {
     }
 
     /// Verifies the pages that a read returned, and calls `body` with the offset of each entry.
-    func forEachEntry(in bytes: [UInt8], of read: DiskRead, _ body: (Int) -> Void)
+    func forEachEntry(
+        in bytes: [UInt8],
+        of read: DiskRead,
+        _ body: (Int) throws(JournalError) -> Void
+    )
         throws(JournalError)
     {
         for start in stride(from: 0, to: read.count, by: pageSize) {
@@ -119,9 +132,18 @@ struct IndexFile: Sendable {
                 )
             }
             for entry in 0..<min(pageEntries, count - page * pageEntries) {
-                body(start + entry * IndexEntry.size)
+                let offset = start + entry * IndexEntry.size
+                let found = IndexEntry(bytes, at: offset)
+                guard found.source < sources.count,
+                    found.listed.isValid(asOf: LogIndex(checkpoint.index))
+                else { throw invalidEntryError(at: read.offset + offset) }
+                try body(offset)
             }
         }
+    }
+
+    func invalidEntryError(at offset: Int) -> JournalError {
+        .damaged(file: name, offset: offset, what: "an entry names a record that cannot exist")
     }
 }
 

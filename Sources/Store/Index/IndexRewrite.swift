@@ -26,6 +26,8 @@ struct IndexRewrite: Sendable {
     private let old: [IndexFile]
     private var cursors: [Cursor] = []
     private let pagesPerRead: Int
+    /// The record count of each of the new file's sources.
+    private let recordCounts: [Int]
     /// The data files still to be added, oldest first, and their positions among the sources.
     private var inputs: [(run: Run, source: Int)]
     private var list: FooterScan?
@@ -91,6 +93,7 @@ struct IndexRewrite: Sendable {
         )
         self.old = old
         pagesPerRead = policy.pagesPerRead
+        recordCounts = manifest.runs.map(\.records)
         buckets = [[IndexEntry]](repeating: [], count: records / Self.bucketEntries + 1)
         for at in replacing {
             let renumbered = old[at].sources.map {
@@ -103,6 +106,7 @@ struct IndexRewrite: Sendable {
     }
 
     var file: IndexFile { writer.file }
+    private var checkpoint: LogIndex { LogIndex(writer.file.checkpoint.index) }
     var isDone: Bool { writer.isDone }
     mutating func nextOperations() -> [DiskOperation]? { writer.nextOperations() }
 
@@ -144,11 +148,14 @@ struct IndexRewrite: Sendable {
         let (cursor, file) = (cursors[at], old[cursors[at].file])
         var entries: [IndexEntry] = []
         entries.reserveCapacity(bytes.count / IndexEntry.size)
-        try file.forEachEntry(in: bytes, of: read) { offset in
+        try file.forEachEntry(in: bytes, of: read) { offset throws(JournalError) in
             var entry = IndexEntry(bytes, at: offset)
             guard let source = cursor.renumbered[Int(entry.source)], !seen.contains(entry.ordinal),
                 !old.overrides(entry.ordinal, after: cursor.file)
             else { return }
+            guard entry.position < recordCounts[Int(source)] else {
+                throw file.invalidEntryError(at: read.offset + offset)
+            }
             entry.source = source
             entries.append(entry)
         }
@@ -167,7 +174,7 @@ struct IndexRewrite: Sendable {
             for entry in entries[position...].prefix(Self.entriesPerStep) { add(entry) }
             if position == entries.count { finishInput() }
         } else if let input {
-            list = FooterScan(input)
+            list = FooterScan(input, asOf: checkpoint)
         } else {
             merge()
         }

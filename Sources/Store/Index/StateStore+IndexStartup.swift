@@ -39,7 +39,8 @@ extension StateStore {
                 files.first { $0.name == IndexName.file(number) && $0.salt == salt }
             }
             guard let manifest, predecessors.count == file.predecessors.count,
-                file.fits(manifest, AttemptHash(key: manifest.hashKey, bits: hashBits))
+                file.fits(manifest, AttemptHash(key: manifest.hashKey, bits: hashBits)),
+                (predecessors + [file]).allSatisfy({ $0.hasRoom(for: manifest.runs) })
             else { continue }
             use(predecessors + [file])
             restoreLiveBytes()
@@ -76,6 +77,7 @@ extension StateStore {
         _ hash: AttemptHash,
         report: (IndexNotice) -> Void
     ) throws(JournalError) {
+        try checkSizes(on: &disk)
         var left: Int { uncoveredRuns.reduce(0) { $0 + $1.records } }
         let total = left
         while left >= 2 * policy.minRecords {
@@ -99,7 +101,12 @@ extension StateStore {
     {
         while let run = indexing.rewrite?.input {
             try checkFile(of: run, on: &disk)
-            let damage = try FooterReader.forEachEntry(of: run, hash, on: &disk) {
+            let damage = try FooterReader.forEachEntry(
+                of: run,
+                asOf: checkpointIndex,
+                hash,
+                on: &disk
+            ) {
                 indexing.rewrite?.add($0)
             }
             if let damage { mended.append("\(damage)") }
@@ -123,6 +130,7 @@ extension StateStore {
     package mutating func locateRecords(on disk: inout some Disk, into machine: inout StateMachine)
         throws(JournalError) -> Int
     {
+        try checkSizes(on: &disk)
         machine.reservePlaces(uncoveredRuns.reduce(0) { $0 + $1.records })
         var open: [RecordPlace] = []
         try forEachRecord(on: &disk, machine.hash) { place, isOpen in
