@@ -93,6 +93,6 @@ struct BandwidthClient: PlatformClient {
             default: throw verb.unsupported
             }
         }
-        return CallDocument(steps: steps)
+        return try CallDocument(steps: steps)
     }
 }

@@ -57,11 +57,36 @@ package struct CallDocument: Sendable {
     }
 
     /// The call is hung up after the last one.
-    package var steps: [Step]
+    package let steps: [Step]
     /// Where a platform without status callbacks reports a hang-up during this document.
     package var hangupLink: CallLink?
     /// Its attempt has variables, such as an amount; only responses for Asterisk say so.
     package var hasVariables = false
+
+    /// Verdict itself never asks for more than 255 seconds.
+    private static let maxWaitSeconds = 3600
+
+    /// Refuses numbers that a player could not count to or wait for.
+    init(steps: [Step]) throws(DocumentError) {
+        for step in steps {
+            switch step {
+            case .pause(let seconds): try Self.checkWait(seconds, of: "pause")
+            case .gather(let gather):
+                guard gather.maxDigits >= 0 else {
+                    throw DocumentError("the number of digits, \(gather.maxDigits), is negative")
+                }
+                try Self.checkWait(gather.timeoutSeconds ?? 0, of: "timeout")
+            case .say, .sendDigits, .redirect, .hangup, .return: break
+            }
+        }
+        self.steps = steps
+    }
+
+    private static func checkWait(_ seconds: Int, of name: String) throws(DocumentError) {
+        guard (0...maxWaitSeconds).contains(seconds) else {
+            throw DocumentError("a \(name) must be 0 to \(maxWaitSeconds) seconds, is \(seconds)")
+        }
+    }
 
     /// The steps with words that only pauses divide, such as a spoken code, joined into one.
     package func joinedSteps(by join: (String, String) -> String) -> [Step] {

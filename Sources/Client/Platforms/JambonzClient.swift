@@ -54,6 +54,6 @@ struct JambonzClient: PlatformClient {
             default: throw DocumentError("a jambonz verb is not supported")
             }
         }
-        return CallDocument(steps: steps)
+        return try CallDocument(steps: steps)
     }
 }

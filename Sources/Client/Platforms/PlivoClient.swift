@@ -59,6 +59,6 @@ struct PlivoClient: PlatformClient {
             default: throw verb.unsupported
             }
         }
-        return CallDocument(steps: steps)
+        return try CallDocument(steps: steps)
     }
 }

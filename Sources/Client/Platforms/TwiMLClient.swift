@@ -120,6 +120,6 @@ package struct TwiMLClient: PlatformClient {
             default: throw verb.unsupported
             }
         }
-        return CallDocument(steps: steps)
+        return try CallDocument(steps: steps)
     }
 }

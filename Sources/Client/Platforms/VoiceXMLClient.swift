@@ -33,18 +33,21 @@ struct VoiceXMLClient: PlatformClient {
         guard let form = try XMLElement.parse(body, root: "vxml").first("form") else {
             throw DocumentError("the page has no <form>")
         }
-        var document = CallDocument(steps: [])
+        var steps: [CallDocument.Step] = []
+        var hangupLink: CallLink?
         for item in form.children {
             switch item.name {
-            case "block": document.steps += try run(item, url)
-            case "field": document.steps += try field(item, url)
+            case "block": steps += try run(item, url)
+            case "field": steps += try field(item, url)
             case "catch":
                 let events = item["event"]?.split(separator: " ") ?? []
                 guard events.contains("connection.disconnect.hangup") else { continue }
-                document.hangupLink = CallLink(try url.resolve(item.first("submit")?["next"]))
+                hangupLink = CallLink(try url.resolve(item.first("submit")?["next"]))
             default: throw item.unsupported
             }
         }
+        var document = try CallDocument(steps: steps)
+        document.hangupLink = hangupLink
         return document
     }
 

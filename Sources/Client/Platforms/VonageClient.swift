@@ -105,7 +105,7 @@ struct VonageClient: PlatformClient {
             }
         }
         guard prompts.isEmpty else { throw DocumentError("bargeIn needs an input action") }
-        return CallDocument(steps: steps)
+        return try CallDocument(steps: steps)
     }
 
     private func pause(ssml: String) throws(DocumentError) -> CallDocument.Step {
