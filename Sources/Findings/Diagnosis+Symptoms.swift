@@ -65,9 +65,9 @@ extension Diagnosis {
         -> [Finding]
     {
         let name = webhook.name
-        let waiting = webhook.lag + UInt64(webhook.retries)
+        let waiting = UInt64(clamping: Int128(webhook.lag) + Int128(webhook.retries))
         // The retries of one refused item are no outage.
-        let areMany = waiting + UInt64(webhook.deadLetters) >= RecentResults.length
+        let areMany = Int128(waiting) + Int128(webhook.deadLetters) >= RecentResults.length
         var found: [Finding] = []
         if webhook.isPaused {
             found.append(

@@ -96,6 +96,16 @@ struct DiagnosisTests {
         #expect(codes(cluster) == ["critical webhook_paused"])
     }
 
+    @Test("a webhook's counts from a response may be negative or at their maximum")
+    mutating func impossibleCounts() {
+        cluster.webhooks = [ClusterFacts.Webhook(name: "crm")]
+        cluster.webhooks[0].retries = -1
+        #expect(codes(cluster).isEmpty)
+        cluster.webhooks[0].lag = .max
+        cluster.webhooks[0].retries = .max
+        #expect(codes(cluster) == ["warning outcomes_undelivered"])
+    }
+
     @Test("a node that only a peer hears has a broken link, and one that nobody hears is down")
     mutating func unheard() {
         cluster.nodes[2].isReachable = false

@@ -91,7 +91,7 @@ package struct FeedCommand {
             let page = try read(limit: limit)
             let items = page.items
             // A token that is limited to flows gets a short page behind many items of others.
-            let examined = page.cursor.map { $0 + 1 - min($0 + 1, after.map { $0 + 1 } ?? 0) } ?? 0
+            let examined = page.cursor.map { Int128($0) - (after.map { Int128($0) } ?? -1) } ?? 0
             let hasMore =
                 items.count == limit || page.flows != nil && examined >= FeedStream.scanLimit
             if let cursor = page.flows == nil ? items.last?.sequence : page.cursor {

@@ -64,9 +64,11 @@ package enum SummaryCommand {
         guard !groups.isEmpty else { return "no outcomes in this period" }
         // Such a row is all verified or not at all, so its verified share would say nothing.
         let isOfAll = dimensions.contains(.cause) || dimensions.contains(.state)
-        let total = groups.reduce(0) { $0 + $1.count }
+        // In 128 bits, so that no count in a response overflows.
+        let total = groups.reduce(0) { $0 + Int128($1.count) }
         func figures(_ groups: [SummaryPage.Group]) -> [String] {
-            let (count, verified) = groups.reduce((0, 0)) { ($0.0 + $1.count, $0.1 + $1.verified) }
+            let count = groups.reduce(0) { $0 + Int128($1.count) }
+            let verified = groups.reduce(0) { $0 + Int128($1.verified) }
             let (part, whole) = isOfAll ? (count, total) : (verified, count)
             let tenths = (1000 * part + whole / 2) / max(1, whole)
             return ["\(count)", "\(verified)", "\(tenths / 10).\(tenths % 10)%"]

@@ -90,15 +90,16 @@ final class BackupDownload {
         let now = ContinuousClock.now
         guard now - (shownAt ?? startedAt) >= Self.progressInterval else { return }
         shownAt = now
-        let fileBytes = plan.files.reduce(0) { $0 + $1.bytes }
+        // In floating point, since the node can announce more than an integer holds.
+        let fileBytes = plan.files.reduce(0) { $0 + Double($1.bytes) }
         let entryBytes =
-            entries > 0 ? Double(bytes - fileBytes) / Double(entries) : Self.usualEntryBytes
-        let total = fileBytes + Int(entryBytes * Double(log.count))
-        let left = (now - startedAt) * (Double(total - bytes) / Double(bytes))
+            entries > 0 ? (Double(bytes) - fileBytes) / Double(entries) : Self.usualEntryBytes
+        let total = fileBytes + entryBytes * Double(log.count)
+        let left = (now - startedAt) / .seconds(1) * (total - Double(bytes)) / Double(bytes)
         let state = TransferProgress(
             bytes: bytes,
-            of: total,
-            secondsLeft: Int(left.components.seconds)
+            of: Int(exactly: total.rounded(.down)) ?? .max,
+            secondsLeft: Int(exactly: left.rounded(.down))
         )
         progress.tell("copying node \(node): \(state)")
     }
