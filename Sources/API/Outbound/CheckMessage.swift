@@ -3,10 +3,10 @@ import HTTP
 import Providers
 import Requests
 import Text
-import Verification
+package import Verification
 
 /// The HTTP messages of a check.
-enum CheckMessage {
+package enum CheckMessage {
     static func request(
         for order: CheckOrder,
         to checker: CheckerSettings,
@@ -37,7 +37,7 @@ enum CheckMessage {
     }
 
     /// The reason of a failure quotes nothing of the response, which may echo the digits.
-    static func read(_ result: OutboundResult) -> (DigitsEntry, reason: String) {
+    package static func read(_ result: OutboundResult) -> (DigitsEntry, reason: String) {
         switch result {
         case .failed(let failure):
             return (failure.mayHaveBeenSent ? .failed : .notSent, failure.reason)

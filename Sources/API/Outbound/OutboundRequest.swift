@@ -1,5 +1,5 @@
 package import HTTP
-import Verification
+package import Verification
 
 /// A request to another service; the client adds `Host`, `User-Agent` and `Content-Length`.
 package struct OutboundRequest: Sendable {
@@ -58,7 +58,7 @@ package struct OutboundFailure: Sendable {
 
 extension Response {
     /// Reads a number of seconds or a date (RFC 9110 §10.2.3).
-    func retryAfterSeconds(at wall: WallTime) -> UInt64? {
+    package func retryAfterSeconds(at wall: WallTime) -> UInt64? {
         guard let text = headers.first("retry-after") else { return nil }
         if !text.isEmpty, text.utf8.allSatisfy(\.isDigit) { return UInt64(text) ?? .max }
         return InternetMessageDate.parse(text).map {
