@@ -289,6 +289,16 @@ let package = Package(
             ]
         ),
 
+        // `Tests/fuzz` links these targets with libFuzzer; the tests replay their seeds and saved inputs.
+        tests(
+            of: "Fuzz",
+            [
+                "API", "Backup", "Digest", "HTTP", "Journal", "Providers", "Raft", "Replica",
+                "Store", "Text", "Verification",
+            ],
+            resources: [.copy("Inputs")]
+        ),
+
         // Real processes of the command, whole clusters of them.
         tests(
             of: "Cluster",
