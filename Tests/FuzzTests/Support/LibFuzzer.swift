@@ -8,6 +8,7 @@ private struct Session {
     nonisolated(unsafe) static let current = orCrash(Session.init)
 
     let target: any FuzzTarget
+    let seeds: [[UInt8]]
     let mutator: Mutator
 
     /// Writes the seeds and the dictionary into `FUZZ_FOLDER`, before libFuzzer reads them.
@@ -16,10 +17,11 @@ private struct Session {
         let type = try FuzzTargets.named(environment["FUZZ_TARGET"] ?? "")
         let dictionary = try WordList(for: type)
         target = try type.init()
+        seeds = try target.seeds()
         mutator = Mutator(dictionary: dictionary)
         guard let folder = environment["FUZZ_FOLDER"] else { return }
         try Data(dictionary.file).write(to: URL(filePath: "\(folder)/dictionary"))
-        for (number, seed) in (try target.seeds() + SavedInputs.read(type.name)).enumerated() {
+        for (number, seed) in (try seeds + SavedInputs.read(type.name)).enumerated() {
             try Data(seed).write(to: URL(filePath: "\(folder)/seeds/\(number)"))
         }
     }
@@ -68,6 +70,10 @@ package func mutate(
     var random = Generator(state: UInt64(seed))
     guard size > 0, Bool.random(using: &random) else { return mutateAsUsual(data, size, limit) }
     var bytes = Array(UnsafeBufferPointer(start: data, count: size))
+    // Most inputs that libFuzzer keeps are refused early, so half of these changes begin with a valid one.
+    if Bool.random(using: &random) {
+        bytes = Session.current.seeds.randomElement(using: &random) ?? bytes
+    }
     Session.current.mutator.mutate(&bytes, using: &random)
     let count = min(bytes.count, limit)
     data.update(from: bytes, count: count)
