@@ -122,6 +122,8 @@ struct Promise: Hashable, Sendable {
         batch = bytes.uint64(at: offset + 40)
         firstSegment = bytes.uint64(at: offset + 48)
         restartedAfter = LogIndex(bytes.uint64(at: offset + 56))
+        let counters = [sequence, term.number, batch, firstSegment, restartedAfter.number]
+        guard firstSegment >= 1, counters.allSatisfy(\.isInCounterRange) else { return nil }
     }
 }
 
