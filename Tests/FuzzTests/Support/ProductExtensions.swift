@@ -10,10 +10,13 @@ extension Command {
 
     /// Its format version and its tag.
     var kind: [UInt8] { Array(encoded.prefix(2)) }
+}
 
-    /// A command that a node proposes is one that all nodes must decode.
-    func checkRoundTrip() throws {
-        try check((try? Command(decoding: encoded)) == self, "a command decodes to itself")
+extension Callback {
+    /// All nodes must decode what one proposes; its feature level may leave fields out.
+    func checkDecodes() throws {
+        let bytes = Command.callback(self).encoded
+        try check((try? Command(decoding: bytes)) != nil, "a callback's command decodes")
     }
 }
 

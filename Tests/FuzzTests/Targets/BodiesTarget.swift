@@ -79,7 +79,7 @@ struct BodiesTarget: FuzzTarget {
             case .open: _ = try bodies.open(attempt, request, origin: Example.origin, level: level)
             case .callback:
                 let read = try bodies.callback(attempt, request, origin: Example.origin)
-                try Command.callback(read.callback).checkRoundTrip()
+                try read.callback.checkDecodes()
             case .transfer: _ = try BodyReader.transfer(request)
             }
             return true

@@ -35,7 +35,7 @@ struct CommandsTarget: FuzzTarget {
                 isAccepted = false
                 continue
             }
-            try command.checkRoundTrip()
+            try check(Command(decoding: command.encoded) == command, "a command decodes to itself")
             time = LogTime(milliseconds: time.milliseconds + pause * 1000)
             _ = machine.apply(command, at: EntryIndex(machine.appliedIndex.number + 1), time: time)
             if let attempt = command.namedAttempt { attempts.insert(attempt) }

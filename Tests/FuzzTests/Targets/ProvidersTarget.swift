@@ -103,10 +103,7 @@ struct ProvidersTarget: FuzzTarget {
             digits: callback.digits.map { Example.keys.digest($0.bytes, of: attempt) },
             origin: Example.origin
         )
-        try check(
-            (try? Command(decoding: Command.callback(recorded).encoded)) != nil,
-            "a callback's command decodes"
-        )
+        try recorded.checkDecodes()
     }
 
     /// The token of a URL that Verdict has given to the seeds' call.
