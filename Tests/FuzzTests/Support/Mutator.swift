@@ -55,7 +55,8 @@ struct Mutator {
             bytes.replaceSubrange(place...place, with: [1] + Self.varint(number))
         case .word:
             let other = Self.places(for: .word, in: bytes).randomElement(using: &random) ?? place
-            let known = Array(bytes[other...].prefix(while: Self.isInWord))
+            let start = Bool.random(using: &random) ? place : other
+            let known = Array(bytes[start...].prefix(while: Self.isInWord))
             guard let word = dictionary.word(near: known, using: &random) else { return }
             bytes.replaceRun(at: place, of: Self.isInWord, with: word)
         case .repetition:
