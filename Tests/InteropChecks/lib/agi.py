@@ -11,14 +11,17 @@ from cluster import Cluster
 BYTES_A_SECOND = 16_000
 
 
-def play(cluster: Cluster, attempt: str, speech: list[str], keys: str, real_time: bool = False) -> dict:
+def play(
+    cluster: Cluster, attempt: str, speech: list[str], keys: str, real_time: bool = False, origin: str = ""
+) -> dict:
     """Presses one key after the prompts of each gather, and then hangs up.
 
     Returns the call's error, and for each gather the seconds from the previous key to the end of its prompts.
+    `origin` replaces the cluster's nodes.
     """
     settings = cluster.directory / f"agi-{attempt}.json5"
     secret = cluster.file["providers"]["asterisk"]["secret"]
-    nodes = [node["public"] for node in cluster.file["nodes"]]
+    nodes = [origin] if origin else [node["public"] for node in cluster.file["nodes"]]
     settings.write_text(json.dumps({"nodes": nodes, "ca": str(cluster.ca), "secret": secret, "speech": speech}))
     settings.chmod(0o600)
     variables, waiting, seconds, start = {"VERDICT_ATTEMPT": attempt}, list(keys), [], time.monotonic()

@@ -4,6 +4,8 @@ import json
 import os
 import re
 import subprocess
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 import agi
@@ -103,6 +105,31 @@ def late_espeak(cluster: Cluster) -> None:
     assert "8," in texts.read_text().splitlines(), "each digit is a text of its own"
 
 
+class FaultyNode(BaseHTTPRequestHandler):
+    verb = ""
+
+    def do_POST(self) -> None:
+        self.rfile.read(int(self.headers["Content-Length"]))
+        body = f"<Response>{self.verb}</Response>".encode()
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+def impossible_numbers(cluster: Cluster) -> None:
+    verbs = {"digits": '<Gather numDigits="-1" action="/next"/>', "pause": f'<Pause length="{10**16}"/>'}
+    with HTTPServer(("127.0.0.1", 0), FaultyNode) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        for name, verb in verbs.items():
+            FaultyNode.verb = verb
+            speech, texts = noting(cluster, name, 0)
+            error = agi.play(cluster, name, speech, "1", origin=f"http://127.0.0.1:{server.server_port}")["error"]
+            assert "cannot run the response" in error and name in error, error
+            assert "Sorry" in texts.read_text(), "the caller hears the error prompt"
+        server.shutdown()
+
+
 def time_piper(cluster: Cluster) -> None:
     listed = re.search(r"^speech: (\[.*?),\s*\],", Path("docs/connect/asterisk.md").read_text(), re.M | re.S)
     seconds = {}
@@ -129,6 +156,7 @@ def main() -> None:
         long_payees(cluster)
         slow_voice(cluster)
         late_espeak(cluster)
+        impossible_numbers(cluster)
         if os.environ.get("PIPER"):
             time_piper(cluster)
 
