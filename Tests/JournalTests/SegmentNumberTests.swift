@@ -45,9 +45,12 @@ struct SegmentNumberTests {
         #expect(opened.found.damage.contains { "\($0.error)".contains(file) })
     }
 
-    @Test("makes an entry's record corrupt", arguments: [0, 1 << 63, UInt64.max])
-    func record(index: UInt64) {
-        let id = EntryID(term: Term(1), index: LogIndex(index))
+    @Test(
+        "makes an entry's record corrupt",
+        arguments: [(1, 0), (1, 1 << 63), (1, .max), (.max, 1)] as [(UInt64, UInt64)]
+    )
+    func record(term: UInt64, index: UInt64) {
+        let id = EntryID(term: Term(term), index: LogIndex(index))
         var bytes: [UInt8] = []
         EntryRecords.append(Entry(id: id, time: .zero, kind: .noop, payload: []), to: &bytes)
         #expect(throws: JournalError.self) { try EntryRecords.entries(in: bytes, from: "log") }

@@ -105,6 +105,14 @@ enum Record: Hashable, Sendable {
         return LogIndex(number)
     }
 
+    private static func term(in bytes: [UInt8], at offset: Int) throws(RecordFault) -> Term {
+        let number = bytes.uint64(at: offset)
+        guard number.isInCounterRange else {
+            throw RecordFault("record with the impossible term \(number)")
+        }
+        return Term(number)
+    }
+
     /// Reads a record whose extent has been checked.
     init(in bytes: [UInt8], extent: Range<Int>) throws(RecordFault) {
         let start = extent.lowerBound
@@ -117,7 +125,7 @@ enum Record: Hashable, Sendable {
             self = .entry(
                 Entry(
                     id: EntryID(
-                        term: Term(bytes.uint64(at: start + 10)),
+                        term: try Self.term(in: bytes, at: start + 10),
                         index: try Self.index(in: bytes, at: start + 18, atLeast: 1)
                     ),
                     time: Timestamp(milliseconds: bytes.uint64(at: start + 26)),
@@ -131,7 +139,7 @@ enum Record: Hashable, Sendable {
             let vote = bytes.uint32(at: start + 25)
             self = .hardState(
                 HardState(
-                    currentTerm: Term(bytes.uint64(at: start + 9)),
+                    currentTerm: try Self.term(in: bytes, at: start + 9),
                     votedFor: vote == 0 ? nil : NodeID(vote),
                     commitIndex: LogIndex(bytes.uint64(at: start + 17)),
                     isRepairing: length == 22 && bytes[start + 29] & 1 != 0
