@@ -140,6 +140,7 @@ struct IntakeFrame: Hashable, Sendable {
             let number = bytes.uint64(at: at + 1)
             let count = Int(bytes.uint32(at: at + 9))
             guard count <= offset + length - at - itemSize else { return nil }
+            guard number.isInCounterRange else { return nil }
             let payload = Array(bytes[at + itemSize..<at + itemSize + count])
             switch Kind(rawValue: bytes[at]) {
             case .cluster: frame.cluster = String(bounded: payload)
