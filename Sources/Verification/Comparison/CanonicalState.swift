@@ -221,7 +221,7 @@ extension StateMachine {
         retention.settings = try RetentionSettings(from: &reader)
         retention.detailsMark = LogTime(milliseconds: try reader.fixed())
         retention.forgetMark = LogTime(milliseconds: try reader.fixed())
-        openedCount = try reader.varint()
+        openedCount = try reader.counter("attempts")
         var newest: [RequestID] = []
         for _ in 0..<(try reader.count(ofAtLeast: 10)) { newest.append(try reader.request()) }
         reporters = RepeatReporters(newest: newest)
@@ -243,7 +243,7 @@ extension StateMachine {
             )
         }
         if level > .one {
-            index.created = try reader.varint()
+            index.created = try reader.counter("index records")
             feed = try Feed(from: &reader)
             for _ in 0..<(try reader.count(ofAtLeast: 9)) {
                 webhooks.append(try WebhookState(from: &reader))

@@ -70,6 +70,16 @@ struct ByteReader {
         return number
     }
 
+    /// No cluster counts this far, and sums and small multiples of such numbers do not overflow.
+    private static let maxCounter: UInt64 = 1 << 56
+
+    /// A number that the state machine has counted up, and will add to.
+    mutating func counter(_ field: String) throws(CommandDecodeError) -> UInt64 {
+        let number = try varint()
+        guard number <= Self.maxCounter else { throw .invalid(field: field) }
+        return number
+    }
+
     mutating func fixed() throws(CommandDecodeError) -> UInt64 {
         guard remaining >= 8 else { throw .truncated }
         var value: UInt64 = 0

@@ -282,13 +282,13 @@ extension AttemptRecord {
         let deciding: Int? =
             try reader.flag("deciding callback") ? try reader.number("deciding callback") : nil
         verdict = decided.map { Verdict(moment: $0, callback: deciding) }
-        bytes = try reader.number("bytes")
-        counts.callbacks = try reader.varint()
-        counts.repeated = try reader.varint()
-        counts.mismatched = try reader.varint()
-        counts.late = try reader.varint()
-        counts.contradicted = try reader.varint()
-        counts.stale = try reader.varint()
+        bytes = Int(try reader.counter("bytes"))
+        counts.callbacks = try reader.counter("counts")
+        counts.repeated = try reader.counter("counts")
+        counts.mismatched = try reader.counter("counts")
+        counts.late = try reader.counter("counts")
+        counts.contradicted = try reader.counter("counts")
+        counts.stale = try reader.counter("counts")
         let callCount = try reader.count(ofAtLeast: 5)
         calls.reserveCapacity(callCount)
         for _ in 0..<callCount { calls.append(try CallRecord(from: &reader, &coder)) }
@@ -437,7 +437,7 @@ extension RepeatCount {
     fileprivate init(from reader: inout ByteReader, _ coder: inout RecordCoder)
         throws(CommandDecodeError)
     {
-        let count = try reader.varint()
+        let count = try reader.counter("repeats")
         let lastAt =
             try reader.flag("last repeat") ? WallTime(milliseconds: try coder.time(&reader)) : nil
         var requests: [RequestID] = []

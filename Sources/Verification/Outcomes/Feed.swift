@@ -81,7 +81,7 @@ package struct Feed: Sendable {
     }
 
     init(from reader: inout ByteReader) throws(CommandDecodeError) {
-        count = try reader.varint()
+        count = try reader.counter("feed")
         pageSize = try reader.varint()
         tail = Array(try reader.counted())
         let hashes = try reader.hashes()
