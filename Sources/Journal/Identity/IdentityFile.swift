@@ -179,6 +179,7 @@ package struct IdentityFile: Sendable {
         let copied = bytes.directory(at: 40)
         identity.copiedFrom = copied == .none ? nil : copied
         identity.starts = bytes.uint64(at: 56)
+        guard generation.isInCounterRange, identity.starts.isInCounterRange else { return nil }
         identity.isFormed = flags & 1 != 0
         identity.repairingThrough = flags & 2 == 0 ? nil : LogIndex(bytes.uint64(at: 80))
         identity.wasFormed = flags & 4 != 0
