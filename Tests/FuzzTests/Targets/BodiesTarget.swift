@@ -92,7 +92,7 @@ struct BodiesTarget: FuzzTarget {
     private func readJSON(_ text: [UInt8]) throws -> Bool {
         let relaxed = Self.rewritten(text, as: .json5)
         guard let strict = Self.rewritten(text, as: .json) else { return relaxed != nil }
-        try check(relaxed == strict, "JSON means the same as JSON5")
+        try check(relaxed == strict || Self.isOverLimit(text), "JSON means the same as JSON5")
         try check(Self.rewritten(strict, as: .json) == strict, "written JSON parses to its value")
         return true
     }
@@ -110,6 +110,16 @@ struct BodiesTarget: FuzzTarget {
         (0..<form.count).map {
             "\(PercentEncoding.encode(form.name($0)))=\(PercentEncoding.encode(form.value($0)))"
         }.joined(separator: "&").bytes
+    }
+
+    /// Only JSON5, which settings use, limits the length of a name and of a run of marks.
+    private static func isOverLimit(_ text: [UInt8]) -> Bool {
+        do throws(JSONSyntaxError) {
+            _ = try JSONParser.parse(text, as: .json5)
+            return false
+        } catch {
+            return error.problem.hasSuffix(" bytes") || error.problem.hasSuffix(" marks in a row")
+        }
     }
 
     private static func rewritten(_ text: [UInt8], as dialect: JSONParser.Dialect) -> [UInt8]? {
