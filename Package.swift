@@ -1,8 +1,8 @@
 // swift-tools-version: 6.3
 import PackageDescription
 
-// The rooms and their import rules are held here: a target sees only what it lists. See
-// docs/internals/architecture.md for what lives where. No package dependency, by rule.
+// A target sees only the modules that it lists. Sources/README.md says what lives where, and what may import what.
+// No package dependency, by rule.
 
 // Another compiler has other warnings, which must not stop a user's build.
 #if compiler(>=6.3.1) && compiler(<6.3.2)
@@ -39,286 +39,359 @@ let unoptimized: [SwiftSetting] = [
     .unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))
 ]
 
-func room(
-    _ name: String,
-    _ dependencies: [Target.Dependency] = [],
-    flags: [SwiftSetting] = inlinable
-)
-    -> Target
-{
-    .target(name: name, dependencies: dependencies, swiftSettings: strict + flags)
+/// The folders of `Sources` and `Tests`; only tests are end-to-end.
+enum Layer: String {
+    case base = "Base"
+    case domain = "Domain"
+    case replication = "Replication"
+    case node = "Node"
+    case runtime = "Runtime"
+    case commands = "Commands"
+    case testbed = "Testbed"
+    case main = "Main"
+    case endToEnd = "EndToEnd"
+
+    func path(of module: String) -> String { "Sources/\(rawValue)/\(module)" }
 }
 
-func tests(of name: String, _ dependencies: [Target.Dependency], resources: [Resource]? = nil)
-    -> Target
-{
+func module(
+    _ name: String,
+    in layer: Layer,
+    _ imports: [Target.Dependency] = [],
+    flags: [SwiftSetting] = inlinable
+) -> Target {
+    .target(
+        name: name,
+        dependencies: imports,
+        path: layer.path(of: name),
+        swiftSettings: strict + flags
+    )
+}
+
+/// C: what Swift does not show of the system and of processors.
+func cModule(_ name: String, in layer: Layer) -> Target {
+    .target(name: name, path: layer.path(of: name))
+}
+
+func openSSLModule(_ name: String, in layer: Layer) -> Target {
+    .systemLibrary(
+        name: name,
+        path: layer.path(of: name),
+        pkgConfig: "openssl",
+        providers: [.apt(["libssl-dev"])]
+    )
+}
+
+/// SwiftPM notices an edit of a plugin only once this file changes.
+func plugin(_ name: String, in layer: Layer, script: String) -> Target {
+    .plugin(name: name, capability: .buildTool(), path: layer.path(of: name), exclude: [script])
+}
+
+func tests(
+    of name: String,
+    in layer: Layer,
+    _ imports: [Target.Dependency],
+    resources: [Resource]? = nil
+) -> Target {
     .testTarget(
         name: "\(name)Tests",
-        dependencies: dependencies,
+        dependencies: imports,
+        path: "Tests/\(layer.rawValue)/\(name)Tests",
         resources: resources,
         // Tests/run builds in release. Optimising the tests themselves costs more time than it saves.
         swiftSettings: strict + unoptimized
     )
 }
 
+// The first four layers perform no I/O: no clock, file, socket, thread or global randomness.
+let base: [Target] = [
+    cModule("CCRC32C", in: .base),
+    openSSLModule("COpenSSL", in: .base),
+    module("Text", in: .base),
+    module("Digest", in: .base, ["COpenSSL", "CCRC32C", "Text"]),
+    module("HTTP", in: .base, ["Digest", "Text"]),
+    module("Audio", in: .base, flags: []),
+]
+
+let domain: [Target] = [
+    module("Verification", in: .domain, ["Digest", "Text"]),
+    module("Providers", in: .domain, ["Verification", "HTTP", "Digest", "Text"]),
+]
+
+let replication: [Target] = [
+    module("Raft", in: .replication, ["Text"]),
+    module("Journal", in: .replication, ["Raft", "Digest", "Text"]),
+    module("Store", in: .replication, ["Raft", "Verification", "Journal", "Digest", "Text"]),
+    module(
+        "Replica",
+        in: .replication,
+        ["Raft", "Verification", "Journal", "Store", "Digest", "Text"]
+    ),
+    module(
+        "Backup",
+        in: .replication,
+        ["Raft", "Verification", "Journal", "Store", "Digest", "Text"]
+    ),
+]
+
+let node: [Target] = [
+    module(
+        "Configuration",
+        in: .node,
+        ["Raft", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS"]
+    ),
+    module("Findings", in: .node, flags: []),
+    module(
+        "Requests",
+        in: .node,
+        ["Raft", "Verification", "Replica", "Providers", "HTTP", "Digest"]
+    ),
+    module(
+        "API",
+        in: .node,
+        [
+            "Configuration", "Raft", "Verification", "Replica", "Requests", "Providers", "HTTP",
+            "Digest", "Journal", "Text",
+        ],
+        flags: inlinable + unchecked
+    ),
+]
+
+let runtime: [Target] = [
+    cModule("CLinux", in: .runtime),
+    openSSLModule("CLibSSL", in: .runtime),
+    module("TLS", in: .runtime, ["CLibSSL", "Text"]),
+    module(
+        "Reactor",
+        in: .runtime,
+        ["CLinux", "Journal", "TLS", "Text"],
+        flags: inlinable + unchecked
+    ),
+    // The browser console's pages, embedded in the binary.
+    plugin("EmbedConsole", in: .runtime, script: "embed.sh"),
+    .target(
+        name: "Console",
+        path: Layer.runtime.path(of: "Console"),
+        exclude: ["web"],
+        swiftSettings: strict,
+        plugins: ["EmbedConsole"]
+    ),
+    module(
+        "Server",
+        in: .runtime,
+        [
+            "API", "Configuration", "Raft", "Verification", "Journal", "Store", "Replica", "Digest",
+            "HTTP", "Providers", "Reactor", "Requests", "TLS", "Console", "Findings", "Text",
+        ],
+        flags: unchecked
+    ),
+]
+
+let commands: [Target] = [
+    module(
+        "Client",
+        in: .commands,
+        [
+            "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS",
+            "CLinux", "Findings", "Text",
+        ],
+        flags: unoptimized
+    ),
+    // Optimised, because `verdict agi` serves real callers.
+    module(
+        "Calls",
+        in: .commands,
+        [
+            "Client", "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor",
+            "Audio", "Text",
+        ],
+        flags: []
+    ),
+    module(
+        "CLI",
+        in: .commands,
+        [
+            "Client", "Configuration", "Backup", "Raft", "Verification", "Journal", "Store",
+            "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux", "Calls", "Findings", "Text",
+        ],
+        flags: unoptimized
+    ),
+]
+
+let testbed: [Target] = [
+    module(
+        "Simulator",
+        in: .testbed,
+        ["Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store", "Digest"],
+        flags: unchecked
+    ),
+    module(
+        "Explorer",
+        in: .testbed,
+        ["Requests", "Providers", "Verification", "HTTP", "Digest"],
+        flags: []
+    ),
+    // Apart from Harness, so that the two slowest modules compile at the same time.
+    module(
+        "SimulatorCommands",
+        in: .testbed,
+        ["CLI", "Client", "Simulator", "Explorer"],
+        flags: unoptimized
+    ),
+    module("Chaos", in: .testbed, flags: unoptimized),
+    module(
+        "Harness",
+        in: .testbed,
+        [
+            "CLI", "Calls", "Client", "Configuration", "Chaos", "Backup", "Replica", "Raft",
+            "Verification", "Journal", "Store", "Digest", "HTTP", "Providers", "Reactor", "TLS",
+        ],
+        flags: []
+    ),
+]
+
+let main: [Target] = [
+    // The commit in `verdict --version`.
+    plugin("StampCommit", in: .main, script: "stamp.sh"),
+    .target(
+        name: "BuildInfo",
+        path: Layer.main.path(of: "BuildInfo"),
+        // Optimisation would inline the commit into importers, and each commit would rebuild them.
+        swiftSettings: strict + unoptimized,
+        plugins: ["StampCommit"]
+    ),
+    module(
+        "Program",
+        in: .main,
+        [
+            "Server", "CLI", "Harness", "SimulatorCommands", "Client", "Configuration", "BuildInfo",
+            "API", "Digest",
+        ],
+        flags: unoptimized
+    ),
+    // Only this link is static, so the tests share its objects. Swift Testing has no static library,
+    // and a test target that depended on this one would inherit the flag.
+    .executableTarget(
+        name: "verdict",
+        dependencies: ["Program", "Client"],
+        path: Layer.main.path(of: "verdict"),
+        swiftSettings: strict + unoptimized + [
+            // Makes its object name the libraries that the static Foundation needs.
+            .unsafeFlags(["-static-stdlib"], .when(configuration: .release))
+        ],
+        linkerSettings: [.unsafeFlags(["-static-stdlib"], .when(configuration: .release))]
+    ),
+]
+
+let testTargets: [Target] = [
+    // Shared by test targets, which import it with @testable.
+    .testTarget(
+        name: "TestSupport",
+        dependencies: [
+            "Configuration", "Replica", "Raft", "Verification", "Journal", "Store", "Digest",
+            "HTTP", "Providers",
+        ],
+        swiftSettings: strict + unoptimized + [.unsafeFlags(["-enable-testing"])]
+    ),
+    tests(of: "Text", in: .base, ["Text"]),
+    tests(of: "Digest", in: .base, ["Digest"]),
+    tests(of: "HTTP", in: .base, ["HTTP"]),
+    tests(of: "Audio", in: .base, ["Audio"]),
+    tests(of: "Verification", in: .domain, ["Verification", "Digest", "TestSupport"]),
+    tests(
+        of: "Providers",
+        in: .domain,
+        ["Providers", "Verification", "HTTP", "Digest"],
+        resources: [.copy("Vectors")]
+    ),
+    tests(of: "Raft", in: .replication, ["Raft"]),
+    tests(
+        of: "Journal",
+        in: .replication,
+        ["Journal", "Raft", "Digest", "TestSupport"],
+        resources: [.copy("Fixtures")]
+    ),
+    tests(
+        of: "Store",
+        in: .replication,
+        ["Store", "Raft", "Verification", "Journal", "TestSupport"]
+    ),
+    tests(
+        of: "Replica",
+        in: .replication,
+        [
+            "Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store", "Digest",
+            "TestSupport",
+        ]
+    ),
+    tests(
+        of: "Backup",
+        in: .replication,
+        ["TestSupport", "Backup", "Replica", "Raft", "Verification", "Journal", "Store", "Digest"],
+        resources: [.copy("Fixtures")]
+    ),
+    tests(
+        of: "Configuration",
+        in: .node,
+        ["Configuration", "HTTP", "Providers", "Raft", "Requests", "Verification", "TestSupport"]
+    ),
+    tests(of: "Findings", in: .node, ["Findings"]),
+    tests(
+        of: "API",
+        in: .node,
+        [
+            "API", "Client", "Configuration", "Digest", "HTTP", "Providers", "Raft", "Replica",
+            "Requests", "Verification", "TestSupport",
+        ]
+    ),
+    tests(of: "TLS", in: .runtime, ["TLS"]),
+    tests(of: "Reactor", in: .runtime, ["Reactor", "CLinux", "Journal", "Raft"]),
+    tests(
+        of: "Server",
+        in: .runtime,
+        [
+            "API", "TestSupport", "Server", "Configuration", "HTTP", "Providers", "Raft",
+            "Requests", "Verification", "Findings",
+        ]
+    ),
+    tests(
+        of: "Command",
+        in: .commands,
+        [
+            "Program", "API", "CLI", "Calls", "Client", "Harness", "Server", "Configuration",
+            "HTTP", "Providers", "Verification", "Replica", "Simulator", "SimulatorCommands", "TLS",
+            "Findings",
+        ]
+    ),
+    tests(of: "Simulator", in: .testbed, ["Simulator"]),
+    tests(of: "Explorer", in: .testbed, ["Explorer", "Verification"]),
+    tests(of: "Chaos", in: .testbed, ["Chaos"]),
+    // Real processes of the command, whole clusters of them.
+    tests(
+        of: "Cluster",
+        in: .endToEnd,
+        [
+            "Server", "Configuration", "HTTP", "Providers", "Digest", "Reactor", "TLS", "Raft",
+            "Replica", "API", "TestSupport",
+        ],
+        resources: [.copy("Fixtures")]
+    ),
+    // This repository's own rules, and the commands of its README against the built command.
+    tests(of: "Repository", in: .endToEnd, []),
+    tests(
+        of: "Fuzz",
+        in: .endToEnd,
+        [
+            "API", "Backup", "Digest", "HTTP", "Journal", "Providers", "Raft", "Replica", "Store",
+            "Text", "Verification",
+        ],
+        resources: [.copy("Inputs")]
+    ),
+]
+
 let package = Package(
     name: "verdict",
     products: [.executable(name: "verdict", targets: ["verdict"])],
-    targets: [
-        // C: what Swift does not show of the system, of its libraries and of processors.
-        .target(name: "CLinux"),
-        .target(name: "CCRC32C"),
-        .systemLibrary(
-            name: "COpenSSL",
-            pkgConfig: "openssl",
-            providers: [.apt(["libssl-dev"])]
-        ),
-        .systemLibrary(name: "CLibSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
-
-        // Pure: no clock, file, socket, thread or global randomness.
-        room("Text"),
-        room("Digest", ["COpenSSL", "CCRC32C", "Text"]),
-        room("Raft", ["Text"]),
-        room("Verification", ["Digest", "Text"]),
-        room("HTTP", ["Digest", "Text"]),
-        room("Audio", flags: []),
-        room("Providers", ["Verification", "HTTP", "Digest", "Text"]),
-        room("Chaos", flags: unoptimized),
-        room("Findings", flags: []),
-
-        // Wiring: still sans-I/O.
-        room("Journal", ["Raft", "Digest", "Text"]),
-        room("Store", ["Raft", "Verification", "Journal", "Digest", "Text"]),
-        room("Replica", ["Raft", "Verification", "Journal", "Store", "Digest", "Text"]),
-        room("Requests", ["Raft", "Verification", "Replica", "Providers", "HTTP", "Digest"]),
-        room("Backup", ["Raft", "Verification", "Journal", "Store", "Digest", "Text"]),
-        room(
-            "Explorer",
-            ["Requests", "Providers", "Verification", "HTTP", "Digest"],
-            flags: []
-        ),
-
-        .target(
-            name: "Simulator",
-            dependencies: [
-                "Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store",
-                "Digest",
-            ],
-            swiftSettings: strict + unchecked
-        ),
-
-        // The commit in `verdict --version`. SwiftPM notices an edit of the plugin only once this file changes.
-        .plugin(
-            name: "StampCommit",
-            capability: .buildTool(),
-            path: "Sources/StampCommit",
-            exclude: ["stamp.sh"]
-        ),
-        .target(
-            name: "BuildInfo",
-            // Optimisation would inline the commit into importers, and each commit would rebuild them.
-            swiftSettings: strict + unoptimized,
-            plugins: ["StampCommit"]
-        ),
-
-        // The browser console's pages, embedded in the binary.
-        .plugin(
-            name: "EmbedConsole",
-            capability: .buildTool(),
-            path: "Sources/EmbedConsole",
-            exclude: ["embed.sh"]
-        ),
-        .target(
-            name: "Console",
-            exclude: ["web"],
-            swiftSettings: strict,
-            plugins: ["EmbedConsole"]
-        ),
-
-        // Effects.
-        room("TLS", ["CLibSSL", "Text"]),
-        room("Reactor", ["CLinux", "Journal", "TLS", "Text"], flags: inlinable + unchecked),
-        room(
-            "Configuration",
-            ["Raft", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS"]
-        ),
-        // It has no I/O, and uses only the values that Configuration has read.
-        room(
-            "API",
-            [
-                "Configuration", "Raft", "Verification", "Replica", "Requests", "Providers", "HTTP",
-                "Digest", "Journal", "Text",
-            ],
-            flags: inlinable + unchecked
-        ),
-        room(
-            "Server",
-            [
-                "API", "Configuration", "Raft", "Verification", "Journal", "Store", "Replica",
-                "Digest",
-                "HTTP",
-                "Providers", "Reactor", "Requests", "TLS", "Console", "Findings", "Text",
-            ],
-            flags: unchecked
-        ),
-
-        // The command line.
-        room(
-            "Client",
-            [
-                "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS",
-                "CLinux", "Findings", "Text",
-            ],
-            flags: unoptimized
-        ),
-        // Optimised, because `verdict agi` serves real callers.
-        room(
-            "Calls",
-            [
-                "Client", "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor",
-                "Audio", "Text",
-            ],
-            flags: []
-        ),
-        room(
-            "CLI",
-            [
-                "Client", "Configuration", "Backup", "Raft", "Verification", "Journal", "Store",
-                "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux", "Calls", "Findings",
-                "Text",
-            ],
-            flags: unoptimized
-        ),
-        room(
-            "Harness",
-            [
-                "CLI", "Calls", "Client", "Configuration", "Chaos", "Backup",
-                "Replica", "Raft", "Verification", "Journal", "Store", "Digest", "HTTP",
-                "Providers", "Reactor", "TLS",
-            ],
-            flags: []
-        ),
-        // Apart from Harness, so that the two slowest modules compile at the same time.
-        room("SimulatorCommands", ["CLI", "Client", "Simulator", "Explorer"], flags: unoptimized),
-        room(
-            "Program",
-            [
-                "Server", "CLI", "Harness", "SimulatorCommands", "Client", "Configuration",
-                "BuildInfo", "API", "Digest",
-            ],
-            flags: unoptimized
-        ),
-        // Only this link is static, so the tests share its objects. Swift Testing has no static library,
-        // and a test target that depended on this one would inherit the flag.
-        .executableTarget(
-            name: "verdict",
-            dependencies: ["Program", "Client"],
-            swiftSettings: strict + unoptimized + [
-                // Makes its object name the libraries that the static Foundation needs.
-                .unsafeFlags(["-static-stdlib"], .when(configuration: .release))
-            ],
-            linkerSettings: [.unsafeFlags(["-static-stdlib"], .when(configuration: .release))]
-        ),
-
-        // Shared by test targets, which import it with @testable.
-        .testTarget(
-            name: "TestSupport",
-            dependencies: [
-                "Configuration", "Replica", "Raft", "Verification", "Journal", "Store", "Digest",
-                "HTTP", "Providers",
-            ],
-            swiftSettings: strict + unoptimized + [.unsafeFlags(["-enable-testing"])]
-        ),
-        tests(of: "Text", ["Text"]),
-        tests(of: "Digest", ["Digest"]),
-        tests(of: "Raft", ["Raft"]),
-        tests(of: "Verification", ["Verification", "Digest", "TestSupport"]),
-        tests(of: "HTTP", ["HTTP"]),
-        tests(of: "Audio", ["Audio"]),
-        tests(
-            of: "Providers",
-            ["Providers", "Verification", "HTTP", "Digest"],
-            resources: [.copy("Vectors")]
-        ),
-        tests(
-            of: "Journal",
-            ["Journal", "Raft", "Digest", "TestSupport"],
-            resources: [.copy("Fixtures")]
-        ),
-        tests(of: "Store", ["Store", "Raft", "Verification", "Journal", "TestSupport"]),
-        tests(
-            of: "Replica",
-            [
-                "Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store",
-                "Digest", "TestSupport",
-            ]
-        ),
-        tests(
-            of: "Backup",
-            [
-                "TestSupport", "Backup", "Replica", "Raft", "Verification", "Journal", "Store",
-                "Digest",
-            ],
-            resources: [.copy("Fixtures")]
-        ),
-        tests(of: "Simulator", ["Simulator"]),
-        tests(of: "Explorer", ["Explorer", "Verification"]),
-        tests(of: "Chaos", ["Chaos"]),
-        tests(of: "Findings", ["Findings"]),
-        tests(of: "TLS", ["TLS"]),
-        tests(of: "Reactor", ["Reactor", "CLinux", "Journal", "Raft"]),
-        tests(
-            of: "Configuration",
-            [
-                "Configuration", "HTTP", "Providers", "Raft", "Requests", "Verification",
-                "TestSupport",
-            ]
-        ),
-        tests(
-            of: "API",
-            [
-                "API", "Client", "Configuration", "Digest", "HTTP", "Providers", "Raft", "Replica",
-                "Requests", "Verification", "TestSupport",
-            ]
-        ),
-        tests(
-            of: "Server",
-            [
-                "API", "TestSupport", "Server", "Configuration", "HTTP", "Providers", "Raft",
-                "Requests", "Verification", "Findings",
-            ]
-        ),
-
-        // `Tests/fuzz` links these targets with libFuzzer; the tests replay their seeds and saved inputs.
-        tests(
-            of: "Fuzz",
-            [
-                "API", "Backup", "Digest", "HTTP", "Journal", "Providers", "Raft", "Replica",
-                "Store", "Text", "Verification",
-            ],
-            resources: [.copy("Inputs")]
-        ),
-
-        // Real processes of the command, whole clusters of them.
-        tests(
-            of: "Cluster",
-            [
-                "Server", "Configuration", "HTTP", "Providers", "Digest", "Reactor",
-                "TLS", "Raft", "Replica", "API", "TestSupport",
-            ],
-            resources: [.copy("Fixtures")]
-        ),
-
-        // This repository's own rules, and the commands of its README against the built command.
-        tests(of: "Repository", []),
-        tests(
-            of: "Command",
-            [
-                "Program", "API", "CLI", "Calls", "Client", "Harness", "Server", "Configuration",
-                "HTTP",
-                "Providers", "Verification", "Replica", "Simulator", "SimulatorCommands",
-                "TLS", "Findings",
-            ]
-        ),
-    ]
+    targets: [base, domain, replication, node, runtime, commands, testbed, main, testTargets]
+        .flatMap { $0 }
 )

@@ -39,11 +39,11 @@ cp -R .gitattributes Package.swift Sources Tests cluster "$work/tree"
 cd "$work/tree"
 
 echo "== core.autocrlf changes neither a script nor a fixture"
-printf 'a\r\nb\n' >Tests/JournalTests/Fixtures/mixed
+printf 'a\r\nb\n' >Tests/Replication/JournalTests/Fixtures/mixed
 git init -q
-git -c core.autocrlf=true add cluster Tests/JournalTests .gitattributes
+git -c core.autocrlf=true add cluster Tests/Replication/JournalTests .gitattributes
 git -c core.autocrlf=true checkout-index --all --prefix ../windows/
-for folder in cluster Tests/JournalTests; do diff -r "$folder" "../windows/$folder"; done
+for folder in cluster Tests/Replication/JournalTests; do diff -r "$folder" "../windows/$folder"; done
 
 echo "== A warning fails the build only on the tested compiler"
 source cluster/swift.bash
@@ -52,12 +52,12 @@ if [[ $(swift --version 2>&1) != *"version $tested_swift "* ]]; then
     exit 0
 fi
 failed_build() { ! swift_build --target Audio 2>&1; }
-echo 'func planted() { let unused = 1 }' >Sources/Audio/Planted.swift
+echo 'func planted() { let unused = 1 }' >Sources/Base/Audio/Planted.swift
 output=$(failed_build)
 [[ $output == *"error:"*"never used"* && $output != *swiftly* ]]
 # Imitates another compiler, by calling an older one the tested one.
 sed -i '/^#if compiler/s/\([=<]\)[0-9]*\./\15./g' Package.swift
 tested_swift=5.${tested_swift#*.}
 swift_build --target Audio 2>&1 | grep 'warning:.*never used'
-echo 'broken' >Sources/Audio/Planted.swift
+echo 'broken' >Sources/Base/Audio/Planted.swift
 failed_build | grep "swiftly install --use $tested_swift"

@@ -18,7 +18,7 @@ from cluster import NODES, Cluster, local_cluster, wait_until
 # Around the ends of the feed's pages, which have 256 items.
 SIZES = (1, 2, 255, 256, 257, 512, 700, 800)
 DIGITS_EVENT = 4
-FIXTURES = Path("Tests/ClusterTests/Fixtures")
+FIXTURES = Path("Tests/EndToEnd/ClusterTests/Fixtures")
 
 
 def is_refused(check: Callable[..., object], *arguments: object) -> bool:
