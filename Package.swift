@@ -138,7 +138,7 @@ let node: [Target] = [
     module(
         "Configuration",
         in: .node,
-        ["Raft", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS"]
+        ["Raft", "Verification", "Digest", "HTTP", "Providers"]
     ),
     module("Findings", in: .node, flags: []),
     module(
@@ -167,6 +167,11 @@ let runtime: [Target] = [
         ["CLinux", "Journal", "TLS", "Text"],
         flags: inlinable + unchecked
     ),
+    module(
+        "ConfigurationIO",
+        in: .runtime,
+        ["Configuration", "Raft", "Verification", "HTTP", "Reactor", "TLS"]
+    ),
     // The browser console's pages, embedded in the binary.
     plugin("EmbedConsole", in: .runtime, script: "embed.sh"),
     .target(
@@ -182,6 +187,7 @@ let runtime: [Target] = [
         [
             "API", "Configuration", "Raft", "Verification", "Journal", "Store", "Replica", "Digest",
             "HTTP", "Providers", "Reactor", "Requests", "TLS", "Console", "Findings", "Text",
+            "ConfigurationIO",
         ],
         flags: unchecked
     ),
@@ -193,7 +199,7 @@ let commands: [Target] = [
         in: .commands,
         [
             "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS",
-            "CLinux", "Findings", "Text",
+            "CLinux", "Findings", "Text", "ConfigurationIO",
         ],
         flags: unoptimized
     ),
@@ -213,6 +219,7 @@ let commands: [Target] = [
         [
             "Client", "Configuration", "Backup", "Raft", "Verification", "Journal", "Store",
             "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux", "Calls", "Findings", "Text",
+            "ConfigurationIO",
         ],
         flags: unoptimized
     ),
@@ -245,6 +252,7 @@ let testbed: [Target] = [
         [
             "CLI", "Calls", "Client", "Configuration", "Chaos", "Backup", "Replica", "Raft",
             "Verification", "Journal", "Store", "Digest", "HTTP", "Providers", "Reactor", "TLS",
+            "ConfigurationIO",
         ],
         flags: []
     ),
@@ -265,7 +273,7 @@ let main: [Target] = [
         in: .main,
         [
             "Server", "CLI", "Harness", "SimulatorCommands", "Client", "Configuration", "BuildInfo",
-            "API", "Digest",
+            "API", "Digest", "ConfigurationIO",
         ],
         flags: unoptimized
     ),
@@ -333,7 +341,10 @@ let testTargets: [Target] = [
     tests(
         of: "Configuration",
         in: .node,
-        ["Configuration", "HTTP", "Providers", "Raft", "Requests", "Verification", "TestSupport"]
+        [
+            "Configuration", "HTTP", "Providers", "Raft", "Requests", "Verification", "TestSupport",
+            "ConfigurationIO",
+        ]
     ),
     tests(of: "Findings", in: .node, ["Findings"]),
     tests(
@@ -360,7 +371,7 @@ let testTargets: [Target] = [
         [
             "Program", "API", "CLI", "Calls", "Client", "Harness", "Server", "Configuration",
             "HTTP", "Providers", "Verification", "Replica", "Simulator", "SimulatorCommands", "TLS",
-            "Findings",
+            "Findings", "ConfigurationIO",
         ]
     ),
     tests(of: "Simulator", in: .testbed, ["Simulator"]),
@@ -372,7 +383,7 @@ let testTargets: [Target] = [
         in: .endToEnd,
         [
             "Server", "Configuration", "HTTP", "Providers", "Digest", "Reactor", "TLS", "Raft",
-            "Replica", "API", "TestSupport",
+            "Replica", "API", "TestSupport", "ConfigurationIO",
         ],
         resources: [.copy("Fixtures")]
     ),

@@ -1,4 +1,5 @@
 package import Configuration
+import ConfigurationIO
 import FoundationEssentials
 import HTTP
 import Reactor

@@ -2,6 +2,7 @@ import API
 import CLI
 import Client
 import Configuration
+import ConfigurationIO
 
 /// `verdict flow preview`; it is here because it uses the server's own reading of an open.
 enum FlowPreviewCommand {

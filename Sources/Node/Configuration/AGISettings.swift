@@ -14,10 +14,6 @@ package struct AGISettings: Sendable {
     /// A program and its arguments.
     package let speech: [String]
 
-    package static func load(_ path: String) throws(ConfigurationError) -> AGISettings {
-        try AGISettings(reading: ConfigurationFile(reading: path, isSecret: true))
-    }
-
     package init(reading file: ConfigurationFile) throws(ConfigurationError) {
         let document = try ConfigurationDocument(file, isSecret: true)
         let fields = FieldReader(document, document.root, at: .root)

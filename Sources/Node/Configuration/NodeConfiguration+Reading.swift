@@ -4,14 +4,6 @@ import Raft
 import Verification
 
 extension NodeConfiguration {
-    /// Reads a configuration file.
-    ///
-    /// The secrets are read apart, by `Secrets.load`.
-    /// - Throws: all findings, each with file, line and field.
-    package static func load(_ path: String) throws(ConfigurationError) -> NodeConfiguration {
-        try NodeConfiguration(reading: ConfigurationFile(reading: path))
-    }
-
     package init(reading file: ConfigurationFile) throws(ConfigurationError) {
         let document = try ConfigurationDocument(file, isSecret: false)
         let fields = FieldReader(document, document.root, at: .root)

@@ -1,6 +1,5 @@
 package import Providers
 package import Raft
-internal import Reactor
 package import Verification
 
 /// Everything a node is told before it starts, but for its secrets.
@@ -204,9 +203,8 @@ package struct NodeConfiguration: Sendable {
 
 extension NodeConfiguration {
     /// What an operator should change, though the node starts with it.
-    package func warnings(with secrets: Secrets) -> [String] {
+    package func warnings(with secrets: Secrets, at now: WallTime) -> [String] {
         let unsigned = secrets.signingKeys.isEmpty ? flows.filter(\.hasProof) : []
-        let now = WallTime(milliseconds: Clock.wallMilliseconds())
         let clients = secrets.clients.flatMap { $0.warnings(flows: flows.map(\.name), at: now) }
         let isPartial = !secrets.evidence.isEmpty && secrets.evidence.keys(for: self) == nil
         let evidence =

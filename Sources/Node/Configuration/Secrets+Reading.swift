@@ -5,13 +5,6 @@ extension Secrets {
     /// Bytes that a token or a platform's secret may have.
     static let lengths = 16...512
 
-    /// Reads a file of secrets; only its owner and its group may be able to read it.
-    ///
-    /// - Throws: all findings, each with file, line and field; none quotes a secret.
-    package static func load(_ path: String) throws(ConfigurationError) -> Secrets {
-        try Secrets(reading: ConfigurationFile(reading: path, isSecret: true))
-    }
-
     package init(reading file: ConfigurationFile) throws(ConfigurationError) {
         let document = try ConfigurationDocument(file, isSecret: true)
         let fields = FieldReader(document, document.root, at: .root)

@@ -2,13 +2,6 @@ import HTTP
 internal import Providers
 
 extension Secrets {
-    /// Reads a node's secrets file, which must have a secret for each of its webhooks, checkers and carriers.
-    package static func load(for configuration: NodeConfiguration) throws(ConfigurationError)
-        -> Secrets
-    {
-        try load(configuration.secretsFile).matched(with: configuration)
-    }
-
     /// Checks that requests to every webhook and checker can be signed, adds the fingerprints of webhooks' URLs, and makes the carriers.
     package func matched(with configuration: NodeConfiguration) throws(ConfigurationError)
         -> Secrets

@@ -1,5 +1,6 @@
 import API
 import Configuration
+import ConfigurationIO
 
 private import Digest
 private import Glibc

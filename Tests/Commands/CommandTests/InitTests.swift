@@ -1,5 +1,6 @@
 import Client
 import Configuration
+import ConfigurationIO
 import FoundationEssentials
 import Providers
 import Server

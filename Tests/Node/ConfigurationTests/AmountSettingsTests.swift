@@ -1,5 +1,6 @@
 @testable import TestSupport
 import Configuration
+import ConfigurationIO
 import Testing
 
 @Suite("a flow's settings for amounts")

@@ -1,5 +1,6 @@
 @testable import TestSupport
 import Configuration
+import ConfigurationIO
 import Testing
 
 @Suite("OAuth settings and useless carriers")

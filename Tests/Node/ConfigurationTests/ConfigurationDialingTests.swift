@@ -1,5 +1,6 @@
 @testable import TestSupport
 import Configuration
+import ConfigurationIO
 import Foundation
 import HTTP
 import Providers

@@ -1,5 +1,6 @@
 @testable import TestSupport
 import Configuration
+import ConfigurationIO
 import Testing
 
 @Suite("warnings about a cluster's layout")

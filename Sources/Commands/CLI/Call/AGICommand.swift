@@ -1,6 +1,7 @@
 import Calls
 import Client
 import Configuration
+import ConfigurationIO
 import Glibc
 
 /// `verdict agi`: makes Asterisk a voice platform.

@@ -1,6 +1,7 @@
 import Calls
 package import Client
 import Configuration
+import ConfigurationIO
 import Providers
 import Text
 import Verification

@@ -1,6 +1,7 @@
 import Calls
 package import Client
 package import Configuration
+import ConfigurationIO
 import HTTP
 import Verification
 

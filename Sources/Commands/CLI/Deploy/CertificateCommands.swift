@@ -1,5 +1,6 @@
 import Client
 import Configuration
+import ConfigurationIO
 import Raft
 import TLS
 

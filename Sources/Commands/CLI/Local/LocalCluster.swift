@@ -1,5 +1,6 @@
 package import Client
 import Configuration
+import ConfigurationIO
 import Digest
 import Glibc
 package import Reactor

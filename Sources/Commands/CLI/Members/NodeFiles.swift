@@ -1,5 +1,6 @@
 package import Client
 import Configuration
+import ConfigurationIO
 import HTTP
 import Providers
 import Raft

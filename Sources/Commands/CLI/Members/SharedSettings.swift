@@ -1,4 +1,5 @@
 import Configuration
+import ConfigurationIO
 import Providers
 import Raft
 import TLS

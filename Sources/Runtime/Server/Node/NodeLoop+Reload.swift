@@ -1,5 +1,6 @@
 import API
 import Configuration
+import ConfigurationIO
 import HTTP
 import Providers
 import Reactor

@@ -1,4 +1,5 @@
 package import Configuration
+internal import ConfigurationIO
 internal import Raft
 internal import Reactor
 internal import TLS

@@ -1,6 +1,7 @@
 import CLI
 package import Client
 import Configuration
+import ConfigurationIO
 import FoundationEssentials
 package import Replica
 

@@ -1,6 +1,7 @@
 import CLI
 import Client
 import Configuration
+import ConfigurationIO
 import FoundationEssentials
 import Providers
 import Reactor

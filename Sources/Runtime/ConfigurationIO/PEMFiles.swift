@@ -1,3 +1,4 @@
+package import Configuration
 internal import HTTP
 internal import Reactor
 package import TLS
