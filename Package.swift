@@ -140,6 +140,12 @@ let node: [Target] = [
         in: .node,
         ["Raft", "Verification", "Digest", "HTTP", "Providers"]
     ),
+    module(
+        "Telemetry",
+        in: .node,
+        ["Configuration", "Raft", "Verification", "HTTP", "Digest", "Text"],
+        flags: inlinable + unchecked
+    ),
     module("Findings", in: .node, flags: []),
     module(
         "Requests",
@@ -151,7 +157,7 @@ let node: [Target] = [
         in: .node,
         [
             "Configuration", "Raft", "Verification", "Replica", "Requests", "Providers", "HTTP",
-            "Digest", "Journal", "Text",
+            "Digest", "Journal", "Text", "Telemetry",
         ],
         flags: inlinable + unchecked
     ),
@@ -187,7 +193,7 @@ let runtime: [Target] = [
         [
             "API", "Configuration", "Raft", "Verification", "Journal", "Store", "Replica", "Digest",
             "HTTP", "Providers", "Reactor", "Requests", "TLS", "Console", "Findings", "Text",
-            "ConfigurationIO",
+            "ConfigurationIO", "Telemetry",
         ],
         flags: unchecked
     ),
@@ -352,7 +358,7 @@ let testTargets: [Target] = [
         in: .node,
         [
             "API", "Client", "Configuration", "Digest", "HTTP", "Providers", "Raft", "Replica",
-            "Requests", "Verification", "TestSupport",
+            "Requests", "Verification", "TestSupport", "Telemetry",
         ]
     ),
     tests(of: "TLS", in: .runtime, ["TLS"]),
@@ -362,7 +368,7 @@ let testTargets: [Target] = [
         in: .runtime,
         [
             "API", "TestSupport", "Server", "Configuration", "HTTP", "Providers", "Raft",
-            "Requests", "Verification", "Findings",
+            "Requests", "Verification", "Findings", "Telemetry",
         ]
     ),
     tests(

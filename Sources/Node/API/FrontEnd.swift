@@ -4,6 +4,7 @@ import Providers
 import Raft
 package import Replica
 package import Requests
+import Telemetry
 package import Verification
 
 /// Takes each HTTP request to its response, without I/O.

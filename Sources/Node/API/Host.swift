@@ -1,3 +1,5 @@
+package import Telemetry
+
 /// What a `Node` needs from the process that runs it.
 package struct Host {
     let connections: any Connections

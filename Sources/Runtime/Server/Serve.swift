@@ -1,6 +1,7 @@
 import API
 import Configuration
 import ConfigurationIO
+import Telemetry
 
 private import Digest
 private import Glibc

@@ -1,4 +1,5 @@
 import API
+import Telemetry
 import Testing
 
 @Suite("Histogram")

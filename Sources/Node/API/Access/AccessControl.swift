@@ -4,6 +4,7 @@ import Providers
 import Raft
 import Replica
 import Requests
+import Telemetry
 import Verification
 
 /// Decides who has sent a request and whether they may, and audits each refusal.

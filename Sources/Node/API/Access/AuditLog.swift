@@ -1,5 +1,6 @@
 import Providers
 import Raft
+import Telemetry
 import Verification
 
 /// Logs operator actions, disputes and refused credentials.

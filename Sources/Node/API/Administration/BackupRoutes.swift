@@ -3,6 +3,7 @@ import HTTP
 import Journal
 import Raft
 import Replica
+import Telemetry
 
 /// The routes under `/v1/backups`, by which a client copies this node while it runs.
 struct BackupRoutes {

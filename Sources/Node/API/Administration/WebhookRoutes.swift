@@ -3,6 +3,7 @@ import HTTP
 import Raft
 import Replica
 import Requests
+import Telemetry
 import Verification
 
 /// The routes under `/v1/webhooks`.

@@ -4,6 +4,7 @@ import Providers
 import Raft
 import Replica
 import Requests
+import Telemetry
 package import Verification
 
 /// Decides which operation an authenticated request asks for on its attempt.

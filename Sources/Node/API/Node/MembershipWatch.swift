@@ -1,6 +1,7 @@
 import Configuration
 import Providers
 import Raft
+import Telemetry
 
 /// Notices changes of the membership, and warns where the configured `peers` no longer fit it.
 struct MembershipWatch {

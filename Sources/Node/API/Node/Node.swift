@@ -4,6 +4,7 @@ import Providers
 package import Raft
 package import Replica
 package import Requests
+import Telemetry
 package import Verification
 
 /// Wires the front end, the administration and the senders to a replica, for the server and for tests.

@@ -1,6 +1,7 @@
 import Configuration
 import Raft
 import Replica
+import Telemetry
 import Verification
 
 /// A graceful stop: the node drains, closes its port, transfers leadership, and exits once nothing waits for it.

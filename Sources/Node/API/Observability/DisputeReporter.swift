@@ -1,4 +1,5 @@
 package import Raft
+package import Telemetry
 package import Verification
 
 /// Reports each dispute at one node, although all nodes apply it.

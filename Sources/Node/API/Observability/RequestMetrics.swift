@@ -1,3 +1,4 @@
+package import Telemetry
 package import Verification
 
 /// What the components of the request path count.

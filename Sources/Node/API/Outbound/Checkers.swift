@@ -4,6 +4,7 @@ package import Providers
 package import Raft
 package import Replica
 package import Requests
+package import Telemetry
 package import Verification
 
 /// Sends reserved checks to the user's checkers, each with its own connections.

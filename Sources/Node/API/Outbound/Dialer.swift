@@ -4,6 +4,7 @@ package import Providers
 package import Raft
 package import Replica
 import Requests
+import Telemetry
 package import Verification
 
 /// Carries the dispatcher's orders to the carriers, each with its own connections, and their results back.

@@ -3,6 +3,7 @@ import HTTP
 package import Raft
 import Replica
 import Requests
+import Telemetry
 
 /// Feeds one service's `Reachability` with what its client reports, and logs each change.
 package final class ServiceMonitor {

@@ -2,6 +2,7 @@ package import Configuration
 import Raft
 import Replica
 import Requests
+import Telemetry
 import Verification
 
 /// Carries one endpoint's deliveries from its dispatcher to its client, and their results back.

@@ -4,6 +4,7 @@ import Providers
 import Raft
 import Replica
 import Requests
+import Telemetry
 import Verification
 
 /// Runs searches, feeds, summaries, evidence, unlocks and erasures through their reads and commits.

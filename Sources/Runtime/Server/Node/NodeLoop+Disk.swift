@@ -2,6 +2,7 @@ import API
 import Journal
 import Reactor
 import Replica
+import Telemetry
 
 /// Completions of the disk threads.
 extension NodeLoop {

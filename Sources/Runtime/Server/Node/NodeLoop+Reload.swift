@@ -5,6 +5,7 @@ import HTTP
 import Providers
 import Reactor
 import Replica
+import Telemetry
 
 /// Replaces flows, targets, carriers, checkers, webhooks, secrets and certificates while the node runs.
 extension NodeLoop {

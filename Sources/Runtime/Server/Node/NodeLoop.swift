@@ -8,6 +8,7 @@ import Raft
 import Reactor
 import Replica
 import Requests
+import Telemetry
 import Verification
 
 /// The one thread that owns a node's state, and connects `Node` to sockets, disks, signals and clocks.

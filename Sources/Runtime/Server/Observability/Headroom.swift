@@ -2,6 +2,7 @@ import API
 import Configuration
 import Reactor
 import Replica
+import Telemetry
 import Verification
 
 /// Says what is about to run out at this node, and what to do.

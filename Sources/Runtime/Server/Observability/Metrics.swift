@@ -1,4 +1,5 @@
-package import API
+import API
+package import Telemetry
 
 /// What a node counts and measures about itself.
 ///

@@ -2,6 +2,7 @@ import API
 import Journal
 import Raft
 import Replica
+import Telemetry
 import Verification
 
 /// The metrics of consensus and storage.

@@ -4,6 +4,7 @@ import Journal
 import Raft
 import Replica
 import Store
+import Telemetry
 import Verification
 
 /// Writes the replica's notices to the operator's log.

@@ -1,4 +1,5 @@
-package import API
+import API
+package import Telemetry
 
 /// Writes the Prometheus text exposition format, version 0.0.4.
 package struct PrometheusText {

@@ -1,5 +1,6 @@
-package import API
+import API
 package import Raft
+package import Telemetry
 
 /// Logs one line when the node loses the ability to commit, and one when it regains it.
 package struct QuorumLog {

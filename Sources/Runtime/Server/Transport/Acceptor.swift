@@ -2,6 +2,7 @@ import API
 import Configuration
 import Raft
 import Reactor
+import Telemetry
 
 /// A listening socket in the poller, which pauses while the process has no descriptor left.
 final class Acceptor {

@@ -4,6 +4,7 @@ import HTTP
 import Raft
 import Reactor
 import TLS
+import Telemetry
 
 /// HTTP/1.1 connections: limits, timeouts, pipelining and backpressure; it knows nothing about routes.
 ///

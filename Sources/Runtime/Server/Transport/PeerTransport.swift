@@ -4,6 +4,7 @@ import Raft
 import Reactor
 import Replica
 import TLS
+import Telemetry
 
 /// TCP between nodes: each node connects to each other one, says hello, and sends over that connection only.
 ///

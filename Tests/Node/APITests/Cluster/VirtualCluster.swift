@@ -4,6 +4,7 @@ import Configuration
 import HTTP
 import Raft
 import Replica
+import Telemetry
 import Testing
 import Verification
 

@@ -6,6 +6,7 @@ import Providers
 import Raft
 import Replica
 import Requests
+import Telemetry
 import Verification
 
 /// Connects the server's `Node` to virtual sockets, disks and clocks.

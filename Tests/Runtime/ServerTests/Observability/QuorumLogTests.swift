@@ -1,6 +1,7 @@
 import API
 import Raft
 import Server
+import Telemetry
 import Testing
 import Verification
 
