@@ -143,7 +143,7 @@ let node: [Target] = [
     module(
         "Telemetry",
         in: .node,
-        ["Configuration", "Raft", "Verification", "HTTP", "Digest", "Text"],
+        ["Configuration", "Raft", "Verification", "HTTP", "Text"],
         flags: inlinable + unchecked
     ),
     module("Findings", in: .node, flags: []),
@@ -158,6 +158,24 @@ let node: [Target] = [
         [
             "Configuration", "Raft", "Verification", "Replica", "Requests", "Providers", "HTTP",
             "Digest", "Journal", "Text", "Telemetry",
+        ],
+        flags: inlinable + unchecked
+    ),
+    module(
+        "Outbound",
+        in: .node,
+        [
+            "Configuration", "Telemetry", "Raft", "Verification", "Replica", "Requests",
+            "Providers", "HTTP", "Digest", "Text",
+        ],
+        flags: inlinable + unchecked
+    ),
+    module(
+        "NodeCore",
+        in: .node,
+        [
+            "API", "Outbound", "Configuration", "Telemetry", "Raft", "Verification", "Replica",
+            "Requests", "Providers", "HTTP",
         ],
         flags: inlinable + unchecked
     ),
@@ -193,7 +211,7 @@ let runtime: [Target] = [
         [
             "API", "Configuration", "Raft", "Verification", "Journal", "Store", "Replica", "Digest",
             "HTTP", "Providers", "Reactor", "Requests", "TLS", "Console", "Findings", "Text",
-            "ConfigurationIO", "Telemetry",
+            "ConfigurationIO", "Telemetry", "Outbound", "NodeCore",
         ],
         flags: unchecked
     ),
@@ -235,7 +253,10 @@ let testbed: [Target] = [
     module(
         "Simulator",
         in: .testbed,
-        ["Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store", "Digest"],
+        [
+            "Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store", "Digest",
+            "Outbound",
+        ],
         flags: unchecked
     ),
     module(
@@ -302,7 +323,8 @@ let testTargets: [Target] = [
     .testTarget(
         name: "TestSupport",
         dependencies: [
-            "Configuration", "Replica", "Raft", "Verification", "Journal", "Store", "Digest",
+            "Requests", "Configuration", "Replica", "Raft", "Verification", "Journal", "Store",
+            "Digest",
             "HTTP", "Providers",
         ],
         swiftSettings: strict + unoptimized + [.unsafeFlags(["-enable-testing"])]
@@ -335,7 +357,7 @@ let testTargets: [Target] = [
         in: .replication,
         [
             "Replica", "Requests", "Backup", "Raft", "Verification", "Journal", "Store", "Digest",
-            "TestSupport",
+            "TestSupport", "Outbound",
         ]
     ),
     tests(
@@ -358,8 +380,14 @@ let testTargets: [Target] = [
         in: .node,
         [
             "API", "Client", "Configuration", "Digest", "HTTP", "Providers", "Raft", "Replica",
-            "Requests", "Verification", "TestSupport", "Telemetry",
+            "Requests", "Verification", "TestSupport", "Telemetry", "Outbound", "NodeCore",
+            "Journal", "TLS",
         ]
+    ),
+    tests(
+        of: "Outbound",
+        in: .node,
+        ["Outbound", "Raft", "Replica", "Requests", "Verification", "TestSupport"]
     ),
     tests(of: "TLS", in: .runtime, ["TLS"]),
     tests(of: "Reactor", in: .runtime, ["Reactor", "CLinux", "Journal", "Raft"]),
@@ -368,7 +396,7 @@ let testTargets: [Target] = [
         in: .runtime,
         [
             "API", "TestSupport", "Server", "Configuration", "HTTP", "Providers", "Raft",
-            "Requests", "Verification", "Findings", "Telemetry",
+            "Requests", "Verification", "Findings", "Telemetry", "Outbound", "NodeCore",
         ]
     ),
     tests(
@@ -389,7 +417,7 @@ let testTargets: [Target] = [
         in: .endToEnd,
         [
             "Server", "Configuration", "HTTP", "Providers", "Digest", "Reactor", "TLS", "Raft",
-            "Replica", "API", "TestSupport", "ConfigurationIO",
+            "Replica", "API", "TestSupport", "ConfigurationIO", "Outbound", "NodeCore", "Telemetry",
         ],
         resources: [.copy("Fixtures")]
     ),
@@ -400,7 +428,7 @@ let testTargets: [Target] = [
         in: .endToEnd,
         [
             "API", "Backup", "Digest", "HTTP", "Journal", "Providers", "Raft", "Replica", "Store",
-            "Text", "Verification",
+            "Text", "Verification", "Outbound",
         ],
         resources: [.copy("Inputs")]
     ),

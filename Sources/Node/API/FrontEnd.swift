@@ -1,7 +1,7 @@
 package import Configuration
 package import HTTP
 import Providers
-import Raft
+package import Raft
 package import Replica
 package import Requests
 import Telemetry
@@ -66,7 +66,7 @@ package final class FrontEnd {
     }
 
     /// Call it a few times a second, and before `checked`.
-    func noteUnreachable(
+    package func noteUnreachable(
         checkers alternatives: [String: [NodeID]],
         _ replica: borrowing ReplicaNode
     ) {

@@ -1,14 +1,13 @@
 package import Telemetry
 
-/// What a `Node` needs from the process that runs it.
+/// What the API needs from the process that runs it.
 package struct Host {
-    let connections: any Connections
-    let log: Log
+    package let connections: any Connections
+    package let log: Log
     /// Unpredictable bytes, for salts.
     let random: (_ count: Int) -> [UInt8]
     /// Monotonic nanoseconds, to bound the work of one loop iteration.
-    let stopwatch: () -> UInt64
-    let connect: (Service) -> any ServiceClient
+    package let stopwatch: () -> UInt64
     /// The text of a disk error, for the log.
     package var describe: (any Error) -> String = { "\($0)" }
 
@@ -16,11 +15,11 @@ package struct Host {
         connections: any Connections,
         log: Log,
         random: @escaping (Int) -> [UInt8],
-        stopwatch: @escaping () -> UInt64,
-        connect: @escaping (Service) -> any ServiceClient
+        stopwatch: @escaping () -> UInt64
     ) {
-        (self.connections, self.log, self.random, self.stopwatch, self.connect) = (
-            connections, log, random, stopwatch, connect
-        )
+        self.connections = connections
+        self.log = log
+        self.random = random
+        self.stopwatch = stopwatch
     }
 }

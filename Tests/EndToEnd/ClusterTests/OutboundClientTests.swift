@@ -1,7 +1,7 @@
 @testable import TestSupport
-import API
 import Configuration
 import HTTP
+import Outbound
 import Raft
 import Reactor
 import Server

@@ -1,5 +1,6 @@
 @testable import TestSupport
 import API
+import CallPlayback
 import Client
 import HTTP
 import Providers

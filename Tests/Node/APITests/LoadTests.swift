@@ -1,6 +1,7 @@
 @testable import TestSupport
 import API
 import HTTP
+import Outbound
 import Raft
 import Replica
 import Testing

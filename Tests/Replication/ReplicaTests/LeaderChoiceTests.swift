@@ -1,7 +1,7 @@
 @testable import TestSupport
+import Outbound
 import Raft
 import Replica
-import Requests
 import Testing
 
 extension Cluster {

@@ -1,12 +1,12 @@
 import Providers
 import Raft
-import Telemetry
-import Verification
+package import Telemetry
+package import Verification
 
 /// Logs operator actions, disputes and refused credentials.
 ///
 /// Anybody can cause a refusal, so each cause gets one line per interval, with a count of those left out.
-struct AuditLog {
+package struct AuditLog {
     private static let interval = Duration.seconds(10)
 
     private let log: Log
@@ -14,7 +14,7 @@ struct AuditLog {
     private var causes: [String: (quietUntil: Instant, leftOut: UInt64)] = [:]
 
     /// An audit trail must not depend on `log.level`.
-    init(_ log: Log) {
+    package init(_ log: Log) {
         var log = log
         log.level = min(log.level, .info)
         self.log = log
@@ -57,8 +57,12 @@ struct AuditLog {
         )
     }
 
-    func disputed(_ attempt: AttemptID, in flow: String, outcome: AttemptState, _ dispute: Dispute)
-    {
+    package func disputed(
+        _ attempt: AttemptID,
+        in flow: String,
+        outcome: AttemptState,
+        _ dispute: Dispute
+    ) {
         log.warning(
             "audit",
             "outcome disputed",

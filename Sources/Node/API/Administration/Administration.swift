@@ -34,7 +34,7 @@ package struct Administration {
         self.metrics = metrics
     }
 
-    mutating func reload(_ configuration: NodeConfiguration) {
+    package mutating func reload(_ configuration: NodeConfiguration) {
         webhooks.use(configuration.webhooks)
     }
 
@@ -113,7 +113,9 @@ package struct Administration {
         members.probeEnded(result)
     }
 
-    func changingNode(_ replica: borrowing ReplicaNode) -> NodeID? { members.changingNode(replica) }
+    package func changingNode(_ replica: borrowing ReplicaNode) -> NodeID? {
+        members.changingNode(replica)
+    }
 
     /// Call it in every iteration, at `TurnStep.changeMembers`.
     package mutating func driveMemberChange(_ replica: inout ReplicaNode, at now: Instant)

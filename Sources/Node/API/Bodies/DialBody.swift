@@ -116,34 +116,27 @@ extension Callee {
     }
 }
 
-extension CarrierSettings {
-    func serves(_ callee: Callee) -> Bool {
-        serves(callee.number) && callee.carrier ?? name == name
-    }
-}
-
 extension DialSettings {
     /// Why this node refuses to call somebody, if it does.
     package func problem(with callee: Callee) -> Problem? {
-        guard allows(callee.number) else {
-            return .destinationNotAllowed(
+        switch refusal(of: callee) {
+        case nil: nil
+        case .number:
+            .destinationNotAllowed(
                 field: "dial.to",
                 "the number is not under dialing.allowed_prefixes, or is under blocked_prefixes"
             )
-        }
-        guard callee.extension == nil || allowsExtension(at: callee.number) else {
-            return .destinationNotAllowed(
+        case .extension:
+            .destinationNotAllowed(
                 field: "dial.extension",
                 "the number is not under dialing.extension_prefixes"
             )
-        }
-        guard callee.carrier == nil || carriers.contains(where: { $0.serves(callee) }) else {
-            return .notConfigured(
+        case .carrier:
+            .notConfigured(
                 field: "dial.carrier",
                 "is not the name of an entry in dialing.carriers that serves the number"
             )
         }
-        return nil
     }
 }
 

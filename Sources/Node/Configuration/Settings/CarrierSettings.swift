@@ -152,3 +152,9 @@ extension CarrierOptions.Speech {
         fields.close()
     }
 }
+
+extension CarrierSettings {
+    package func serves(_ callee: Callee) -> Bool {
+        serves(callee.number) && callee.carrier ?? name == name
+    }
+}

@@ -1,4 +1,4 @@
-import Providers
+package import Providers
 package import Verification
 
 /// How Verdict places calls: the section `dialing`.
@@ -38,5 +38,24 @@ package struct DialSettings: Hashable, Sendable {
             )
         }
         return terms
+    }
+}
+
+extension DialSettings {
+    /// The part of a callee that these settings do not allow.
+    package enum Refusal {
+        case number, `extension`, carrier
+    }
+
+    /// Why this node refuses to call somebody, if it does.
+    package func refusal(of callee: Callee) -> Refusal? {
+        guard allows(callee.number) else { return .number }
+        guard callee.extension == nil || allowsExtension(at: callee.number) else {
+            return .extension
+        }
+        guard callee.carrier == nil || carriers.contains(where: { $0.serves(callee) }) else {
+            return .carrier
+        }
+        return nil
     }
 }

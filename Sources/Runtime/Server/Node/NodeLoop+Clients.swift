@@ -1,6 +1,7 @@
 import API
 import Configuration
 import HTTP
+import NodeCore
 import Raft
 import Reactor
 import Replica

@@ -1,4 +1,5 @@
 import API
+import NodeCore
 import Raft
 import Replica
 

@@ -2,6 +2,8 @@ import API
 import Configuration
 import ConfigurationIO
 import HTTP
+import NodeCore
+import Outbound
 import Providers
 import Reactor
 import Replica

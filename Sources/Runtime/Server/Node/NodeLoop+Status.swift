@@ -1,4 +1,6 @@
 import Findings
+import NodeCore
+import Outbound
 import Providers
 import API
 import Configuration

@@ -3,6 +3,8 @@ import Configuration
 import Digest
 import HTTP
 import Journal
+import NodeCore
+import Outbound
 import Providers
 import Raft
 import Reactor
@@ -93,8 +95,7 @@ final class NodeLoop {
             connections: http,
             log: log,
             random: SecureRandom.bytes,
-            stopwatch: Clock.monotonic,
-            connect: outbound.connect
+            stopwatch: Clock.monotonic
         )
         host.describe = describe
         peers = try PeerTransport(
@@ -113,6 +114,7 @@ final class NodeLoop {
             secrets,
             budget,
             host: host,
+            connect: outbound.connect,
             senderContext: context,
             &replica,
             at: clocks

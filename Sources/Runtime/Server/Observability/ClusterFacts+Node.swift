@@ -1,6 +1,8 @@
 import API
 import Configuration
 import Findings
+import NodeCore
+import Outbound
 import Raft
 import Replica
 import Verification

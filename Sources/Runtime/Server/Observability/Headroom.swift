@@ -1,5 +1,6 @@
 import API
 import Configuration
+import Outbound
 import Reactor
 import Replica
 import Telemetry

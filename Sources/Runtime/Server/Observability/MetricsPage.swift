@@ -2,6 +2,8 @@ import API
 import Configuration
 import HTTP
 import Journal
+import NodeCore
+import Outbound
 import Raft
 import Reactor
 import Replica

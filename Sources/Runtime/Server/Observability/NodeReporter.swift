@@ -3,6 +3,8 @@ import Configuration
 import Digest
 import Findings
 import HTTP
+import NodeCore
+import Outbound
 import Raft
 import Replica
 import Verification

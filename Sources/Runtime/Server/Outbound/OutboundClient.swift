@@ -1,6 +1,7 @@
-package import API
+import API
 package import Configuration
 internal import HTTP
+package import Outbound
 package import Raft
 package import Reactor
 package import TLS

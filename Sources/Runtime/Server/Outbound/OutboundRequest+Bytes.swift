@@ -1,6 +1,7 @@
 import API
 import Configuration
 import HTTP
+import Outbound
 
 extension OutboundRequest {
     /// False if a part could break out of its line.

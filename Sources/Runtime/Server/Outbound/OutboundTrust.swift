@@ -1,6 +1,7 @@
 import API
 import Configuration
 internal import ConfigurationIO
+internal import Outbound
 internal import TLS
 
 /// The authorities that each HTTPS webhook, carrier and checker is verified against, and the client certificate that it is shown.

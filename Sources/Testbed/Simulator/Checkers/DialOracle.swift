@@ -1,3 +1,4 @@
+internal import Outbound
 internal import Raft
 internal import Requests
 internal import Verification

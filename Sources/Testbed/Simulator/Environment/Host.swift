@@ -1,4 +1,5 @@
 internal import Journal
+internal import Outbound
 internal import Raft
 internal import Replica
 internal import Requests

@@ -1,4 +1,5 @@
 internal import Journal
+internal import Outbound
 internal import Replica
 internal import Requests
 internal import Verification

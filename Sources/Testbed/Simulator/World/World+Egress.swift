@@ -1,3 +1,4 @@
+internal import Outbound
 internal import Raft
 internal import Replica
 internal import Requests

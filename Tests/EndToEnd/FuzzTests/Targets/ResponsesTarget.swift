@@ -1,5 +1,6 @@
 import API
 import HTTP
+import Outbound
 import Providers
 import Verification
 

@@ -1,4 +1,5 @@
 import API
+import Outbound
 import Raft
 import Testing
 

@@ -1,6 +1,7 @@
 @testable import TestSupport
 import API
 import HTTP
+import Outbound
 
 extension VirtualCluster {
     var receiver: VirtualService { service(port: 2) }

@@ -1,6 +1,7 @@
 @testable import TestSupport
 import API
 import HTTP
+import NodeCore
 
 /// The node's ends of its connections; a stream arrives as one response when it ends.
 final class VirtualSockets: Connections {

@@ -2,6 +2,8 @@
 import API
 import Configuration
 import HTTP
+import NodeCore
+import Outbound
 import Providers
 import Raft
 import Replica
@@ -43,13 +45,7 @@ final class VirtualNode {
             connections: sockets,
             log: log,
             random: { (0..<$0).map { _ in random.next() } },
-            stopwatch: { 0 },
-            connect: { [unowned cluster, pool, index] in
-                let service = cluster.service(port: Int($0.origin.port ?? 0))
-                let client = VirtualClient($0, to: service, from: index + 1)
-                pool.clients.append(client)
-                return client
-            }
+            stopwatch: { 0 }
         )
         let clocks = Clocks(now: now, wall: cluster.replicas.wall(index), process.replica)
         node = Node(
@@ -57,6 +53,12 @@ final class VirtualNode {
             try cluster.secrets().matched(with: configuration),
             ConnectionBudget(configuration, descriptors: 65_536),
             host: host,
+            connect: { [unowned cluster, pool, index] in
+                let service = cluster.service(port: Int($0.origin.port ?? 0))
+                let client = VirtualClient($0, to: service, from: index + 1)
+                pool.clients.append(client)
+                return client
+            },
             senderContext: 1 << 60,
             &process.replica,
             at: clocks

@@ -1,6 +1,7 @@
 @testable import TestSupport
 import API
 import HTTP
+import Outbound
 import Raft
 
 /// A seeded carrier, checker or webhook receiver, which the nodes' real senders call.

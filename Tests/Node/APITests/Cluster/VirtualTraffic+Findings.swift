@@ -1,6 +1,7 @@
 @testable import TestSupport
 import API
 import Configuration
+import Outbound
 import Raft
 import Replica
 import Verification

@@ -1,5 +1,6 @@
 import API
 import Server
+import Telemetry
 import Testing
 import Verification
 

@@ -10,7 +10,7 @@ package final class WebhookSender {
     private static let budget: UInt64 = 2_000_000
 
     package private(set) var endpoints: [WebhookEndpoint] = []
-    private let host: Host
+    private let host: SenderHost
     private var nextContext: UInt64
     private var services: ServiceGroup
     /// The number of items that the dispatchers have seen.
@@ -20,7 +20,7 @@ package final class WebhookSender {
     package init(
         _ configuration: NodeConfiguration,
         _ connections: ConnectionBudget,
-        host: Host,
+        host: SenderHost,
         firstContext: UInt64
     ) {
         services = ServiceGroup(.receivers, log: host.log)
@@ -30,7 +30,7 @@ package final class WebhookSender {
     }
 
     /// An endpoint whose settings are unchanged keeps its connections and its pace.
-    func use(_ configuration: NodeConfiguration, _ connections: ConnectionBudget) {
+    package func use(_ configuration: NodeConfiguration, _ connections: ConnectionBudget) {
         let running = endpoints
         for endpoint in running where !configuration.webhooks.contains(endpoint.settings) {
             endpoint.close()
@@ -57,7 +57,7 @@ package final class WebhookSender {
         )
     }
 
-    var filters: [WebhookFilter] { endpoints.map(\.filter) }
+    package var filters: [WebhookFilter] { endpoints.map(\.filter) }
 
     /// When an endpoint's rate allows its next request.
     package var deadline: Instant { endpoints.reduce(.distantFuture) { min($0, $1.deadline) } }

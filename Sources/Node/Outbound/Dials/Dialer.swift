@@ -42,7 +42,7 @@ package final class Dialer {
     private var slots: [Slot] = []
     /// The slots that take new dials, in the configured order.
     private var current: [Int] = []
-    private let host: Host
+    private let host: SenderHost
     private var dispatcher: DialDispatcher
     private var services: ServiceGroup
     /// Not sent yet; only those that wait for a token outlast an iteration.
@@ -56,7 +56,7 @@ package final class Dialer {
         _ settings: DialSettings?,
         _ secrets: Secrets,
         _ budget: ConnectionBudget,
-        host: Host,
+        host: SenderHost,
         context: UInt64
     ) {
         (self.host, dispatcher) = (host, DialDispatcher(carriers: [], context: context))
@@ -188,7 +188,7 @@ package final class Dialer {
             pending in
             // A prefix may have been blocked while the dial waited.
             guard let callee = keys.callee(pending.destination, of: pending.attempt, pending.salt),
-                settings.problem(with: callee) == nil
+                settings.refusal(of: callee) == nil
             else { return [] }
             return current.filter {
                 slots[$0].settings.serves(callee) && slots[$0].flows.allows(pending.flow)
@@ -260,7 +260,7 @@ package final class Dialer {
                 continue
             }
             // A reload may have blocked the number since the dial was claimed.
-            guard settings.problem(with: callee) == nil else {
+            guard settings.refusal(of: callee) == nil else {
                 dispatcher.finish(
                     order.id,
                     .blocked,

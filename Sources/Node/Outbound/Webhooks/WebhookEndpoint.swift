@@ -19,7 +19,7 @@ package final class WebhookEndpoint {
     let client: any ServiceClient
     private let cluster: String
     private let node: NodeID
-    private let host: Host
+    private let host: SenderHost
     /// Nanoseconds of a loop iteration for socket events, and as many for new requests.
     private let budget: UInt64
     private var dispatcher: WebhookDispatcher
@@ -38,7 +38,7 @@ package final class WebhookEndpoint {
         context: UInt64,
         maxInFlight: Int,
         budget: UInt64,
-        host: Host
+        host: SenderHost
     ) {
         self.settings = settings
         var limits = Service.Limits()

@@ -43,7 +43,8 @@ package enum CheckMessage {
             return (failure.mayHaveBeenSent ? .failed : .notSent, failure.reason)
         case .response(let response, let isComplete):
             guard response.status == 200 else { return (.failed, "status \(response.status)") }
-            guard isComplete, case .object(let members)? = try? JSONBody.parse(response.body),
+            guard isComplete,
+                case .object(let members)? = try? JSONParser.parse(response.body, as: .json).value,
                 case let named = members.filter({ $0.name == "right" }), named.count == 1,
                 case .bool(let isRight) = named[0].value
             else { return (.failed, "the body is not a JSON object with a boolean member right") }

@@ -43,7 +43,7 @@ package final class Checkers {
     private var settings: [CheckerSettings] = []
     private var clients: [any ServiceClient] = []
     private var services: ServiceGroup
-    private let host: Host
+    private let host: SenderHost
     private var inFlight: [UInt64: Check] = [:]
     /// They got no connection, and wait for the probes: the call may have to move to another node.
     private var unsent: [(check: Check, reason: String)] = []
@@ -51,7 +51,7 @@ package final class Checkers {
     private var lastID: UInt64 = 0
     private var failureLines = LineLimit(perSecond: 5)
 
-    package init(_ settings: [CheckerSettings], _ budget: ConnectionBudget, host: Host) {
+    package init(_ settings: [CheckerSettings], _ budget: ConnectionBudget, host: SenderHost) {
         self.host = host
         services = ServiceGroup(.checkers, log: host.log)
         use(settings, budget)

@@ -1,4 +1,5 @@
 @testable import TestSupport
+import Outbound
 import Raft
 import Replica
 import Requests

@@ -1,3 +1,4 @@
+import API
 package import Raft
 package import Telemetry
 package import Verification

@@ -1,5 +1,6 @@
 package import Raft
 package import Replica
+import Requests
 package import Verification
 
 /// Decides what the leader sends to one webhook endpoint, and commits its progress; it performs no I/O.

@@ -1,5 +1,7 @@
+package import API
 package import Configuration
 package import HTTP
+package import Outbound
 import Providers
 package import Raft
 package import Replica
@@ -66,6 +68,7 @@ package final class Node {
         _ secrets: Secrets,
         _ budget: ConnectionBudget,
         host: Host,
+        connect: @escaping (Service) -> any ServiceClient,
         senderContext: UInt64,
         _ replica: inout ReplicaNode,
         at clocks: Clocks
@@ -77,9 +80,21 @@ package final class Node {
         keys = AttemptKeys(secrets.digestKey)
         frontEnd = FrontEnd(configuration, secrets, host: host, at: clocks)
         administration = Administration(configuration, secrets, frontEnd.metrics, host: host)
-        dialer = Dialer(configuration.dialing, secrets, budget, host: host, context: senderContext)
-        webhooks = WebhookSender(configuration, budget, host: host, firstContext: senderContext + 1)
-        checkers = Checkers(configuration.checkers, budget, host: host)
+        let senders = SenderHost(log: host.log, stopwatch: host.stopwatch, connect: connect)
+        dialer = Dialer(
+            configuration.dialing,
+            secrets,
+            budget,
+            host: senders,
+            context: senderContext
+        )
+        webhooks = WebhookSender(
+            configuration,
+            budget,
+            host: senders,
+            firstContext: senderContext + 1
+        )
+        checkers = Checkers(configuration.checkers, budget, host: senders)
         disputes = DisputeReporter(host.log, lastEntryAtStart: replica.raft.lastEntry)
         members = MembershipWatch(configuration, host.log)
         stop = StopSequence(configuration.timers, host.log)

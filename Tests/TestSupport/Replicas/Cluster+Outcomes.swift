@@ -1,4 +1,3 @@
-@testable import TestSupport
 import Raft
 import Replica
 import Requests

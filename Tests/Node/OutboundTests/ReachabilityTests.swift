@@ -1,3 +1,4 @@
+import Outbound
 import Raft
 import Replica
 import Requests
