@@ -229,7 +229,7 @@ let commands: [Target] = [
     ),
     // Optimised, because `verdict agi` serves real callers.
     module(
-        "Calls",
+        "CallPlayback",
         in: .commands,
         [
             "Client", "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor",
@@ -242,7 +242,8 @@ let commands: [Target] = [
         in: .commands,
         [
             "Client", "Configuration", "Backup", "Raft", "Verification", "Journal", "Store",
-            "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux", "Calls", "Findings", "Text",
+            "Digest", "HTTP", "Providers", "Reactor", "TLS", "CLinux", "CallPlayback", "Findings",
+            "Text",
             "ConfigurationIO",
         ],
         flags: unoptimized
@@ -277,7 +278,7 @@ let testbed: [Target] = [
         "Harness",
         in: .testbed,
         [
-            "CLI", "Calls", "Client", "Configuration", "Chaos", "Backup", "Replica", "Raft",
+            "CLI", "CallPlayback", "Client", "Configuration", "Chaos", "Backup", "Replica", "Raft",
             "Verification", "Journal", "Store", "Digest", "HTTP", "Providers", "Reactor", "TLS",
             "ConfigurationIO",
         ],
@@ -381,7 +382,7 @@ let testTargets: [Target] = [
         [
             "API", "Client", "Configuration", "Digest", "HTTP", "Providers", "Raft", "Replica",
             "Requests", "Verification", "TestSupport", "Telemetry", "Outbound", "NodeCore",
-            "Journal", "TLS",
+            "Journal", "TLS", "CallPlayback",
         ]
     ),
     tests(
@@ -403,7 +404,7 @@ let testTargets: [Target] = [
         of: "Command",
         in: .commands,
         [
-            "Program", "API", "CLI", "Calls", "Client", "Harness", "Server", "Configuration",
+            "Program", "API", "CLI", "CallPlayback", "Client", "Harness", "Server", "Configuration",
             "HTTP", "Providers", "Verification", "Replica", "Simulator", "SimulatorCommands", "TLS",
             "Findings", "ConfigurationIO",
         ]
@@ -428,7 +429,7 @@ let testTargets: [Target] = [
         in: .endToEnd,
         [
             "API", "Backup", "Digest", "HTTP", "Journal", "Providers", "Raft", "Replica", "Store",
-            "Text", "Verification", "Outbound",
+            "Text", "Verification", "Outbound", "CallPlayback",
         ],
         resources: [.copy("Inputs")]
     ),

@@ -1,20 +1,22 @@
-import Digest
+package import Digest
 
 /// What each voice platform signs with, as `cluster.json` has it so that calls can be simulated.
 package struct PlatformCredentials: Codable, Sendable {
-    struct Shared: Codable, Sendable {
-        var secret: String
+    package struct Shared: Codable, Sendable {
+        package var secret: String
     }
-    struct Vonage: Codable, Sendable {
-        var secret: String
-        var apiKey: String
+    package struct Vonage: Codable, Sendable {
+        package var secret: String
+        package var apiKey: String
 
         private enum CodingKeys: String, CodingKey { case secret, apiKey = "api_key" }
     }
-    struct Telnyx: Codable, Sendable {
+    package struct Telnyx: Codable, Sendable {
         var privateSeedHex: String
 
-        var key: Ed25519.PrivateKey? { Hex.decode(privateSeedHex).flatMap(Ed25519.PrivateKey.init) }
+        package var key: Ed25519.PrivateKey? {
+            Hex.decode(privateSeedHex).flatMap(Ed25519.PrivateKey.init)
+        }
 
         private enum CodingKeys: String, CodingKey { case privateSeedHex = "private_seed_hex" }
     }
@@ -23,14 +25,14 @@ package struct PlatformCredentials: Codable, Sendable {
         package var password: String
     }
 
-    var twilio: Shared?
-    var signalwire: Shared?
-    var telnyx: Telnyx?
-    var vonage: Vonage?
-    var plivo: Shared?
-    var jambonz: Shared?
+    package var twilio: Shared?
+    package var signalwire: Shared?
+    package var telnyx: Telnyx?
+    package var vonage: Vonage?
+    package var plivo: Shared?
+    package var jambonz: Shared?
     package var bandwidth: Bandwidth?
-    var asterisk: Shared?
+    package var asterisk: Shared?
 
     /// Draws credentials for a trial, and gives the matching entries of a secrets file's `providers`.
     package static func trial() -> (credentials: PlatformCredentials, settings: [String]) {

@@ -2,8 +2,9 @@ import Digest
 
 /// The account at `verdict phone` through which a local cluster dials: `phone` in `cluster.json`.
 package struct TrialCarrier: Codable, Sendable {
-    /// A number from the range that is reserved for fiction.
-    package static let handset = CallEvent.to
+    /// Numbers from the range that is reserved for fiction.
+    package static let callerID = "+12025550100"
+    package static let handset = "+12025550101"
 
     /// Where the phone listens.
     package var api: String
@@ -34,7 +35,7 @@ package struct TrialCarrier: Codable, Sendable {
             max_calls: { count: 100, seconds: 10 },
             max_calls_per_hour: 100000,
             carriers: [
-              { name: "trial", provider: "twilio", from: "\(CallEvent.from)", calls_per_second: 100, api: "\(api)" },
+              { name: "trial", provider: "twilio", from: "\(Self.callerID)", calls_per_second: 100, api: "\(api)" },
             ],
           },
         """

@@ -1,4 +1,5 @@
 @testable import TestSupport
+import CallPlayback
 import Client
 import HTTP
 import Providers

@@ -1,4 +1,4 @@
-package import Calls
+package import CallPlayback
 package import Client
 import Glibc
 import Text

@@ -1,4 +1,4 @@
-import Calls
+import CallPlayback
 package import Client
 package import Configuration
 import ConfigurationIO

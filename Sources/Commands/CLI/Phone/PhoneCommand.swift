@@ -1,4 +1,4 @@
-import Calls
+import CallPlayback
 import Client
 
 /// `verdict phone`: a carrier and a handset for a local cluster.

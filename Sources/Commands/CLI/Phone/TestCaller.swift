@@ -1,4 +1,4 @@
-import Calls
+import CallPlayback
 import Client
 import Configuration
 import Verification

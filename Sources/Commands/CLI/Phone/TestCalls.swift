@@ -1,5 +1,5 @@
 import Verification
-import Calls
+import CallPlayback
 import Client
 import Configuration
 import Reactor

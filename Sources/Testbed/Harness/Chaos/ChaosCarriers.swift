@@ -1,3 +1,4 @@
+import CallPlayback
 import Chaos
 import Client
 import HTTP

@@ -1,4 +1,4 @@
-import Calls
+import CallPlayback
 import CLI
 import Client
 import Providers

@@ -1,4 +1,5 @@
 import CLI
+import CallPlayback
 import Client
 import Configuration
 import Glibc

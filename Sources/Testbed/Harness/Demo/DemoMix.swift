@@ -1,4 +1,5 @@
 import CLI
+import CallPlayback
 import Chaos
 import Client
 import Configuration

@@ -1,3 +1,4 @@
+import CallPlayback
 import Client
 import HTTP
 

@@ -1,3 +1,4 @@
+import Client
 import Digest
 import HTTP
 import Providers
@@ -14,8 +15,8 @@ struct JambonzClient: PlatformClient {
         let request = PlatformRequest(link.url) { json in
             json.member("call_sid", event.call)
             json.member("direction", "outbound")
-            json.member("from", CallEvent.from)
-            json.member("to", CallEvent.to)
+            json.member("from", TrialCarrier.callerID)
+            json.member("to", TrialCarrier.handset)
             json.member("call_status", event.status == .initiated ? "trying" : event.twilioStatus)
             guard let digits = event.digits else { return }
             json.member("reason", digits.isEmpty ? "timeout" : "dtmfDetected")

@@ -1,3 +1,4 @@
+package import Client
 package import HTTP
 package import Providers
 import Verification
@@ -105,9 +106,6 @@ package struct CallEvent: Sendable {
         case .ended(.canceled): "canceled"
         }
     }
-
-    /// Numbers from the range that is reserved for fiction.
-    static let (from, to) = ("+12025550100", "+12025550101")
 }
 
 /// A request with the URL that it is for.

@@ -1,3 +1,4 @@
+import Client
 import Digest
 import HTTP
 import Providers
@@ -11,7 +12,7 @@ package struct TwiMLClient: PlatformClient {
 
     package let name: String
     private let signer: Signer
-    private var parties = (from: CallEvent.from, to: CallEvent.to)
+    private var parties = (from: TrialCarrier.callerID, to: TrialCarrier.handset)
     private var direction = "outbound-api"
 
     package var needsURLToken: Bool { name == TelnyxProvider.name }

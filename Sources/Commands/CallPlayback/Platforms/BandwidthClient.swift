@@ -1,3 +1,4 @@
+import Client
 import Digest
 import HTTP
 import Providers
@@ -28,8 +29,8 @@ struct BandwidthClient: PlatformClient {
             json.member("eventTime", milliseconds: event.time)
             json.member("callId", event.call)
             json.member("direction", "outbound")
-            json.member("from", CallEvent.from)
-            json.member("to", CallEvent.to)
+            json.member("from", TrialCarrier.callerID)
+            json.member("to", TrialCarrier.handset)
             if let digits = event.digits {
                 json.member("digits", digits)
                 json.member("terminatingDigit", digits.isEmpty ? "" : "#")

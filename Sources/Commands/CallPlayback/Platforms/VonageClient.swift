@@ -1,3 +1,4 @@
+import Client
 import Digest
 import HTTP
 import Providers
@@ -25,8 +26,8 @@ struct VonageClient: PlatformClient {
                 json.nested("payload") { $0.member("call", event.call) }
             } else {
                 json.member("uuid", event.call)
-                json.member("from", String(CallEvent.from.dropFirst()))
-                json.member("to", String(CallEvent.to.dropFirst()))
+                json.member("from", String(TrialCarrier.callerID.dropFirst()))
+                json.member("to", String(TrialCarrier.handset.dropFirst()))
             }
             if event.kind != .first { json.member("timestamp", milliseconds: event.time) }
             if let status = event.status { json.member("status", Self.word(for: status)) }

@@ -1,3 +1,4 @@
+import Client
 import Digest
 import HTTP
 import Providers
@@ -13,7 +14,8 @@ struct PlivoClient: PlatformClient {
     func request(for event: CallEvent, to link: CallLink, now: UInt64) -> PlatformRequest? {
         var form = [
             ("CallUUID", event.call), ("CallStatus", event.twilioStatus), ("Direction", "outbound"),
-            ("From", String(CallEvent.from.dropFirst())), ("To", String(CallEvent.to.dropFirst())),
+            ("From", String(TrialCarrier.callerID.dropFirst())),
+            ("To", String(TrialCarrier.handset.dropFirst())),
         ]
         switch event.kind {
         case .first: form.append(("Event", "StartApp"))
