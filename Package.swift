@@ -222,8 +222,8 @@ let commands: [Target] = [
         "Client",
         in: .commands,
         [
-            "Configuration", "Verification", "Digest", "HTTP", "Providers", "Reactor", "TLS",
-            "CLinux", "Findings", "Text", "ConfigurationIO",
+            "Configuration", "Digest", "HTTP", "Reactor", "TLS", "CLinux", "Findings", "Text",
+            "ConfigurationIO",
         ],
         flags: unoptimized
     ),
@@ -266,7 +266,7 @@ let testbed: [Target] = [
         ["Requests", "Providers", "Verification", "HTTP", "Digest"],
         flags: []
     ),
-    // Apart from Harness, so that the two slowest modules compile at the same time.
+    // Apart from the other commands, so that the slow Simulator compiles at the same time as they do.
     module(
         "SimulatorCommands",
         in: .testbed,
@@ -278,9 +278,36 @@ let testbed: [Target] = [
         "Harness",
         in: .testbed,
         [
-            "CLI", "CallPlayback", "Client", "Configuration", "Chaos", "Backup", "Replica", "Raft",
-            "Verification", "Journal", "Store", "Digest", "HTTP", "Providers", "Reactor", "TLS",
-            "ConfigurationIO",
+            "CLI", "CallPlayback", "Client", "Configuration", "Chaos", "Verification", "Digest",
+            "HTTP", "Providers", "Reactor", "ConfigurationIO",
+        ],
+        flags: []
+    ),
+    module(
+        "ChaosRunner",
+        in: .testbed,
+        [
+            "Harness", "CLI", "CallPlayback", "Client", "Chaos", "Verification", "Digest", "HTTP",
+            "Providers", "Reactor",
+        ],
+        flags: []
+    ),
+    module(
+        "Benchmarks",
+        in: .testbed,
+        [
+            "Harness", "CLI", "CallPlayback", "Client", "Configuration", "Chaos", "Backup",
+            "Replica", "Raft", "Verification", "Journal", "Store", "Digest", "HTTP", "Providers",
+            "Reactor", "TLS", "ConfigurationIO",
+        ],
+        flags: []
+    ),
+    module(
+        "Demo",
+        in: .testbed,
+        [
+            "CLI", "CallPlayback", "Client", "Configuration", "Chaos", "Verification", "Providers",
+            "Reactor",
         ],
         flags: []
     ),
@@ -300,8 +327,8 @@ let main: [Target] = [
         "Program",
         in: .main,
         [
-            "Server", "CLI", "Harness", "SimulatorCommands", "Client", "Configuration", "BuildInfo",
-            "API", "Digest", "ConfigurationIO",
+            "Server", "CLI", "SimulatorCommands", "Client", "Configuration", "BuildInfo", "API",
+            "Digest", "ConfigurationIO", "ChaosRunner", "Benchmarks", "Demo",
         ],
         flags: unoptimized
     ),
@@ -397,7 +424,7 @@ let testTargets: [Target] = [
         in: .runtime,
         [
             "API", "TestSupport", "Server", "Configuration", "HTTP", "Providers", "Raft",
-            "Requests", "Verification", "Findings", "Telemetry", "Outbound", "NodeCore",
+            "Requests", "Verification", "Findings", "Telemetry",
         ]
     ),
     tests(
@@ -406,7 +433,7 @@ let testTargets: [Target] = [
         [
             "Program", "API", "CLI", "CallPlayback", "Client", "Harness", "Server", "Configuration",
             "HTTP", "Providers", "Verification", "Replica", "Simulator", "SimulatorCommands", "TLS",
-            "Findings", "ConfigurationIO",
+            "Findings", "ConfigurationIO", "Benchmarks",
         ]
     ),
     tests(of: "Simulator", in: .testbed, ["Simulator"]),
@@ -418,7 +445,7 @@ let testTargets: [Target] = [
         in: .endToEnd,
         [
             "Server", "Configuration", "HTTP", "Providers", "Digest", "Reactor", "TLS", "Raft",
-            "Replica", "API", "TestSupport", "ConfigurationIO", "Outbound", "NodeCore", "Telemetry",
+            "Replica", "TestSupport", "ConfigurationIO", "Outbound",
         ],
         resources: [.copy("Fixtures")]
     ),
@@ -429,7 +456,7 @@ let testTargets: [Target] = [
         in: .endToEnd,
         [
             "API", "Backup", "Digest", "HTTP", "Journal", "Providers", "Raft", "Replica", "Store",
-            "Text", "Verification", "Outbound", "CallPlayback",
+            "Text", "Verification", "Outbound",
         ],
         resources: [.copy("Inputs")]
     ),

@@ -1,8 +1,10 @@
+import Benchmarks
 import BuildInfo
 package import CLI
+import ChaosRunner
 package import Client
 import Configuration
-import Harness
+import Demo
 import SimulatorCommands
 import Server
 

@@ -1,5 +1,5 @@
+import Benchmarks
 import HTTP
-import Harness
 import Testing
 
 @Suite("answers under load")

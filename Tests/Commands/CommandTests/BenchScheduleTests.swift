@@ -1,4 +1,4 @@
-import Harness
+import Benchmarks
 import Testing
 
 @Suite("the way of an attempt through the nodes")

@@ -1,3 +1,4 @@
+import Benchmarks
 import HTTP
 import Harness
 import Providers

@@ -1,4 +1,4 @@
-import Harness
+import Benchmarks
 import Testing
 
 @Suite("which rates count as sustained")

@@ -1,5 +1,5 @@
+import Benchmarks
 import Client
-import Harness
 import Replica
 import Testing
 

@@ -1,6 +1,5 @@
 import Outbound
 import Raft
-import Requests
 import Testing
 import Verification
 

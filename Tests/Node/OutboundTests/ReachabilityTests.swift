@@ -1,7 +1,6 @@
 import Outbound
 import Raft
 import Replica
-import Requests
 import Testing
 
 @Suite("Whether a node can call out")

@@ -3,7 +3,6 @@ import HTTP
 package import Providers
 package import Raft
 package import Replica
-import Requests
 import Telemetry
 package import Verification
 

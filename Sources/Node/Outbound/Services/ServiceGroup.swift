@@ -1,6 +1,5 @@
 import Raft
 import Replica
-import Requests
 import Telemetry
 
 /// Probes the services of one kind, and compares what this node reaches with its peers.

@@ -2,7 +2,6 @@ package import Configuration
 import HTTP
 package import Raft
 import Replica
-import Requests
 import Telemetry
 
 /// Feeds one service's `Reachability` with what its client reports, and logs each change.

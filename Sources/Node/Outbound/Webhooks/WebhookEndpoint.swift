@@ -1,7 +1,6 @@
 package import Configuration
 import Raft
 import Replica
-import Requests
 import Telemetry
 import Verification
 

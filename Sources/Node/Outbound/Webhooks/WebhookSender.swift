@@ -1,7 +1,6 @@
 package import Configuration
 package import Raft
 package import Replica
-import Requests
 package import Verification
 
 /// The node's webhook endpoints, each with its own connections and its own share of the loop's time.

@@ -5,7 +5,6 @@ import NodeCore
 import Raft
 import Reactor
 import Replica
-import Requests
 
 /// Connects `Node` to the clients' sockets, and probes the peers' health for it.
 extension NodeLoop {

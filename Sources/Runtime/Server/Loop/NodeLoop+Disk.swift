@@ -1,4 +1,3 @@
-import API
 import Journal
 import Reactor
 import Replica

@@ -9,7 +9,6 @@ import Journal
 import Raft
 import Reactor
 import Replica
-import Requests
 import Verification
 
 /// What a node reports about itself: the cluster, readiness and metrics.

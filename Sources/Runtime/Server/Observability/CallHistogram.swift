@@ -1,5 +1,3 @@
-import API
-
 /// Counts of durations in buckets that suit phone calls, which outlast the range of `Histogram`.
 struct CallHistogram {
     /// Inclusive upper bounds in nanoseconds; one more bucket has no bound.

@@ -1,4 +1,3 @@
-import API
 import Configuration
 import Outbound
 import Reactor

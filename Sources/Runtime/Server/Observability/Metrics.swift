@@ -1,4 +1,3 @@
-import API
 package import Telemetry
 
 /// What a node counts and measures about itself.

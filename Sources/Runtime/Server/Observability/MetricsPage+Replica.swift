@@ -1,4 +1,3 @@
-import API
 import Journal
 import Raft
 import Replica

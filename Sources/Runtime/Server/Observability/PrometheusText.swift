@@ -1,4 +1,3 @@
-import API
 package import Telemetry
 
 /// Writes the Prometheus text exposition format, version 0.0.4.

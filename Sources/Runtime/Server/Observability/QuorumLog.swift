@@ -1,4 +1,3 @@
-import API
 package import Raft
 package import Telemetry
 

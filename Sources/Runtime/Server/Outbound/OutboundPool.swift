@@ -1,4 +1,3 @@
-import API
 import Outbound
 import Raft
 import Reactor

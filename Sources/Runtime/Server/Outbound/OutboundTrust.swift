@@ -1,4 +1,3 @@
-import API
 import Configuration
 internal import ConfigurationIO
 internal import Outbound

@@ -1,6 +1,5 @@
 internal import Outbound
 internal import Raft
-internal import Requests
 internal import Verification
 
 /// Counts what the carriers are asked; each check returns what is wrong, if anything.

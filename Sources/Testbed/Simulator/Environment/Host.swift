@@ -2,7 +2,6 @@ internal import Journal
 internal import Outbound
 internal import Raft
 internal import Replica
-internal import Requests
 internal import Verification
 
 /// A running node: what a crash takes away.

@@ -1,7 +1,6 @@
 internal import Outbound
 internal import Raft
 internal import Replica
-internal import Requests
 internal import Verification
 
 /// The carriers of a run, and the clients that ask for calls.

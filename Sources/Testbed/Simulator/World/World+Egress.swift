@@ -1,7 +1,6 @@
 internal import Outbound
 internal import Raft
 internal import Replica
-internal import Requests
 internal import Verification
 
 /// A probe, or the connection of a request that will not get one.

@@ -1,4 +1,3 @@
-import API
 import Raft
 import Server
 import Telemetry
