@@ -72,7 +72,8 @@ enum Repository {
 
     /// Files that people read.
     static func documents() throws -> [File] {
-        try files(under: "README.md") + files(under: "docs", withExtension: "md")
+        try files(under: "README.md") + files(under: "Sources/README.md")
+            + files(under: "docs", withExtension: "md")
     }
 
     /// Every text file of the repository.

@@ -2,33 +2,9 @@ import Testing
 
 @Suite("the rooms")
 struct RoomTests {
-    /// What each pure room may import; what is not here has effects and may import more.
-    static let allowed: [(room: String, imports: Set<String>)] = [
-        ("Text", []),
-        ("Raft", []),
-        ("Verification", ["Digest"]),
-        ("HTTP", ["Digest"]),
-        // For the sine and cosine.
-        ("Audio", ["Glibc"]),
-        // An OpenSSL context may be used by one thread at a time; the lock that sees to it is no effect.
-        ("Digest", ["COpenSSL", "CCRC32C", "Synchronization"]),
-        ("Journal", ["Raft", "Digest"]),
-        ("Store", ["Raft", "Verification", "Journal", "Digest"]),
-        ("Replica", ["Raft", "Verification", "Journal", "Store", "Digest"]),
-        ("Requests", ["Raft", "Verification", "Replica", "Providers", "HTTP", "Digest"]),
-        ("Backup", ["Raft", "Verification", "Journal", "Store", "Digest"]),
-        ("Providers", ["Verification", "HTTP", "Digest"]),
-        ("Chaos", []),
-        ("Findings", []),
-        (
-            "API",
-            [
-                "Configuration", "Raft", "Verification", "Replica", "Requests", "Providers", "HTTP",
-                "Digest", "Journal",
-            ]
-        ),
-        ("Explorer", ["Requests", "Providers", "Verification", "HTTP", "Digest"]),
-    ]
+    private static func pureModules() throws -> [Repository.Module] {
+        try Repository.modules().filter(LayerTests.performsNoIO)
+    }
 
     /// The module of an import line: `package import struct Raft.Term` imports Raft.
     static func module(_ line: Substring) -> String? {
@@ -98,29 +74,9 @@ struct RoomTests {
         #expect(RoomTests.module("let text = \"import Glibc\"") == nil)
     }
 
-    @Test("a pure room imports what it may and nothing else", arguments: allowed)
-    func imports(room: String, imports: Set<String>) throws {
-        let files = try Repository.modules().filter { $0.name == room }.flatMap { try $0.files() }
-        #expect(!files.isEmpty, "Sources/\(room) has no Swift files")
-        for file in files {
-            for (offset, line) in file.lines.enumerated() {
-                guard let module = RoomTests.module(line) else { continue }
-                #expect(
-                    imports.contains(module) || module == "Text",
-                    """
-                    \(file.path):\(offset + 1) imports \(module), but \(room) may import only \
-                    \(imports.sorted()): it decides, and the effects belong into Reactor or Server.
-                    """
-                )
-            }
-        }
-    }
-
-    @Test("a pure room has no unsafe expression", arguments: allowed.map(\.room))
-    func noUnsafe(room: String) throws {
-        // Digest hands buffers to OpenSSL.
-        if room == "Digest" { return }
-        for file in try Repository.modules().filter { $0.name == room }.flatMap { try $0.files() } {
+    @Test("a pure room has no unsafe expression", arguments: try pureModules())
+    func noUnsafe(room: Repository.Module) throws {
+        for file in try room.files() where !LayerTests.mayBeUnsafe(file.path) {
             let places = file.places { line in
                 code(of: line).split { !$0.isLetter && !$0.isNumber && $0 != "_" }.contains(
                     "unsafe"
@@ -133,9 +89,9 @@ struct RoomTests {
         }
     }
 
-    @Test("concurrency checks are not switched off in a pure room", arguments: allowed.map(\.room))
-    func noUnchecked(room: String) throws {
-        for file in try Repository.modules().filter { $0.name == room }.flatMap { try $0.files() } {
+    @Test("concurrency checks are not switched off in a pure room", arguments: try pureModules())
+    func noUnchecked(room: Repository.Module) throws {
+        for file in try room.files() {
             let places = file.places { code(of: $0).contains("@unchecked") }
             #expect(
                 places.isEmpty,
