@@ -236,9 +236,10 @@ package struct DialDispatcher {
     /// Updates each carrier's load and health.
     private mutating func scan(_ machine: borrowing StateMachine, at now: Instant) {
         nextScanAt = now.advanced(by: Self.scanInterval)
-        for carrier in lanes.indices { lanes[carrier].load = 0 }
-        for order in inFlight.values { lanes[order.carrier].load += 1 }
-        for claim in states.values.flatMap(\.unusedClaims) { lanes[claim.route[0]].load += 1 }
+        var loads = [Int](repeating: 0, count: lanes.count)
+        for order in inFlight.values { loads[order.carrier] += 1 }
+        for claim in states.values.flatMap(\.unusedClaims) { loads[claim.route[0]] += 1 }
+        for carrier in lanes.indices { lanes[carrier].recount(load: loads[carrier]) }
         for (name, before) in health {
             health[name]?.update(at: now) { machine.result(ofDial: $0.dial, of: $0.attempt) }
             if health[name]?.status != before.status { backlog = nil }
@@ -328,13 +329,13 @@ package struct DialDispatcher {
         let maxLoad = lanes[carrier].load + limit
         while lanes[carrier].hasRoom, backlog?.isEmpty(at: carrier) == false {
             guard lanes[carrier].load < maxLoad else { return deadline = turn.now }
-            let (pace, deferred) = (lanes[carrier].pace, deferred)
+            let (claimAt, deferred) = (lanes[carrier].nextClaimAt, deferred)
             let next = backlog?.popNext(at: carrier) {
-                turn.now >= pace.nextClaimAt(canFailOver: $0.count > 1)
+                turn.now >= ($0.count > 1 ? claimAt.withFailover : claimAt.without)
                     && !$0.allSatisfy(deferred.contains)
             }
             guard let next else {
-                let turns = [true, false].map { pace.nextClaimAt(canFailOver: $0) }
+                let turns = [claimAt.withFailover, claimAt.without]
                 return deadline = min(deadline, turns.first { $0 > turn.now } ?? deadline)
             }
             guard let pending = replica.machine.pendingDial(of: next.key.attempt),
@@ -347,7 +348,7 @@ package struct DialDispatcher {
             guard pending.dial.claim == nil, own.result == nil, turn.now >= own.nextCommandAt,
                 turn.time < pending.startBy
             else { continue }
-            lanes[carrier].pace.claimed(
+            lanes[carrier].takeTurn(
                 canFailOver: next.route.count > 1,
                 readySince: next.queuedAt,
                 at: turn.now
@@ -363,7 +364,7 @@ package struct DialDispatcher {
                 return
             }
             own.claimed(.init(request: request, route: next.route))
-            lanes[carrier].load += 1
+            lanes[carrier].claimed()
         }
     }
 
@@ -382,12 +383,12 @@ package struct DialDispatcher {
             own.nextCommandAt = now
             return nil
         }
-        guard now >= lanes[carrier].pace.nextSendAt else {
+        guard lanes[carrier].maySend(at: now) else {
             if !wasReady { lanes[carrier].addReady(pending) }
             return nil
         }
-        lanes[carrier].pace.sent(readySince: readySince, at: now)
-        own.useClaim(inPause: lanes[carrier].pace.isPaused(at: now))
+        lanes[carrier].sent(readySince: readySince, at: now)
+        own.useClaim(inPause: lanes[carrier].isPaused(at: now))
         lastID += 1
         let retry = (
             at: now.advanced(by: Self.retryInterval + own.retryDelay(of: pending, at: turn.time)),
@@ -429,7 +430,7 @@ package struct DialDispatcher {
             return nil
         case .overload(let seconds):
             // A number that is always refused must not pause the others again and again.
-            lanes[order.carrier].pace.slowDown(
+            lanes[order.carrier].slowDown(
                 retryAfterSeconds: order.isFirstTry ? seconds : 0,
                 at: now
             )
@@ -441,14 +442,14 @@ package struct DialDispatcher {
             && machine.pendingDial(of: order.pending.attempt) != nil
         // A failure may open the circuit breaker.
         if case .placed = outcome {
-            lanes[order.carrier].pace.placed(sentAt: order.sentAt, at: now)
+            lanes[order.carrier].placed(sentAt: order.sentAt, at: now)
         } else {
             nextScanAt = Instant(nanoseconds: 0)
         }
         // Without time for another try the refusal is final, so that the attempt names the carrier.
         let mayRetry =
             route.count == 1
-            && max(order.retry.at, lanes[order.carrier].pace.pausedUntil) < order.retry.by
+            && max(order.retry.at, lanes[order.carrier].pausedUntil) < order.retry.by
         let result: DialResult =
             switch outcome {
             case .placed(let call): .placed(call: call)
@@ -472,7 +473,7 @@ package struct DialDispatcher {
 
     private mutating func record(_ result: DialResult, of order: Order, detail: String) {
         inFlight[order.id] = nil
-        lanes[order.carrier].load -= 1
+        lanes[order.carrier].ended()
         results.append((Key(order.pending), order.pending.finish(result, detail)))
     }
 
