@@ -451,6 +451,7 @@ let testTargets: [Target] = [
     ),
     // This repository's own rules, and the commands of its README against the built command.
     tests(of: "Repository", in: .endToEnd, []),
+    // `Tests/fuzz` links these targets with libFuzzer; the tests replay their seeds and saved inputs.
     tests(
         of: "Fuzz",
         in: .endToEnd,
