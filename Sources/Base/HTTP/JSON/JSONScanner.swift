@@ -210,10 +210,12 @@ struct JSONScanner {
         return string
     }
 
-    /// The rest of a string that is all ASCII without escapes, as nearly all are.
+    /// The rest of a short string that is all ASCII without escapes, as nearly all are.
     private func plainString(until quote: UInt8) -> String? {
         let end = text.span.firstIndex(in: position..<text.count, below: 0x20, or: quote, 0x5c)
         guard end < text.count, text[end] == quote else { return nil }
+        // A longer one may have to be searched for marks, which should happen only once.
+        guard end - position <= 2 * CombiningMarks.maxRun else { return nil }
         let string = String(bounded: text[position..<end])
         return string.utf8Span.isKnownASCII ? string : nil
     }
