@@ -6,7 +6,9 @@ import Requests
 import Testing
 import Verification
 
-/// The harmless texts that most resemble costly ones. `Tests/interop sweep` counts the work for those.
+/// The harmless texts that most resemble costly ones.
+///
+/// `Tests/interop sweep` counts the work for those.
 @Suite("Text outside ASCII")
 struct OutsideTextTests {
     private static let mostMarks = String(
