@@ -2,11 +2,14 @@ import Testing
 
 @Suite("bytes become text in one module")
 struct ConversionRuleTests {
+    /// Enough for a call whose first argument is on the next line.
+    private static let excerptBytes = 120
+
     private static let exceptions: Set<String> = [
         // The log's text, and the responses made from it, must keep their bytes for ever.
         "ByteReader.swift", "PromptTemplate.swift", "Speech+Platforms.swift",
-        // It hands each line to `String(bounded:)`.
-        "Terminal.swift",
+        // These only pass the text's bytes on to a conversion.
+        "Terminal.swift", "TextEncoding.swift",
         // Commands decode what Verdict wrote, and the user's own cluster file. No node does.
         "JSON.swift", "ClusterFileDecoder.swift", "AuditState.swift",
     ]
@@ -37,17 +40,17 @@ struct ConversionRuleTests {
 
     @Test("no other module converts bytes by itself")
     func sources() throws {
-        let words = ["String(", "Substring(", ".init(", "CString", "readLine", "JSON"]
+        let words = [
+            "String(", "Substring(", ".init(", "decodeCString", "readLine", "JSONDecoder",
+            "JSONSerialization",
+        ]
         for file in try Repository.files(under: "Sources", withExtension: "swift") {
             let parts = file.path.split(separator: "/").map(String.init)
             // Test equipment reads only what it has written.
             if parts[1] == "Testbed" || parts[2] == "Text" { continue }
             if Self.exceptions.contains(parts[parts.count - 1]) { continue }
-            // A regular expression is slow, so it gets only the lines that may match, each with the next.
-            let candidates = file.lines.indices.filter { index in
-                words.contains { file.lines[index].utf8.firstRange(of: $0.utf8) != nil }
-            }
-            let code = candidates.map { file.lines[$0...].prefix(2).joined(separator: "\n") }
+            // A regular expression is slow, so it gets only the places that may match.
+            let code = words.flatMap { file.excerpts(startingWith: $0, bytes: Self.excerptBytes) }
             let found = Set(code.flatMap(Self.conversions))
             #expect(
                 found.isEmpty,

@@ -15,6 +15,19 @@ enum Repository {
         /// A search of the bytes, which is much faster than a search of the lines.
         func contains(_ text: String) -> Bool { data.range(of: Data(text.utf8)) != nil }
 
+        /// So many bytes from each place where the text stands.
+        func excerpts(startingWith text: String, bytes: Int) -> [String] {
+            var found: [String] = []
+            var start = data.startIndex
+            while let range = data.range(of: Data(text.utf8), in: start..<data.endIndex) {
+                found.append(
+                    String(decoding: data[range.lowerBound...].prefix(bytes), as: UTF8.self)
+                )
+                start = range.upperBound
+            }
+            return found
+        }
+
         /// `path:line`, counted from 1, of each line that a rule does not like.
         func places(where isBad: (Substring) -> Bool) -> [String] {
             lines.enumerated().filter { isBad($0.element) }.map { "\(path):\($0.offset + 1)" }
