@@ -15,7 +15,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from xml.etree import ElementTree
 
-from stretch import Phase, Scrape, parse
+from stretch import FINDINGS, Phase, Scrape, critical_codes, parse
 
 from cluster import NODES, Cluster, new_webhook_secret, substitute, temporary, wait_until
 
@@ -224,6 +224,18 @@ class Scene(Cluster):
                 wait_until(f"{call.attempt} has ended", lambda call=call: call.state().get("outcome"))
         wait_until("the webhook has tried each outcome", self.has_tried_all)
         self.phases.append(Phase(minutes, CALLS, before, wait_until("the nodes are ready", self.scrape_ready), delay))
+
+    def record_findings(self, critical: set[str]) -> None:
+        """Findings follow their calls by a second or two, so the last phase takes their gauge from a later scrape."""
+
+        def gauge(node: int) -> Scrape:
+            values = {series: value for series, value in self.scrape(node).items() if series.startswith(FINDINGS)}
+            return values if critical_codes(values) == critical else None
+
+        for node, scrape in self.phases[-1].after.items():
+            if scrape:
+                what = f"{FINDINGS} of node {node} has the critical codes {sorted(critical)}"
+                scrape.update(wait_until(what, lambda node=node: gauge(node)))
 
 
 class Call:

@@ -4,7 +4,7 @@ import subprocess
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from incident_scene import FORM, Call, Scene
+from incident_scene import CALLS, FORM, Call, Scene
 
 from cluster import NODES, wait_until
 
@@ -95,6 +95,7 @@ def reconfigure(old: str, new: str, apply: Step) -> Step:
 def leave_discovery(scene: Scene) -> None:
     replace_token(scene)
     scene.record(40, inbound)
+    scene.record_findings({"opens_refused"})
     scene.targets.clear()
 
 
@@ -162,6 +163,26 @@ def refuse_one_outcome(scene: Scene) -> None:
     scene.services.refused_attempt = call.attempt
     call.enter_code()
     wait_until("a retry is pending", lambda: all(view["retries"] for view in scene.webhook_views()))
+
+
+def abandoned_before_a_success(scene: Scene, node: int) -> Call:
+    """All the abandoned attempts expire after the last success."""
+    abandoned = scene.open(node, **SHORT)
+    inbound(scene, node)
+    return abandoned
+
+
+def limit_attempts(scene: Scene) -> None:
+    """The healthy calls use up the limit."""
+    scene.configure({"login: {": f"login: {{max_attempts: {{count: {CALLS}, seconds: 600}},"})
+
+
+def open_beyond_limit(scene: Scene, node: int) -> None:
+    assert scene.open(node, subject="eager").status == 429
+
+
+def open_without_token(scene: Scene, node: int) -> None:
+    assert scene.send(node, "PUT", "/v1/attempts/va_1", '{"flow": "login"}', {})[0] == 401
 
 
 def no_grace(scene: Scene) -> None:
@@ -332,6 +353,26 @@ HARMLESS = [
         only_in_soak=True,
     ),
     Row("retired-client", prepare=add_client, cause=retire_client, during=with_retired_client),
+    Row("end-of-day", during=abandoned_before_a_success, may_warn=SHARE, paces=("day",), only_in_soak=True),
+    Row(
+        "subject-at-limit",
+        prepare=limit_attempts,
+        healthy=lambda scene, node: scene.open(node, subject="eager").enter_code(),
+        during=open_beyond_limit,
+        paces=("night",),
+    ),
+    Row("opens-without-token", during=open_without_token, paces=("night",), only_in_soak=True),
+    Row(
+        "paused-without-items",
+        prepare=lambda scene: scene.configure({'"crm": {': '"crm": {"flows": ["pin"], '}),
+        healthy=pin,
+        cause=lambda scene: scene.command("webhook", "pause", "crm"),
+        during=inbound,
+        findings={"webhook_paused": "warning"},
+        warnings=("VerdictWebhookPaused",),
+        paces=("day",),
+        only_in_soak=True,
+    ),
     Row(
         "one-refused-outcome",
         cause=refuse_one_outcome,

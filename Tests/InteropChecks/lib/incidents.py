@@ -19,7 +19,7 @@ from cluster import NODES, wait_until
 
 # Calls in an hour, and the minutes within which a page is due.
 PACES = {"day": (240, 20), "night": (40, 60)}
-# The minutes before, of and after an incident. The first outlast the rules' longest window without a success.
+# The minutes before, of and after an incident. The first outlast the rules' windows of 30 minutes.
 BEFORE, DURING, AFTER = 35, 90, 20
 # These judge the machine that runs the check.
 MACHINE_WARNINGS = {"VerdictCommitsSlow", "VerdictDiskSlow", "VerdictCheckerSlow", "VerdictClockSkew"}
@@ -105,12 +105,18 @@ def play(row: Row, page: Browser) -> str:
         time.sleep(ORDER_SECONDS)
         row.cause(scene)
         scene.record(DURING, row.during or row.healthy, row.delay)
+        critical = {code for code, severity in row.findings.items() if severity == "critical"}
+        if row in HARMLESS:
+            # A false finding needs time to appear.
+            time.sleep(ORDER_SECONDS)
         judge_findings(scene, row.findings)
+        scene.record_findings(critical)
         judge_console(scene, page, row)
         if row.cure:
             row.cure(scene)
             scene.record(AFTER, row.healthy)
             judge_findings(scene, {}, row.lasting)
+            scene.record_findings(set())
         scene.halt(*NODES)
         return ", ".join(judge_rules(scene, row, pace) for pace in row.paces)
 

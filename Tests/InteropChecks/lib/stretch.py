@@ -14,6 +14,7 @@ from pathlib import Path
 RULES = Path("cluster/examples/prometheus/alerts.yml").resolve()
 USED = set(re.findall(r"\b(?:verdict|process)_\w+", RULES.read_text()))
 STARTED = "process_start_time_seconds"
+FINDINGS = "verdict_findings"
 # These gauges grow with each call.
 BACKLOGS = ("verdict_webhook_lag", "verdict_webhook_retries")
 # These move only once an attempt has ended.
@@ -35,10 +36,15 @@ def parse(page: str) -> dict[str, float]:
     for line in page.splitlines():
         series, _, value = line.rpartition(" ")
         name = series.partition("{")[0]
-        if name in USED:
+        if name in USED and (name != FINDINGS or 'severity="critical"' in series):
             is_date = name.endswith("_timestamp_seconds") and float(value)
             values[series] = float(value) - (int(time.time()) if is_date else 0)
     return values
+
+
+def critical_codes(scrape: dict[str, float]) -> set[str]:
+    listed = (series for series, value in scrape.items() if series.startswith(FINDINGS) and value)
+    return {re.findall(r'code="(\w+)"', series)[0] for series in listed}
 
 
 def is_counter(series: str) -> bool:
@@ -82,14 +88,19 @@ def node_series(phases: list[Phase], node: int, per_hour: int) -> dict[str, dict
         if after[STARTED] != started:
             started, lead = after[STARTED], {}
         calls = arrivals(per_hour, phase.minutes)
+        ended = ([0] * phase.delay + calls)[: phase.minutes]
         for series, value in after.items():
             if is_counter(series) and series not in counted:
                 continue
             values = [value] * phase.minutes
-            if is_counter(series) or series.startswith(BACKLOGS):
+            if series.startswith(FINDINGS):
+                # A finding needs as many calls as the real node got, or its page would be early. One success ends it.
+                needed = phase.calls if value else 1
+                values = [value if count >= needed else before.get(series, 0) for count in ended]
+            elif is_counter(series) or series.startswith(BACKLOGS):
                 first = value if series.startswith(ACCIDENTS) else before.get(series, 0)
                 each = (value - first) / max(phase.calls, 1)
-                counts = ([0] * phase.delay + calls)[: phase.minutes] if series.startswith(OUTCOMES) else calls
+                counts = ended if series.startswith(OUTCOMES) else calls
                 digits = 6 if "_seconds_sum" in series else 0
                 values = [first + lead.get(series, 0) + round(each * count, digits) for count in counts]
                 if is_counter(series):

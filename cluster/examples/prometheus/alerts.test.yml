@@ -4,139 +4,171 @@
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
-  - name: "VerdictNobodyVerifies: two flows share a page, and a working flow or unanswered calls give none"
+  - name: "VerdictNobodyVerifies: flows and nodes share a page, and failures without a lasting finding give none"
     interval: 1m
     input_series:
-      - series: 'verdict_outcome_causes_total{cause="no_call",flow="login",job="verdict",instance="a"}'
-        values: 0+2x20
-      - series: 'verdict_outcome_causes_total{cause="wrong_code",flow="pin",job="verdict",instance="a"}'
-        values: 0+2x20
-      - series: 'verdict_outcome_causes_total{cause="no_answer",flow="otp",job="verdict",instance="a"}'
-        values: 0+9x20
-      - series: 'verdict_outcome_causes_total{cause="wrong_code",flow="app",job="verdict",instance="a"}'
-        values: 0+9x20
-      - {series: 'verdict_flow_outcomes_total{state="verified",flow="app",job="verdict",instance="b"}', values: 0+1x20}
+      - series: 'verdict_findings{code="nobody_verifies",severity="critical",job="verdict",instance="a"}'
+        values: 2x20
+      - series: 'verdict_findings{code="nobody_verifies",severity="critical",job="verdict",instance="c"}'
+        values: 2x20
+      - series: 'verdict_findings{code="nobody_verifies",severity="critical",job="brief",instance="a"}'
+        values: 1 1 0x18
+      - {series: 'verdict_flow_outcomes_total{state="expired",flow="login",job="brief",instance="a"}', values: 0+9x20}
     promql_expr_test:
       - eval_time: 4m
         expr: &firing 'count by (job) (ALERTS{alertname="VerdictNobodyVerifies", alertstate="firing"})'
         exp_samples: []
-      - {eval_time: 8m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
-    alert_rule_test:
-      - eval_time: 8m
-        alertname: VerdictNobodyVerifies
-        exp_alerts:
-          - exp_labels: {job: verdict, severity: critical}
-            exp_annotations:
-              summary: "Callers fail and nobody verifies, in these flows: login pin."
-              runbook_url: docs/operate/troubleshoot-calls.md#nobody-verifies
+      - {eval_time: 5m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+      - {eval_time: 20m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
 
-  - name: "VerdictNobodyVerifies: it outlasts a restart of the leader and a lull, and ends with a success"
+  - name: "VerdictNobodyVerifies: it outlasts a restart and a lull, and ends with a success of the failing flow"
     interval: 1m
     input_series:
-      - series: 'verdict_outcome_causes_total{cause="no_call",flow="login",job="verdict",instance="a"}'
-        values: 0+1x6 stale 0x60
-      - series: 'verdict_outcome_causes_total{cause="no_call",flow="login",job="verdict",instance="b"}'
-        values: 0x6 1+1x5 6x55
-      - series: 'verdict_flow_outcomes_total{state="verified",flow="login",job="verdict",instance="b"}'
-        values: 0x59 1x5
+      - series: 'verdict_findings{code="nobody_verifies",severity="critical",job="verdict",instance="a"}'
+        values: 1x9 stale 0x50
+      - series: 'verdict_flow_outcomes_total{state="expired",flow="login",job="verdict",instance="a"}'
+        values: 0+2x9 stale 0x50
+      - series: 'verdict_flow_outcomes_total{state="verified",flow="login",job="verdict",instance="a"}'
+        values: 0x49 1x10
+      - {series: 'verdict_flow_outcomes_total{state="verified",flow="app",job="verdict",instance="a"}', values: 0+5x60}
     promql_expr_test:
-      - eval_time: 8m
+      - eval_time: 10m
         expr: &firing 'count by (job) (ALERTS{alertname="VerdictNobodyVerifies", alertstate="firing"})'
-        exp_samples: []
-      - {eval_time: 13m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
-      - {eval_time: 59m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+        exp_samples: [{labels: '{job="verdict"}', value: 1}]
+      - {eval_time: 49m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+      - {eval_time: 50m, expr: *firing, exp_samples: []}
       - {eval_time: 60m, expr: *firing, exp_samples: []}
 
   - name: "VerdictNobodyVerifies: a failing checker pages instead, but only for its own flow"
     interval: 1m
     input_series:
+      - series: 'verdict_findings{code="nobody_verifies",severity="critical",job="verdict",instance="a"}'
+        values: 0x4 1x14 2x10
       - series: 'verdict_outcome_causes_total{cause="check_failed",flow="pin",job="verdict",instance="a"}'
         values: 0+2x30
       - {series: 'verdict_checks_total{checker="bank",result="failed",job="verdict",instance="a"}', values: 0+2x30}
-      - series: 'verdict_outcome_causes_total{cause="no_call",flow="login",job="verdict",instance="a"}'
-        values: 0x15 2+2x14
     promql_expr_test:
-      - eval_time: 15m
+      - eval_time: 19m
         expr: &firing 'count by (job) (ALERTS{alertname="VerdictNobodyVerifies", alertstate="firing"})'
         exp_samples: []
       - {eval_time: 25m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
 
-  - name: "VerdictOpensRefused: refusals count only while no node accepts an open"
+  - name: "VerdictNobodyVerifies: a checker whose flow still verifies hides no other flow"
     interval: 1m
     input_series:
-      - series: 'verdict_http_requests_total{route="open_attempt",status="401",job="verdict",instance="a"}'
+      - series: 'verdict_findings{code="nobody_verifies",severity="critical",job="verdict",instance="a"}'
+        values: 0x9 1x20
+      - series: 'verdict_outcome_causes_total{cause="check_failed",flow="pin",job="verdict",instance="a"}'
         values: 0+2x30
-      - series: 'verdict_http_requests_total{route="open_attempt",status="201",job="verdict",instance="b"}'
-        values: 0+1x10 10x14 11x4
+      - {series: 'verdict_checks_total{checker="bank",result="failed",job="verdict",instance="a"}', values: 0+2x30}
+      - {series: 'verdict_flow_outcomes_total{state="verified",flow="pin",job="verdict",instance="a"}', values: 0+2x30}
     promql_expr_test:
       - eval_time: 15m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictNobodyVerifies", alertstate="firing"})'
+        exp_samples: [{labels: '{job="verdict"}', value: 1}]
+
+  - name: "VerdictOpensRefused: refusals without a lasting finding, or a cut-off node's finding, give no page"
+    interval: 1m
+    input_series:
+      - {series: 'verdict_findings{code="opens_refused",severity="critical",job="verdict",instance="a"}', values: 1x20}
+      - series: 'verdict_findings{code="opens_refused",severity="critical",job="brief",instance="a"}'
+        values: 1 1 0x18
+      - series: 'verdict_http_requests_total{route="open_attempt",status="429",job="brief",instance="a"}'
+        values: 0+9x20
+      - {series: 'verdict_findings{code="opens_refused",severity="critical",job="cut",instance="a"}', values: 1x20}
+      - {series: 'verdict_ready{job="cut",instance="a"}', values: 0x20}
+      - {series: 'verdict_ready{job="cut",instance="b"}', values: 1x20}
+    promql_expr_test:
+      - eval_time: 7m
         expr: &firing 'count by (job) (ALERTS{alertname="VerdictOpensRefused", alertstate="firing"})'
         exp_samples: []
-      - {eval_time: 22m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
-      - {eval_time: 26m, expr: *firing, exp_samples: []}
+      - {eval_time: 8m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+      - {eval_time: 20m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+
+  - name: "VerdictOpensRefused: it outlasts its finding until a success, or for an hour"
+    interval: 1m
+    input_series:
+      - series: 'verdict_findings{code="opens_refused",severity="critical",job="verdict",instance="a"}'
+        values: 1x9 stale 0x70
+      - series: 'verdict_http_requests_total{route="open_attempt",status="201",job="verdict",instance="a"}'
+        values: 0x29 1x50
+      - {series: 'verdict_findings{code="opens_refused",severity="critical",job="idle",instance="a"}', values: 1x9 0x70}
+    promql_expr_test:
+      - eval_time: 29m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictOpensRefused", alertstate="firing"})'
+        exp_samples: [{labels: '{job="verdict"}', value: 1}, {labels: '{job="idle"}', value: 1}]
+      - {eval_time: 30m, expr: *firing, exp_samples: [{labels: '{job="idle"}', value: 1}]}
+      - {eval_time: 68m, expr: *firing, exp_samples: [{labels: '{job="idle"}', value: 1}]}
+      - {eval_time: 70m, expr: *firing, exp_samples: []}
 
   - name: "VerdictOpensRefused: a lost majority pages instead, also just after its return"
     interval: 1m
     input_series:
+      - {series: 'up{job="verdict",instance="a"}', values: 1x25}
+      - series: 'verdict_findings{code="opens_refused",severity="critical",job="verdict",instance="a"}'
+        values: 0x2 1x21 0
       - series: 'verdict_http_requests_total{route="open_attempt",status="503",job="verdict",instance="a"}'
         values: 0+4x15 60x10
       - {series: 'verdict_ready{job="verdict",instance="a"}', values: 0x15 1x10}
-      - {series: 'up{job="verdict",instance="a"}', values: 1x25}
-      - series: 'verdict_http_requests_total{route="open_attempt",status="201",job="verdict",instance="a"}'
-        values: 0x19 1x5
     promql_expr_test:
       - eval_time: 25m
-        expr: &firing 'count by (alertname) (count_over_time(ALERTS{severity="critical", alertstate="firing"}[1h]))'
+        expr: 'count by (alertname) (count_over_time(ALERTS{severity="critical", alertstate="firing"}[1h]))'
         exp_samples: [{labels: '{alertname="VerdictNoMajority"}', value: 1}]
 
-  - name: "VerdictOutcomesUndelivered: a receiver is down, paused or asks to wait, but does not just refuse one item"
+  - name: "VerdictOpensRefused: failing requests page instead"
     interval: 1m
     input_series:
-      - {series: 'verdict_webhook_lag{webhook="crm",job="down",instance="a"}', values: 0x30}
-      - {series: 'verdict_webhook_retries{webhook="crm",job="down",instance="a"}', values: 0+2x30}
-      - {series: 'verdict_webhook_dead_letters{webhook="crm",job="down",instance="a"}', values: 0x30}
-      - {series: 'verdict_webhook_paused{webhook="crm",job="down",instance="a"}', values: 0x30}
-      - series: 'verdict_webhook_deliveries_total{result="failed",webhook="crm",job="down",instance="a"}'
-        values: 0+4x30
-      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="down",instance="a"}'
-        values: 0x30
-      - {series: 'verdict_webhook_lag{webhook="crm",job="paused",instance="a"}', values: 0+2x30}
-      - {series: 'verdict_webhook_retries{webhook="crm",job="paused",instance="a"}', values: 0x30}
-      - {series: 'verdict_webhook_dead_letters{webhook="crm",job="paused",instance="a"}', values: 0x30}
-      - {series: 'verdict_webhook_paused{webhook="crm",job="paused",instance="a"}', values: 1x30}
-      - series: 'verdict_webhook_deliveries_total{result="failed",webhook="crm",job="paused",instance="a"}'
-        values: 0x30
-      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="paused",instance="a"}'
-        values: 0x30
-      - {series: 'verdict_webhook_lag{webhook="crm",job="waits",instance="a"}', values: 0+2x30}
-      - {series: 'verdict_webhook_retries{webhook="crm",job="waits",instance="a"}', values: 1x30}
-      - {series: 'verdict_webhook_dead_letters{webhook="crm",job="waits",instance="a"}', values: 0x30}
-      - {series: 'verdict_webhook_paused{webhook="crm",job="waits",instance="a"}', values: 0x30}
-      - series: 'verdict_webhook_deliveries_total{result="failed",webhook="crm",job="waits",instance="a"}'
-        values: 1x30
-      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="waits",instance="a"}'
-        values: 0x30
-      - {series: 'verdict_webhook_lag{webhook="crm",job="one",instance="a"}', values: 0x30}
-      - {series: 'verdict_webhook_retries{webhook="crm",job="one",instance="a"}', values: 1x30}
-      - {series: 'verdict_webhook_dead_letters{webhook="crm",job="one",instance="a"}', values: 0x30}
-      - {series: 'verdict_webhook_paused{webhook="crm",job="one",instance="a"}', values: 0x30}
-      - series: 'verdict_webhook_deliveries_total{result="failed",webhook="crm",job="one",instance="a"}'
-        values: 0+4x30
-      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="one",instance="a"}'
-        values: 0x30
-      - {series: 'verdict_webhook_lag{webhook="crm",job="busy",instance="a"}', values: 50x30}
-      - {series: 'verdict_webhook_retries{webhook="crm",job="busy",instance="a"}', values: 1x30}
-      - {series: 'verdict_webhook_dead_letters{webhook="crm",job="busy",instance="a"}', values: 0x30}
-      - {series: 'verdict_webhook_paused{webhook="crm",job="busy",instance="a"}', values: 0x30}
-      - series: 'verdict_webhook_deliveries_total{result="failed",webhook="crm",job="busy",instance="a"}'
-        values: 0+4x30
-      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="busy",instance="a"}'
-        values: 0+900x30
+      - {series: 'verdict_ready{job="verdict",instance="a"}', values: 1x25}
+      - {series: 'up{job="verdict",instance="a"}', values: 1x25}
+      - {series: 'verdict_findings{code="opens_refused",severity="critical",job="verdict",instance="a"}', values: 1x25}
+      - series: 'verdict_http_requests_total{route="open_attempt",status="503",job="verdict",instance="a"}'
+        values: 0+20x25
     promql_expr_test:
-      - eval_time: 4m
+      - eval_time: 25m
+        expr: 'count by (alertname) (count_over_time(ALERTS{severity="critical", alertstate="firing"}[1h]))'
+        exp_samples: [{labels: '{alertname="VerdictRequestsFailing"}', value: 1}]
+
+  - name: "VerdictOutcomesUndelivered: a receiver's restart, a short pause and a warning are tolerated"
+    interval: 1m
+    input_series:
+      - series: 'verdict_findings{code="outcomes_undelivered",severity="critical",job="down",instance="a"}'
+        values: 0 1x20
+      - series: 'verdict_findings{code="webhook_paused",severity="critical",job="paused",instance="a"}'
+        values: 0 1x20
+      - series: 'verdict_findings{code="outcomes_undelivered",severity="critical",job="restart",instance="a"}'
+        values: 0 1 1 0x18
+      - series: 'verdict_findings{code="webhook_paused",severity="critical",job="short",instance="a"}'
+        values: 0 1x8 0x10
+      - series: 'verdict_findings{code="outcomes_undelivered",severity="warning",job="one",instance="a"}'
+        values: 1x20
+    promql_expr_test:
+      - eval_time: 5m
         expr: &firing 'count by (job) (ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"})'
         exp_samples: []
-      - {eval_time: 20m, expr: *firing, exp_samples: [{labels: '{job="down"}', value: 1}, {labels: '{job="paused"}', value: 1}, {labels: '{job="waits"}', value: 1}]}
+      - {eval_time: 6m, expr: *firing, exp_samples: [{labels: '{job="down"}', value: 1}]}
+      - {eval_time: 9m, expr: *firing, exp_samples: [{labels: '{job="down"}', value: 1}]}
+      - eval_time: 11m
+        expr: *firing
+        exp_samples: [{labels: '{job="down"}', value: 1}, {labels: '{job="paused"}', value: 1}]
+
+  - name: "VerdictOutcomesUndelivered: it outlasts a restart and a pause, and ends with a delivery"
+    interval: 1m
+    input_series:
+      - series: 'verdict_findings{code="outcomes_undelivered",severity="critical",job="verdict",instance="a"}'
+        values: 1x9 stale 0x30
+      - series: 'verdict_findings{code="webhook_paused",severity="critical",job="verdict",instance="a"}'
+        values: 0x19 1x9 0x10
+      - {series: 'verdict_webhook_lag{webhook="crm",job="verdict",instance="a"}', values: 50x40}
+      - {series: 'verdict_webhook_retries{webhook="crm",job="verdict",instance="a"}', values: 1x40}
+      - series: 'verdict_webhook_deliveries_total{result="delivered",webhook="crm",job="verdict",instance="a"}'
+        values: 0x29 9+9x10
+    promql_expr_test:
+      - eval_time: 10m
+        expr: &firing 'count by (job) (ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"})'
+        exp_samples: [{labels: '{job="verdict"}', value: 1}]
+      - {eval_time: 21m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+      - {eval_time: 29m, expr: *firing, exp_samples: [{labels: '{job="verdict"}', value: 1}]}
+      - {eval_time: 30m, expr: *firing, exp_samples: []}
 
   - name: "VerdictNotMonitored: one of two clusters loses its targets"
     interval: 1m

@@ -8,94 +8,72 @@
 groups:
   - name: verdict-symptoms
     rules:
-      # The failures and successes of three kinds of work. The sums keep `instance`, because each node's counters restart.
-      # Other causes, such as no_answer, are the person's choice and count as neither.
-      - record: instance_work:verdict_failures:sum
+      # The nodes decide what keeps failing. Each lists the whole cluster's findings, unless it is cut off.
+      - record: code:verdict_critical_findings:max
         expr: |
-          sum by (job, instance, flow) (verdict_outcome_causes_total{cause=~
-            "wrong_code|check_failed|no_input|call_failed|not_placed|no_callback|no_call|outage|not_confirmed|code_not_entered"})
-        labels: {work: attempt}
-      - record: instance_work:verdict_successes:sum
-        expr: sum by (job, instance, flow) (verdict_flow_outcomes_total{state="verified"})
-        labels: {work: attempt}
-
-      - record: instance_work:verdict_failures:sum
-        expr: sum by (job, instance) (verdict_http_requests_total{route="open_attempt", status=~"[45].."})
-        labels: {work: open}
-      - record: instance_work:verdict_successes:sum
-        expr: sum by (job, instance) (verdict_http_requests_total{route="open_attempt", status=~"2.."})
-        labels: {work: open}
-
-      - record: instance_work:verdict_failures:sum
-        expr: sum by (job, instance, webhook) (verdict_webhook_deliveries_total{result="failed"})
-        labels: {work: delivery}
-      - record: instance_work:verdict_successes:sum
-        expr: sum by (job, instance, webhook) (verdict_webhook_deliveries_total{result="delivered"})
-        labels: {work: delivery}
-
-      # Work is failing after ten failures and no success, within 10 minutes or within 30. It stays so until a success,
-      # or an hour without a failure, so that a page does not flap while calls are few.
-      - record: work:verdict_failing:present
-        expr: |
-          group without (instance) (
-            (
-              sum without (instance) (increase(instance_work:verdict_failures:sum[10m])) >= 10
-              or sum without (instance) (increase(instance_work:verdict_failures:sum[30m])) >= 10
-                unless sum without (instance) (increase(instance_work:verdict_successes:sum[30m])) > 0
-              or sum without (instance) (increase(instance_work:verdict_failures:sum[1h])) > 0
-                and work:verdict_failing:present
-            )
-            unless sum without (instance) (increase(instance_work:verdict_successes:sum[10m])) > 0
+          max by (job, code) (
+            verdict_findings{severity="critical"} unless on (job, instance) max_over_time(verdict_ready[2m]) == 0
           )
 
-      # After an outage, the first success can take a few minutes.
+      # Only a finding starts one of the next three pages. A finding also ends when calls are few or the nodes restart,
+      # so the last `or` of each keeps a firing page until a success, for at most an hour.
+
+      # A failing checker pages for its own flows. After an outage, the first success can take a few minutes.
       - alert: VerdictNobodyVerifies
         expr: |
-          count by (job) (
-            work:verdict_failing:present{work="attempt"}
-            unless on (job, flow) (
-              increase(verdict_outcome_causes_total{cause="check_failed"}[1h]) > 0
-              and on (job) ALERTS{alertname="VerdictCheckerFailing", alertstate="firing"}
-            )
+          group by (job) (
+            code:verdict_critical_findings:max{code="nobody_verifies"} > 0
+              unless on (job) code:verdict_critical_findings:max{code="nobody_verifies"} <= on (job) count by (job) (
+                sum by (job, flow) (increase(verdict_outcome_causes_total{cause="check_failed"}[1h])) > 0
+                and on (job) ALERTS{alertname="VerdictCheckerFailing", alertstate="firing"}
+                unless on (job, flow) increase(verdict_flow_outcomes_total{state="verified"}[3m]) > 0
+              )
+            or increase(verdict_flow_outcomes_total{state!="verified"}[1h]) > 0
+              and on (job) ALERTS{alertname="VerdictNobodyVerifies", alertstate="firing"}
+              and on (job) max_over_time(code:verdict_critical_findings:max{code="nobody_verifies"}[1h]) > 0
+              unless on (job, flow) increase(verdict_flow_outcomes_total{state="verified"}[5m]) > 0
           )
           unless on (job) max_over_time(ALERTS{alertname="VerdictNoMajority", alertstate="firing"}[10m])
-        for: 1m
+        for: 5m
         labels: {severity: critical}
         annotations:
-          summary: >-
-            Callers fail and nobody verifies, in these flows:
-            {{- range printf "work:verdict_failing:present{work='attempt', job=%q}" $labels.job
-            | query | sortByLabel "flow" }}
-            {{ .Labels.flow }}{{ end }}.
+          summary: "Callers fail and nobody verifies in a flow; verdict status names it."
           runbook_url: docs/operate/troubleshoot-calls.md#nobody-verifies
 
+      # This waits longer than VerdictRequestsFailing, so that the cause pages first.
       - alert: VerdictOpensRefused
         expr: |
-          count by (job) (work:verdict_failing:present{work="open"})
+          group by (job) (
+            code:verdict_critical_findings:max{code="opens_refused"} > 0
+            or ALERTS{alertname="VerdictOpensRefused", alertstate="firing"}
+              and on (job) max_over_time(code:verdict_critical_findings:max{code="opens_refused"}[1h]) > 0
+              unless on (job) increase(verdict_http_requests_total{route="open_attempt", status=~"2.."}[5m]) > 0
+          )
           unless on (job) max_over_time(ALERTS{
             alertname=~"VerdictNoMajority|VerdictRequestsFailing|VerdictDialLimitReached", alertstate="firing"}[10m])
-        for: 1m
+        for: 8m
         labels: {severity: critical}
         annotations:
           summary: "Every open is refused, so no verification can begin."
           runbook_url: docs/operate/troubleshoot-calls.md#opens-are-refused
 
-      # One refused item can fail ten times, so ten must wait. An endpoint that is paused, also by Retry-After, gets no
-      # tries, and only its lag shows.
+      # An operator may pause a webhook for maintenance, so a pause gets 5 minutes more.
       - alert: VerdictOutcomesUndelivered
         expr: |
-          count by (job) (count by (job, webhook) (
-            verdict_webhook_lag + verdict_webhook_retries + verdict_webhook_dead_letters >= 10
-              and on (job, webhook) work:verdict_failing:present{work="delivery"}
-            or min_over_time(verdict_webhook_lag[10m]) >= 10
-              and verdict_webhook_paused + verdict_webhook_retries > 0
-              unless on (job, webhook) increase(verdict_webhook_deliveries_total{result="delivered"}[10m]) > 0
-          ))
+          group by (job) (
+            code:verdict_critical_findings:max{code="outcomes_undelivered"} > 0
+            or min_over_time(code:verdict_critical_findings:max{code="webhook_paused"}[5m]) > 0
+            or verdict_webhook_lag + verdict_webhook_retries > 0
+              and on (job) ALERTS{alertname="VerdictOutcomesUndelivered", alertstate="firing"}
+              and on (job) max_over_time(
+                code:verdict_critical_findings:max{code=~"outcomes_undelivered|webhook_paused"}[1h]) > 0
+              unless on (job, webhook) increase(verdict_webhook_deliveries_total{result="delivered"}[5m]) > 0
+          )
           unless on (job) max_over_time(ALERTS{alertname="VerdictNoMajority", alertstate="firing"}[10m])
-        for: 1m
+        for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "Nothing is delivered to {{ $value }} of the webhooks, and items wait. Run verdict webhook list."
+          summary: "Nothing is delivered to a webhook, and items wait. Run verdict webhook list."
           runbook_url: docs/operate/troubleshoot-calls.md#webhooks
 
       # Without targets, every other alert resolves. Silence this one for a day when you retire a cluster.
