@@ -175,7 +175,7 @@ let node: [Target] = [
         in: .node,
         [
             "API", "Outbound", "Configuration", "Telemetry", "Raft", "Verification", "Replica",
-            "Requests", "Providers", "HTTP",
+            "Requests", "Providers", "HTTP", "Findings", "Digest", "Journal",
         ],
         flags: inlinable + unchecked
     ),
@@ -409,7 +409,7 @@ let testTargets: [Target] = [
         [
             "API", "Client", "Configuration", "Digest", "HTTP", "Providers", "Raft", "Replica",
             "Requests", "Verification", "TestSupport", "Telemetry", "Outbound", "NodeCore",
-            "Journal", "TLS", "CallPlayback",
+            "Journal", "TLS", "CallPlayback", "Findings",
         ]
     ),
     tests(

@@ -18,4 +18,9 @@ package struct Clocks {
             byMilliseconds: replica.machine.calendar.lead
         )
     }
+
+    /// What the replica would stamp on an entry now, or its last stamp while the peers' clocks are unknown.
+    package func logTime(of replica: borrowing ReplicaNode) -> LogTime {
+        replica.logTime(at: now, wall: wall) ?? replica.machine.time
+    }
 }

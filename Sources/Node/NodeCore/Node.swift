@@ -43,6 +43,7 @@ package final class Node {
     package let dialer: Dialer
     package let checkers: Checkers
     package let webhooks: WebhookSender
+    package let reporter: NodeReporter
     package private(set) var configuration: NodeConfiguration
     package private(set) var secrets: Secrets
     /// What the replica has asked for; valid during `Action.startIO`.
@@ -96,6 +97,7 @@ package final class Node {
         )
         checkers = Checkers(configuration.checkers, budget, host: senders)
         disputes = DisputeReporter(host.log, lastEntryAtStart: replica.raft.lastEntry)
+        reporter = NodeReporter(configuration, secrets)
         members = MembershipWatch(configuration, host.log)
         stop = StopSequence(configuration.timers, host.log)
         replica.useEvidenceKeys(secrets.evidence.keys(for: configuration))
@@ -121,6 +123,7 @@ package final class Node {
         webhooks.use(applied, budget)
         replica.share(webhooks: webhooks.filters)
         administration.reload(applied)
+        reporter.use(applied, fresh)
         frontEnd.reload(applied, fresh)
         replica.useEvidenceKeys(fresh.evidence.keys(for: applied))
     }
@@ -214,6 +217,9 @@ package final class Node {
         case .runReplica:
             if replica.turn(at: now, wall: wall) { needsTurn = true }
             let observations = replica.takeObservations()
+            if !observations.isEmpty {
+                reporter.note(observations, at: now, logTime: frontEnd.clocks.logTime(of: replica))
+            }
             actions.append(
                 .count(observations, disputedFlows: disputes.report(observations, replica.raft))
             )

@@ -56,15 +56,3 @@ extension NodeLoop {
         }
     }
 }
-
-extension NodeStatus {
-    /// The disk's state in one word, the worst first.
-    var disk: String {
-        if isDiskStalled { return "stalled" }
-        switch room {
-        case .enough: return "good"
-        case .reserve: return "reserve"
-        case .none: return "full"
-        }
-    }
-}

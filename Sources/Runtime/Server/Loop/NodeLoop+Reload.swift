@@ -97,7 +97,6 @@ extension NodeLoop {
         let budget = Headroom.connectionBudget(applied, log: log)
         http.maxConnections = budget.clients
         node.reload(applied, fresh, budget, &replica)
-        reporter.use(applied, fresh)
         metrics.outcomes.add(flows: applied.flows.map(\.name))
         log.info("node", "configuration reloaded", ["hash": .count(applied.sharedSettingsHash)])
         log.info("node", "secrets reloaded", ["held": .text("\(fresh)")])

@@ -1,5 +1,6 @@
 import API
 import HTTP
+import NodeCore
 import Replica
 import Requests
 
@@ -20,7 +21,10 @@ extension NodeLoop {
         case .carriers:
             guard replica.isServing else { throw Problem(.notServing, replica) }
             return .json(carriersBody())
-        case .cluster: return .json(clusterBody(for: exchange.flows).bytes)
+        case .cluster:
+            return .json(
+                ClusterBody(seenBy: node, replica, processFacts, for: exchange.flows).bytes
+            )
         case .livez: return .plain("alive\n")
         case .readyz: return health.readiness(replica)
         case .routez: return health.routability(replica)

@@ -1,4 +1,3 @@
-import Findings
 import NodeCore
 import Outbound
 import Providers
@@ -13,127 +12,30 @@ import Verification
 
 /// What a node reports about itself: the cluster, readiness and metrics.
 extension NodeLoop {
-    func clusterBody(for flows: FlowFilter) -> ClusterBody {
-        let nodes = replica.raft.committedMembership.peers.map { peer in
-            let record = replica.directoryIdentity?[member: peer.node]
-            guard peer.node != configuration.node else {
-                var own = ClusterBody.Node(
-                    node: peer.node.number,
-                    region: peer.region,
-                    role: replica.raft.role.rawValue,
-                    disk: replica.status.disk,
-                    commitIndex: replica.raft.commitIndex.number,
-                    appliedIndex: replica.appliedIndex.number,
-                    isReachable: true,
-                    roundTripMilliseconds: 0,
-                    http: "\(configuration.scheme)://\(peer.http)"
-                )
-                own.condition = replica.condition.name
-                own.add(ownDetails)
-                own.add(replica.vitals(at: now))
-                own.directory = record?.directory.description
-                own.starts = replica.directoryIdentity?.starts
-                own.refused = replica.exclusion
-                own.clockCorrectionMilliseconds = replica.clockCorrection
-                own.missingEntries = replica.missingEntries
-                own.version = replica.configuration.release.version
-                own.supportedLevel = replica.configuration.release.level.number
-                return own
-            }
-            let state = replica.peerStates.first { $0.node == peer.node }
-            let isReachable = state.map { replica.isReachable($0, at: now) } ?? false
-            var node = ClusterBody.Node(
-                node: peer.node.number,
-                region: peer.region,
-                role: isReachable ? state?.status?.role.rawValue ?? "unknown" : "unknown",
-                disk: isReachable ? state?.status?.disk : nil,
-                commitIndex: state?.status?.commitIndex.number,
-                appliedIndex: state?.status?.appliedIndex.number,
-                isReachable: isReachable,
-                roundTripMilliseconds: state?.roundTrip.map { Double($0 / 1000) / 1000 },
-                http: "\(configuration.scheme)://\(peer.http)"
-            )
-            if isReachable, let condition = state?.status?.condition {
-                node.condition = condition.name
-            }
-            if let details = state?.details { node.add(details) }
-            if isReachable, let vitals = state?.vitals { node.add(vitals) }
-            node.directory = record?.directory.description
-            node.starts = record?.starts
-            node.refused = state?.refusal?.description
-            node.version = state?.release?.version
-            node.supportedLevel = state?.release?.level.number
-            return node
-        }
-        let kept = replica.machine.retention.settings
-        var body = ClusterBody(
-            leader: replica.raft.leader?.number,
-            term: replica.raft.currentTerm.number,
-            node: configuration.node.number,
-            retention: ClusterBody.Retention(
-                detailsSeconds: kept.retentionSeconds,
-                forgetAfterSeconds: kept.forgetAfterSeconds
-            ),
-            nodes: nodes
-        )
-        let placement = replica.placementView
-        func milliseconds(_ nanoseconds: UInt64) -> Double { Double(nanoseconds / 1000) / 1000 }
-        body.dateLeadMilliseconds = replica.dateLead
-        body.retentionDelaySeconds = replica.machine.calendar.retentionDelay(
-            at: replica.machine.time
-        )
-        body.runningOut = runningOut
-        body.restored = replica.machine.restores.newest
-        body.snapshot = replica.snapshotProgress(at: now)
-        body.refusedReload = refusedReload
-        body.cluster = configuration.cluster
-        body.links = clusterLinks()
-        body.level = replica.machine.level.number
-        body.bestLeader = placement.best?.number
-        body.decisionMilliseconds = placement.mean.map(milliseconds)
-        body.bestDecisionMilliseconds = placement.bestMean.map(milliseconds)
-        body.electionTimeoutMilliseconds = milliseconds(replica.raft.timing.electionTimeout)
-        body.configuration = configuration.fingerprints.merging(secrets.fingerprints) { $1 }
-        // After a change the lists are only seeds, and may differ.
-        if replica.raft.membership.index > .zero { body.configuration["peers"] = nil }
-        // The membership says who votes. A peer's own report lags behind its promotion.
-        for at in body.nodes.indices {
-            guard let member = replica.raft.membership[NodeID(body.nodes[at].node)] else {
-                continue
-            }
-            if !member.isVoter {
-                body.nodes[at].role = Role.learner.rawValue
-            } else if body.nodes[at].role == Role.learner.rawValue {
-                body.nodes[at].role = Role.follower.rawValue
-            }
-        }
-        body.findings = Diagnosis.findings(of: ClusterFacts(body, of: self))
-        if let allowed = flows.names { body.limit(to: allowed) }
-        return body
-    }
-
-    var runningOut: [String] {
-        tls.warnings.map { "certificate \($0)" }
+    var processFacts: ProcessFacts {
+        var facts = ProcessFacts()
+        facts.runningOut =
+            tls.warnings.map { "certificate \($0)" }
             + Headroom.warnings(configuration, secrets, replica, at: clusterTime)
+        facts.refusedReload = refusedReload
+        facts.settingsAwaitingRestart = metrics.history.settingsAwaitingRestart
+        facts.certificates = certificates
+        return facts
     }
 
-    var carriers: [CarrierStatus] {
-        let breakers = replica.isCurrentLeader ? node.dialer.failingCarriers : nil
-        return node.dialer.carriers.map {
-            CarrierStatus(
-                $0,
-                openBreakers: breakers,
-                replica.machine,
-                at: clusterTime,
-                logTime: logTime
-            )
+    var certificates: [NodeDetails.Certificate] {
+        tls.expiries.compactMap { expiry in
+            let time = WallTime(milliseconds: UInt64(clamping: expiry.seconds) * 1000)
+            return NodeDetails.Certificate.Use(rawValue: expiry.use).map {
+                NodeDetails.Certificate(use: $0, expiresAt: time)
+            }
         }
     }
 
-    var logTime: LogTime { replica.logTime(at: now, wall: wall) ?? replica.machine.time }
+    var logTime: LogTime { frontEnd.clocks.logTime(of: replica) }
 
     func carriersBody() -> [UInt8] {
-        DialBody.carriers(carriers, replica.machine) { json in
+        DialBody.carriers(CarrierStatus.all(of: node, replica), replica.machine) { json in
             json.key("public")
             json.beginArray()
             for origin in configuration.publicOrigins { json.string(origin.text) }

@@ -25,7 +25,6 @@ final class NodeLoop {
     let tls: NodeTLS
     let log: Log
     var metrics = Metrics()
-    let reporter: NodeReporter
     private var quorumLog = QuorumLog()
 
     private let poller: Poller
@@ -77,7 +76,6 @@ final class NodeLoop {
             replica
         )
         self.metrics.outcomes = OutcomeMetrics(flows: configuration.flows.map(\.name))
-        reporter = NodeReporter(configuration, secrets)
         poller = try Poller()
         let refusal = Problem.overloaded(retryAfter: 1).response
         let budget = Headroom.connectionBudget(configuration, log: log)
@@ -196,9 +194,11 @@ final class NodeLoop {
         peers.connectDueLinks()
         takePeerEvents()
         if node.nextSweepAt <= now {
-            replica.share(ownDetails)
-            if let report = reporter.takeDueReport(of: self) {
-                replica.broadcast(.diagnostics(report), fromLevel: .eight)
+            replica.share(
+                NodeDetails(intake: replica.intakeDepth(wall: wall), certificates: certificates)
+            )
+            if node.reporter.isDue(at: now) {
+                node.reporter.share(processFacts, of: node, &replica)
             }
         }
         for step in node.beginTurn(&replica) {
@@ -232,7 +232,6 @@ final class NodeLoop {
             case .sweep: sweep()
             case .count(let observations, let disputedFlows):
                 metrics.outcomes.collect(observations, from: replica)
-                if !observations.isEmpty { reporter.note(observations, at: now, logTime: logTime) }
                 for flow in disputedFlows { metrics.outcomes.countDispute(in: flow) }
             case .connect(let membership): peers.follow(membership)
             case .probeHealth(let peer): probe(peer)

@@ -1,7 +1,6 @@
 import API
 import Configuration
 import Findings
-import NodeCore
 import Outbound
 import Raft
 import Replica
@@ -9,22 +8,27 @@ import Verification
 
 extension ClusterFacts {
     /// The cluster as this node sees it, with the reports of the peers that it hears.
-    init(_ body: ClusterBody, of loop: NodeLoop) {
+    init(
+        _ body: ClusterBody,
+        of own: NodeCore.Node,
+        _ replica: borrowing ReplicaNode,
+        _ process: ProcessFacts
+    ) {
         self.init()
         observer = Int(body.node)
         leader = body.leader.map { Int($0) }
         level = Int(body.level)
-        changing = loop.node.changingNode(loop.replica).map { Int($0.number) }
+        changing = own.changingNode(replica).map { Int($0.number) }
         logTimeLeadMilliseconds = body.dateLeadMilliseconds
         retentionDelaySeconds = body.retentionDelaySeconds
         links = body.links.compactMap { link in
             link.isUp.map { (Int(link.from), Int(link.to), $0) }
         }
         nodes = body.nodes.map { member in
-            var node = Node(member, seenBy: body.node, at: loop.clusterTime)
-            let peer = loop.replica.peerStates.first { $0.node.number == member.node }
+            var node = Node(member, seenBy: body.node, at: own.frontEnd.clocks.cluster)
+            let peer = replica.peerStates.first { $0.node.number == member.node }
             if member.node == body.node {
-                node.report = loop.reporter.report(of: loop)
+                node.report = own.reporter.report(process, of: own, replica)
             } else if member.isReachable, let bytes = peer?.diagnostics {
                 node.report = NodeReport(bytes)
             }
@@ -40,8 +44,8 @@ extension ClusterFacts {
         }
         let voters = body.nodes.filter { $0.role != Role.learner.rawValue }
         regionWarnings = RegionLayout(voters: voters.map(\.region)).warnings
-        webhooks = loop.node.webhooks.endpoints.map {
-            Webhook(WebhookStatus($0.settings, loop.replica, at: loop.frontEnd.clocks))
+        webhooks = own.webhooks.endpoints.map {
+            Webhook(WebhookStatus($0.settings, replica, at: own.frontEnd.clocks))
         }
     }
 }

@@ -1,5 +1,5 @@
 import Findings
-import Server
+import NodeCore
 import Testing
 
 @Suite("a node's report to its peers")

@@ -1,4 +1,4 @@
-import Server
+import NodeCore
 import Testing
 
 @Suite("the bodies about the cluster")

@@ -3,16 +3,15 @@ import Configuration
 import Digest
 import Findings
 import HTTP
-import NodeCore
 import Outbound
-import Raft
-import Replica
+package import Raft
+package import Replica
 import Verification
 
 /// Keeps this node's recent results, and makes the report that it tells its peers.
 ///
 /// Apart from outcomes, it samples the counters of the metrics, so it costs a request nothing.
-final class NodeReporter {
+package final class NodeReporter {
     private static let interval = Duration.seconds(1)
     private static let disputeMilliseconds: Int64 = 3_600_000
     /// Keeps a report small for a thin link, however many flows fail.
@@ -60,25 +59,28 @@ final class NodeReporter {
         }
     }
 
-    /// The bytes for the peers, once a second.
-    func takeDueReport(of loop: NodeLoop) -> [UInt8]? {
-        guard nextReportAt <= loop.now else { return nil }
-        nextReportAt = loop.now.advanced(by: Self.interval)
-        var shared = report(of: loop)
+    package func isDue(at now: Instant) -> Bool { nextReportAt <= now }
+
+    /// Sends the report to the peers.
+    package func share(_ process: ProcessFacts, of node: Node, _ replica: inout ReplicaNode) {
+        nextReportAt = node.frontEnd.clocks.now.advanced(by: Self.interval)
+        var shared = report(process, of: node, replica)
         shared.findings = Array(shared.findings.prefix(Self.maxSharedFindings))
-        return shared.bytes
+        replica.broadcast(.diagnostics(shared.bytes), fromLevel: .eight)
     }
 
-    func report(of loop: NodeLoop) -> NodeReport {
-        let now = loop.now.milliseconds
-        sample(loop.node, at: now)
+    func report(_ process: ProcessFacts, of node: Node, _ replica: borrowing ReplicaNode)
+        -> NodeReport
+    {
+        let now = node.frontEnd.clocks.now.milliseconds
+        sample(node, at: now)
         var report = NodeReport()
-        report.findings = Diagnosis.findings(of: localFacts(of: loop, at: now))
+        report.findings = Diagnosis.findings(of: localFacts(process, of: node, replica))
         report.opens = opens.results.relative(to: now)
         report.checks = checks.mapValues { $0.results.relative(to: now) }
         report.deliveries = deliveries.mapValues { $0.results.relative(to: now) }
         // A tie-breaker has no services.
-        if loop.configuration.prefersToLead { report.fingerprints = fingerprints }
+        if node.configuration.prefersToLead { report.fingerprints = fingerprints }
         return report
     }
 
@@ -115,24 +117,32 @@ final class NodeReporter {
         }
     }
 
-    private func localFacts(of loop: NodeLoop, at now: Int64) -> LocalFacts {
-        var facts = LocalFacts(node: Int(loop.configuration.node.number))
-        facts.runningOut = loop.runningOut
-        facts.refusedReload = loop.refusedReload
-        facts.settingsAwaitingRestart = loop.metrics.history.settingsAwaitingRestart
-        facts.mayMove = loop.configuration.dataMayMove
+    private func localFacts(
+        _ process: ProcessFacts,
+        of node: Node,
+        _ replica: borrowing ReplicaNode
+    ) -> LocalFacts {
+        let clocks = node.frontEnd.clocks
+        let now = clocks.now.milliseconds
+        var facts = LocalFacts(node: Int(node.configuration.node.number))
+        facts.runningOut = process.runningOut
+        facts.refusedReload = process.refusedReload
+        facts.settingsAwaitingRestart = process.settingsAwaitingRestart
+        facts.mayMove = node.configuration.dataMayMove
         facts.isDrained =
-            !loop.configuration.prefersToLead && !loop.configuration.publicOrigins.isEmpty
-        facts.clockCorrectionMilliseconds = loop.replica.clockCorrection
-        facts.missingEntries = loop.replica.missingEntries
-        facts.snapshot = loop.replica.snapshotProgress(at: loop.now).map {
+            !node.configuration.prefersToLead && !node.configuration.publicOrigins.isEmpty
+        facts.clockCorrectionMilliseconds = replica.clockCorrection
+        facts.missingEntries = replica.missingEntries
+        facts.snapshot = replica.snapshotProgress(at: clocks.now).map {
             TransferProgress(bytes: $0.bytes, of: $0.totalBytes, secondsLeft: $0.secondsLeft)
         }
-        facts.lacksChecker = loop.health.lacksChecker
-        facts.refusedSignatures = loop.frontEnd.refusedCallbacks.recent(at: loop.clusterTime).map {
+        facts.lacksChecker = node.frontEnd.health.lacksChecker
+        facts.refusedSignatures = node.frontEnd.refusedCallbacks.recent(at: clocks.cluster).map {
             ($0.provider, $0.reason, $0.count, RFC3339.string(milliseconds: $0.lastAt))
         }
-        facts.carriers = loop.replica.isServing ? loop.carriers.map(LocalFacts.Carrier.init) : []
+        facts.carriers =
+            replica.isServing
+            ? CarrierStatus.all(of: node, replica).map(LocalFacts.Carrier.init) : []
         facts.flows = flows.mapValues { $0.relative(to: now) }
         disputes = disputes.filter { now - $0.value.time < Self.disputeMilliseconds }
         facts.disputes = disputes.mapValues(\.attempt.text)

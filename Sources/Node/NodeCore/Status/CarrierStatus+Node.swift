@@ -1,0 +1,19 @@
+package import API
+import Outbound
+package import Replica
+
+extension CarrierStatus {
+    package static func all(of node: Node, _ replica: borrowing ReplicaNode) -> [CarrierStatus] {
+        let breakers = replica.isCurrentLeader ? node.dialer.failingCarriers : nil
+        let clocks = node.frontEnd.clocks
+        return node.dialer.carriers.map {
+            CarrierStatus(
+                $0,
+                openBreakers: breakers,
+                replica.machine,
+                at: clocks.cluster,
+                logTime: clocks.logTime(of: replica)
+            )
+        }
+    }
+}

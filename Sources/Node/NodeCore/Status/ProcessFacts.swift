@@ -1,0 +1,12 @@
+package import Replica
+
+/// What only the process that runs a node knows, for its status and findings.
+package struct ProcessFacts {
+    /// Each as "FACT; REMEDY".
+    package var runningOut: [String] = []
+    package var refusedReload: String?
+    package var settingsAwaitingRestart: [String] = []
+    package var certificates: [NodeDetails.Certificate] = []
+
+    package init() {}
+}
