@@ -355,7 +355,8 @@ let testTargets: [Target] = [
             "Digest",
             "HTTP", "Providers",
         ],
-        swiftSettings: strict + unoptimized + [.unsafeFlags(["-enable-testing"])]
+        // Optimised, because tests in virtual time spend a third of theirs in its loop.
+        swiftSettings: strict + [.unsafeFlags(["-enable-testing"])]
     ),
     tests(of: "Text", in: .base, ["Text"]),
     tests(of: "Digest", in: .base, ["Digest"]),

@@ -25,6 +25,12 @@ final class Phone {
     /// Sends a request without waiting for its response; a field that is `nil` is left out.
     func send(_ query: String = "", _ fields: [String: String?] = [:]) throws -> any TestConnection
     {
+        let connection = try cluster.connect(node)
+        try connection.send(request(query, fields))
+        return connection
+    }
+
+    func request(_ query: String, _ fields: [String: String?]) throws -> String {
         let standard: [String: String?] = [
             "AccountSid": "AC1", "CallSid": call, "CallStatus": "in-progress",
         ]
@@ -32,9 +38,7 @@ final class Phone {
             $0.key < $1.key
         }
         let callback = TwilioCallback(query: query, form: form.map { ($0.key, $0.value) })
-        let connection = try cluster.connect(node)
-        try connection.send(cluster.request(callback, of: attempt, at: node, origin: origin))
-        return connection
+        return try cluster.request(callback, of: attempt, at: node, origin: origin)
     }
 
     @discardableResult

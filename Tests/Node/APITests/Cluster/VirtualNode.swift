@@ -25,6 +25,7 @@ final class VirtualNode {
     private let pool = Pool()
     private unowned let cluster: VirtualCluster
     private let index: Int
+    private var pausedUntil = Instant(nanoseconds: 0)
     private var deadline = Instant.distantFuture
 
     var frontEnd: FrontEnd { node.frontEnd }
@@ -83,6 +84,13 @@ final class VirtualNode {
         performActions()
     }
 
+    /// As `SIGSTOP` does: its host still accepts connections.
+    func pause(for span: Duration) {
+        pausedUntil = cluster.replicas.now.advanced(by: span)
+        process.busyUntil = pausedUntil
+    }
+
+    var isPaused: Bool { cluster.replicas.now < pausedUntil }
     var readiness: Response { frontEnd.health.readiness(process.replica) }
 
     /// Gives the node some input, after which it gets a turn.
@@ -103,6 +111,14 @@ final class VirtualNode {
         switch exchange.route.kind {
         case .readyz: frontEnd.respond(exchange, readiness)
         case .metrics: frontEnd.respond(exchange, .plain(metrics))
+        case .cluster:
+            let body = ClusterBody(
+                seenBy: node,
+                process.replica,
+                ProcessFacts(),
+                for: exchange.flows
+            )
+            frontEnd.respond(exchange, .json(body.bytes))
         default: frontEnd.respond(exchange, Response(status: 501))
         }
     }
@@ -112,6 +128,9 @@ final class VirtualNode {
         process.needsTurn = false
         let now = cluster.replicas.now
         for client in pool.clients { client.takeEvents(at: now) }
+        if node.reporter.isDue(at: now) {
+            node.reporter.share(ProcessFacts(), of: node, &process.replica)
+        }
         for step in node.beginTurn(&process.replica) {
             let isSweep = node.nextSweepAt <= now
             let flushes = sockets.flushes
@@ -143,7 +162,7 @@ final class VirtualNode {
 
     private func health(of peer: NodeID) -> PeerHealth {
         guard let other = cluster.nodes[Int(peer.number)] else { return cluster.healthOfDeadNodes }
-        return other.readiness.status == 200 ? .ready : .notReady
+        return !other.isPaused && other.readiness.status == 200 ? .ready : .notReady
     }
 
     /// The values that these tests read, under the server's names.

@@ -1,0 +1,113 @@
+@testable import TestSupport
+import HTTP
+
+/// The teams' servers, which retry at the next node as the manual says.
+final class Backend {
+    struct Item: Decodable {
+        let attempt, flow: String
+        let state, type, decided_at: String?
+    }
+
+    private struct Page: Decodable {
+        let items: [Item]
+        let cursor: Int?
+    }
+
+    private static let repeatPercent = 10
+
+    var token: String
+    private unowned let day: Day
+
+    init(_ day: Day) {
+        self.day = day
+        token = day.cluster.document.tokens.ingest
+    }
+
+    func open(
+        _ attempt: String,
+        _ body: String,
+        at node: Int,
+        resume: @escaping (Response) throws -> Void
+    ) throws {
+        try sendAndRepeat(
+            "PUT",
+            "/v1/attempts/\(attempt)",
+            body,
+            key: nil,
+            at: node,
+            resume: resume
+        )
+    }
+
+    func report(
+        _ attempt: String,
+        _ body: String,
+        key: String,
+        resume: @escaping (Response) throws -> Void = { _ in }
+    ) throws {
+        let node = day.pick(day.cluster.numbers)
+        try sendAndRepeat(
+            "POST",
+            "/v1/attempts/\(attempt)/callbacks",
+            body,
+            key: key,
+            at: node,
+            resume: resume
+        )
+    }
+
+    /// By attempt.
+    func read(stream: String) throws -> [String: [Item]] {
+        var items: [Item] = []
+        var query = ""
+        while true {
+            let page: Page = try day.cluster.decode(day.cluster.get("/v1/\(stream)\(query)", at: 1))
+            guard let cursor = page.cursor, !page.items.isEmpty else { break }
+            items += page.items
+            query = "?after=\(cursor)"
+        }
+        return Dictionary(grouping: items, by: \.attempt)
+    }
+
+    private func sendAndRepeat(
+        _ method: String,
+        _ path: String,
+        _ body: String,
+        key: String?,
+        at node: Int,
+        resume: @escaping (Response) throws -> Void
+    ) throws {
+        let headers = key.map { [("Idempotency-Key", $0)] } ?? []
+        let request = { [unowned self] in
+            Wire.request(method, path, token: token, headers: headers, body: body)
+        }
+        try send(request, to: node) { [unowned self] first in
+            try resume(first)
+            guard first.status < 400, day.traffic.isOrdinary,
+                day.chance(percent: Self.repeatPercent)
+            else { return }
+            day.agenda.after(day.seconds(0...30)) { [unowned self] in
+                try send(request, to: day.pick(day.cluster.numbers)) { [unowned self] in
+                    day.expect(
+                        $0.body == first.body,
+                        "a retry gets the same bytes",
+                        "\(path): \(first.text), then \($0.text)"
+                    )
+                }
+            }
+        }
+    }
+
+    private func send(
+        _ request: @escaping () -> String,
+        to node: Int,
+        resume: @escaping (Response) throws -> Void
+    ) throws {
+        try day.agenda.send(request(), to: node) { [unowned self] response in
+            if let response, response.status != 503 { return try resume(response) }
+            day.agenda.after(0.5) { [unowned self] in
+                try send(request, to: node % 3 + 1, resume: resume)
+            }
+        }
+    }
+}

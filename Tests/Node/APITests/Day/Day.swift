@@ -1,0 +1,82 @@
+@testable import TestSupport
+import HTTP
+
+/// One drawn day on three whole nodes with production's timers, shortened to about a quarter of an hour.
+final class Day {
+    private static let maxViolationsPerPromise = 3
+    /// Far more than the draws need.
+    private static let longestSeconds = 3600.0
+
+    let cluster: VirtualCluster
+    let agenda: Agenda
+    private(set) lazy var backend = Backend(self)
+    private(set) lazy var traffic = DayTraffic(self)
+    private(set) lazy var admin = DayOperator(self)
+    private(set) lazy var findings = FindingOracle(self)
+    private(set) lazy var webhooks = WebhookOracle(self)
+    private lazy var world = DayWorld(self)
+    /// What the operator and the world did, for the reader of a failure.
+    private(set) var events: [String] = []
+    private(set) var violations: [String] = []
+    private var random: SeededGenerator
+
+    init(seed: UInt64) throws {
+        random = SeededGenerator(seed: seed)
+        cluster = try VirtualCluster(nodes: 3, timers: "")
+        agenda = Agenda(cluster)
+    }
+
+    func play() throws {
+        cluster.replicas.latency = .milliseconds(pick([2, 35, 35, 80]))
+        try admin.install()
+        try agenda.run(for: 5)
+        findings.start()
+        webhooks.start()
+        traffic.start()
+        admin.start()
+        world.start()
+        let isOver = { [self] in traffic.isOver && admin.isDone && world.isDone }
+        try agenda.run(for: Self.longestSeconds, orUntil: isOver)
+        expect(isOver(), "the manual's steps end", "somebody still waits")
+        try agenda.run(for: DayFlow.expirySeconds)
+        try admin.tidyUp()
+        try agenda.run(for: 2 * WebhookOracle.deliverySeconds)
+
+        let outcomes = try backend.read(stream: "feed")
+        let alerts = try backend.read(stream: "alerts")
+        for person in traffic.people { person.judge(outcomes: outcomes, alerts: alerts) }
+        webhooks.judge(outcomes)
+        if chance(percent: 40) { try pick(Incident.allCases).play(on: self) }
+    }
+
+    func note(_ event: String) { events.append("\(time): \(event)") }
+
+    func expect(_ holds: Bool, _ promise: String, _ detail: @autoclosure () -> String) {
+        guard !holds else { return }
+        let heading = "BROKEN \"\(promise)\""
+        guard violations.count(where: { $0.hasPrefix(heading) }) < Self.maxViolationsPerPromise
+        else { return }
+        violations.append("\(heading) at \(time): \(detail())")
+    }
+
+    var time: String { "\((agenda.now * 10).rounded() / 10) s" }
+
+    // MARK: Draws
+
+    func chance(percent: Int) -> Bool { random.chance(percent: percent) }
+    func pick<Value>(_ values: [Value]) -> Value { values[random.below(values.count)] }
+    func seconds(_ range: ClosedRange<Double>) -> Double { .random(in: range, using: &random) }
+    func shuffled<Value>(_ values: [Value]) -> [Value] { values.shuffled(using: &random) }
+
+    /// A day with few kinds of event has many of each, so that they meet.
+    func some<Value>(of values: [Value]) -> [Value] {
+        Array(shuffled(values).prefix(1 + random.below(values.count)))
+    }
+}
+
+extension String {
+    /// The text between the first `start` and the next `end`.
+    func part(after start: String, before end: Character) -> String? {
+        firstRange(of: start).map { String(self[$0.upperBound...].prefix { $0 != end }) }
+    }
+}

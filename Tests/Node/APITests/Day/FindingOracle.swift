@@ -1,0 +1,74 @@
+@testable import TestSupport
+import Findings
+import HTTP
+
+/// Reads each node's findings, and accepts a warning or a critical one only while it has a cause.
+final class FindingOracle {
+    private struct Allowance {
+        let codes: [String]
+        let severity: String
+        let hasCause: () -> Bool
+        var until = 0.0
+    }
+
+    /// A finding ends by itself so long after its cause.
+    private static let lingerSeconds = 15.0
+
+    /// By node.
+    private(set) var latest: [Int: [Finding]] = [:]
+    private unowned let day: Day
+    private var allowances: [Allowance] = []
+    private var reported: Set<String> = []
+
+    init(_ day: Day) { self.day = day }
+
+    func allow(
+        _ codes: [String],
+        severity: String = "warning",
+        while hasCause: @escaping () -> Bool
+    ) {
+        allowances.append(Allowance(codes: codes, severity: severity, hasCause: hasCause))
+    }
+
+    func start() {
+        day.agenda.every(1) { [unowned self] in
+            for at in allowances.indices where allowances[at].hasCause() {
+                allowances[at].until = day.agenda.now + Self.lingerSeconds
+            }
+            let node = day.pick(day.cluster.numbers)
+            let request = Wire.request(
+                "GET",
+                "/v1/cluster",
+                token: day.cluster.document.tokens.read
+            )
+            try day.agenda.send(request, to: node) { [unowned self] response in
+                latest[node] = try response.map(day.cluster.findings(in:))
+                for finding in latest[node] ?? [] where day.traffic.isOrdinary {
+                    judge(finding, at: node)
+                }
+            }
+        }
+    }
+
+    private func judge(_ finding: Finding, at node: Int) {
+        let severity = finding.severity.rawValue
+        let hasCause = allowances.contains {
+            $0.codes.contains(finding.code) && $0.severity == severity
+                && ($0.hasCause() || day.agenda.now < $0.until)
+        }
+        guard finding.severity != .note, !hasCause,
+            reported.insert(finding.code + severity).inserted
+        else { return }
+        let promise =
+            finding.severity == .critical
+            ? "critical means that callers or backends fail now" : "a warning ends with its cause"
+        day.expect(false, promise, "\(finding.code) at node \(node): \(finding.text)")
+    }
+}
+
+extension VirtualCluster {
+    func findings(in response: Response) throws -> [Finding] {
+        struct Body: Decodable { let findings: [Finding] }
+        return try (decode(response) as Body).findings
+    }
+}

@@ -1,0 +1,239 @@
+@testable import TestSupport
+import HTTP
+
+/// Somebody whom a team verifies, from the open to the end of the call.
+final class Person {
+    enum Habit: CaseIterable {
+        case passes, mistypesOnce, slipsOnFraudDigit, pausesInEntry, hesitates,
+            keysSpokenCodeIntoPhone
+        case doesNotAnswer, hangsUp, asksAgainAndAgain
+        /// A thief has started the request.
+        case reportsAndHangsUp, reportsAndConfirms
+
+        var isVictim: Bool { self == .reportsAndHangsUp || self == .reportsAndConfirms }
+        var followsPrompts: Bool { !isVictim && self != .doesNotAnswer && self != .hangsUp }
+
+        func fits(_ flow: DayFlow) -> Bool {
+            switch self {
+            case .passes, .doesNotAnswer: true
+            case .mistypesOnce, .hesitates, .hangsUp: flow != .app
+            case .slipsOnFraudDigit: flow.needsPoundToReport
+            case .pausesInEntry: ![.app, .otp, .payment].contains(flow)
+            case .keysSpokenCodeIntoPhone: flow == .otp
+            case .asksAgainAndAgain: flow == .login
+            case .reportsAndHangsUp, .reportsAndConfirms: flow.hasFraudKey
+            }
+        }
+    }
+
+    static let pin = "4829"
+    private static let fraudDigit = "9"
+    private static let suppliedCode = "492913"
+    private static let furtherRequests = 14
+
+    let attempt: String
+    private unowned let day: Day
+    private let number: Int
+    private let flow: DayFlow
+    private let habit: Habit
+    private let isDialled: Bool
+    private var code = ""
+    private var call: PlatformCall?
+    private var rings = 0
+    private var prompts = 0
+    private var readings = 0
+    private var rightEntries = 0
+    private var hasReported = false
+
+    init(_ day: Day, number: Int, _ flow: DayFlow, _ habit: Habit, isDialled: Bool) {
+        self.day = day
+        self.number = number
+        self.flow = flow
+        self.habit = habit
+        self.isDialled = isDialled
+        attempt = "va_\(number)"
+    }
+
+    // MARK: The open
+
+    func arrive(at node: Int) throws {
+        let dial = isDialled ? #","dial":{"to":"+1500\#(5_000_000 + number)"}"# : ""
+        let members =
+            #""flow":"\#(flow)","subject":"s\#(number)","targets":{"verified":"\#(Phone.verifiedTarget)"}\#(challenge())"#
+        try day.backend.open(attempt, "{\(members)\(dial)}", at: node) { [unowned self] response in
+            guard response.status < 400 else {
+                return day.expect(
+                    !day.traffic.isOrdinary,
+                    "an open succeeds",
+                    "\(attempt): \(response.text)"
+                )
+            }
+            code = response.text.part(after: #""digits":""#, before: "\"") ?? code
+            if !isDialled, habit != .doesNotAnswer { callIn() }
+            guard habit == .asksAgainAndAgain else { return }
+            for count in 1...Self.furtherRequests {
+                day.agenda.after(Double(count)) { [unowned self] in
+                    try day.backend.open("\(attempt)_\(count)", "{\(members)}", at: node) { _ in }
+                }
+            }
+        }
+    }
+
+    private func challenge() -> String {
+        switch flow {
+        case .pin: code = Self.pin
+        case .payment: code = "1"
+        case .device, .app: break
+        case .login, .transfer, .otp, .legacy, .fresh:
+            if habit.isVictim || day.chance(percent: 60) {
+                return #","challenge":{"generate":true}"#
+            }
+            code = Self.suppliedCode
+            return #","challenge":{"digits":"\#(code)"}"#
+        }
+        return ""
+    }
+
+    // MARK: The call
+
+    var callID: String { "CA\(number)" }
+
+    /// The carrier has accepted a dial with these fields.
+    func ring(_ dial: [String: String]) {
+        rings += 1
+        day.expect(rings == 1, "no phone rings twice unasked", attempt)
+        guard rings == 1 else { return }
+        begin(
+            at: dial["Url"] ?? "",
+            fallback: dial["FallbackUrl"] ?? "",
+            status: dial["StatusCallback"] ?? ""
+        )
+        call?.report(status: "ringing", sequence: 1)
+    }
+
+    private func callIn() {
+        let urls = day.shuffled(day.cluster.document.nodes).map {
+            "\($0.public)/v1/callbacks/twilio/\(attempt)"
+        }
+        begin(at: urls[0], fallback: urls[1], status: urls[0])
+    }
+
+    private func begin(at url: String, fallback: String, status: String) {
+        call = PlatformCall(
+            day,
+            attempt: attempt,
+            id: callID,
+            fallbackURL: fallback,
+            statusURL: status
+        ) { [unowned self] in
+            try react(to: $0)
+        }
+        day.agenda.after(day.seconds(2...12)) { [unowned self] in
+            guard habit != .doesNotAnswer else {
+                return call?.report(status: "no-answer", sequence: 2) ?? ()
+            }
+            try call?.answer(at: url)
+            if flow == .app { confirmInApp() }
+        }
+    }
+
+    private func react(to document: String) throws -> PlatformCall.Reaction {
+        prompts += 1
+        if flow == .device { code = Self.drawnDigits(in: document) ?? code }
+        if habit.isVictim { return report() }
+        if flow == .otp, document.contains("code is") || readings > 0 { return hearCode() }
+        switch habit {
+        case .hangsUp: return .hangUp
+        case .hesitates where prompts == 1: return .silence
+        case .mistypesOnce where prompts == 1 && flow != .otp: return .keys(wrongCode)
+        case .slipsOnFraudDigit where prompts == 1: return .keys(Self.fraudDigit)
+        case .pausesInEntry where prompts == 1: return .keys(String(code.prefix(day.pick([1, 2]))))
+        default:
+            rightEntries += 1
+            return .keys(flow == .otp ? "1" : code)
+        }
+    }
+
+    private func report() -> PlatformCall.Reaction {
+        if hasReported {
+            return habit == .reportsAndConfirms ? .keys(Self.fraudDigit, pound: true) : .hangUp
+        }
+        if flow == .otp, prompts == 1, day.chance(percent: 70) { return .keys("1") }
+        hasReported = true
+        if flow == .otp {
+            // The thief has talked them out of the code. That is a true dispute, whose warning outlasts the day.
+            type([code])
+            day.findings.allow(["outcomes_disputed"]) { true }
+        }
+        let pound =
+            flow.needsPoundToReport && (habit == .reportsAndHangsUp || day.chance(percent: 50))
+        return .keys(Self.fraudDigit, pound: pound)
+    }
+
+    private func hearCode() -> PlatformCall.Reaction {
+        readings += 1
+        if habit == .keysSpokenCodeIntoPhone, let digit = code.dropFirst(readings - 1).first {
+            return .keys(String(digit))
+        }
+        type(habit == .mistypesOnce ? [wrongCode, code] : [code])
+        return .hangUp
+    }
+
+    private var wrongCode: String { code.dropLast() + (code.hasSuffix("2") ? "3" : "2") }
+
+    private static func drawnDigits(in document: String) -> String? {
+        document.firstMatch(of: /(\d),? (\d),? (\d)/).map { "\($0.1)\($0.2)\($0.3)" }
+    }
+
+    // MARK: Other channels
+
+    private func type(_ entries: [String]) {
+        guard let entry = entries.first else { return }
+        day.agenda.after(day.seconds(3...10)) { [unowned self] in
+            let body = #"{"event":"digits","digits":"\#(entry)","channel":"web"}"#
+            try day.backend.report(attempt, body, key: "page-\(entries.count)") {
+                [unowned self] _ in
+                type(Array(entries.dropFirst()))
+            }
+        }
+    }
+
+    private func confirmInApp() {
+        day.agenda.after(day.seconds(12...25)) { [unowned self] in
+            try day.backend.report(
+                attempt,
+                #"{"event":"outcome","outcome":"verified","channel":"app"}"#,
+                key: "app"
+            )
+        }
+    }
+
+    // MARK: Oracles
+
+    func judge(outcomes: [String: [Backend.Item]], alerts: [String: [Backend.Item]]) {
+        let states = outcomes[attempt]?.compactMap(\.state) ?? []
+        let raised = alerts[attempt]?.compactMap(\.type) ?? []
+        func expect(_ holds: Bool, _ promise: String) {
+            let story =
+                ["\(attempt) in \(flow) \(habit): \(states), alerts \(raised)"]
+                + (call?.transcript ?? [])
+            day.expect(holds, promise, story.joined(separator: "\n    "))
+        }
+        expect(states.count == 1, "each attempt has one outcome")
+        guard !habit.isVictim else {
+            return expect(raised.contains("fraud_reported"), "a fraud report raises an alert")
+        }
+        expect(raised.isEmpty, "no honest person is reported or locked")
+        guard habit.followsPrompts else {
+            return expect(states != ["verified"], "nobody passes without an entry")
+        }
+        expect(
+            states == ["verified"] && (flow == .otp || call?.hasReachedTarget == true),
+            "whoever follows the prompts passes"
+        )
+        expect(
+            rightEntries <= 1 || call?.wasMoved == true,
+            "an entry is typed once, unless the call has moved"
+        )
+    }
+}

@@ -1,0 +1,138 @@
+@testable import TestSupport
+import HTTP
+
+/// One call as Twilio plays it: it follows documents and its fallback URL, and repeats and delays requests.
+final class PlatformCall {
+    enum Reaction {
+        case keys(String, pound: Bool = false)
+        case silence, hangUp
+    }
+
+    private static let repeatPercent = 15
+    private static let gatherTimeoutSeconds = 10.0
+
+    /// It has gone on at another node.
+    private(set) var wasMoved = false
+    private(set) var hasReachedTarget = false
+    /// The requests and documents, for the reader of a failure.
+    private(set) var transcript: [String] = []
+    private unowned let day: Day
+    private let attempt, id: String
+    private let fallbackURL, statusURL: String
+    private let react: (_ document: String) throws -> Reaction
+    private var node = 0
+
+    /// `react` is the person, who hears a document that gathers keys.
+    init(
+        _ day: Day,
+        attempt: String,
+        id: String,
+        fallbackURL: String,
+        statusURL: String,
+        react: @escaping (String) throws -> Reaction
+    ) {
+        self.day = day
+        self.attempt = attempt
+        self.id = id
+        self.fallbackURL = fallbackURL
+        self.statusURL = statusURL
+        self.react = react
+    }
+
+    func answer(at url: String) throws {
+        node = destination(of: url)
+        try request(url)
+    }
+
+    /// Status callbacks come in any order, and some a minute late.
+    func report(status: String, sequence: Int) {
+        let fields = [
+            "CallStatus": status, "CallbackSource": "call-progress-events",
+            "SequenceNumber": "\(sequence)",
+        ]
+        day.agenda.after(day.seconds(0...day.pick([1, 1, 60]))) { [unowned self] in
+            try post(statusURL, fields, to: destination(of: statusURL)) { _ in }
+        }
+    }
+
+    private func request(_ url: String, _ fields: [String: String] = [:]) throws {
+        if destination(of: url) != node { wasMoved = true }
+        node = destination(of: url)
+        transcript.append(
+            "\(day.time) node \(node) \(Phone.query(of: url)) \(fields["Digits"] ?? "")"
+        )
+        try post(url, fields, to: node) { [unowned self] response in
+            transcript.append("\(day.time) \(response?.text ?? "no response")")
+            guard let response, response.status == 200 else {
+                return try fallBack(from: url, fields)
+            }
+            repeatLater(url, fields, first: response)
+            try run(response)
+        }
+    }
+
+    private func fallBack(from url: String, _ fields: [String: String]) throws {
+        guard fields["ErrorUrl"] == nil else { return end() }
+        var fields = fields
+        fields["ErrorCode"] = "11200"
+        fields["ErrorUrl"] =
+            try day.cluster.member(node).public + "/v1/callbacks/twilio/\(attempt)"
+            + Phone.query(of: url)
+        try request(fallbackURL, fields)
+    }
+
+    private func run(_ document: Response) throws {
+        let text = document.text
+        let pause = text.part(after: "<Pause length=\"", before: "\"").flatMap(Double.init) ?? 0
+        let speech = text.contains("<Say") ? day.seconds(1...5) : 0
+        let action = text.part(after: "action=\"", before: "\"")
+        day.agenda.after(pause + speech) { [unowned self] in
+            guard let action else { return try leave(document) }
+            switch try react(text) {
+            case .keys(let digits, let pound):
+                try request(action, ["Digits": digits, "FinishedOnKey": pound ? "#" : ""])
+            case .silence:
+                day.agenda.after(Self.gatherTimeoutSeconds) { [unowned self] in try leave(document)
+                }
+            case .hangUp: end()
+            }
+        }
+    }
+
+    private func leave(_ document: Response) throws {
+        hasReachedTarget = document.passes
+        guard let url = document.redirect, !hasReachedTarget else { return end() }
+        try request(url)
+    }
+
+    private func end() { report(status: "completed", sequence: 3) }
+
+    /// Only a response with a disposition is recorded; a hold or a poll has none.
+    private func repeatLater(_ url: String, _ fields: [String: String], first: Response) {
+        guard first.disposition != nil, day.chance(percent: Self.repeatPercent) else { return }
+        day.agenda.after(day.seconds(0...40)) { [unowned self] in
+            try post(url, fields, to: day.pick(day.cluster.numbers)) { [unowned self] response in
+                guard let response, response.status != 503, !response.isHold else { return }
+                day.expect(
+                    response.body == first.body,
+                    "a retry gets the same bytes",
+                    "\(attempt) \(url): \(first.text), then \(response.text)"
+                )
+            }
+        }
+    }
+
+    private func post(
+        _ url: String,
+        _ fields: [String: String],
+        to node: Int,
+        resume: @escaping (Response?) throws -> Void
+    ) throws {
+        let phone = Phone(day.cluster, attempt, call: id, at: node)
+        try day.agenda.send(phone.request(Phone.query(of: url), fields), to: node, resume: resume)
+    }
+
+    private func destination(of url: String) -> Int {
+        day.cluster.document.nodes.first { url.hasPrefix($0.public + "/") }?.node ?? node
+    }
+}
