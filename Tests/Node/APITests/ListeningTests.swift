@@ -94,6 +94,24 @@ struct ListeningTests {
         }
     }
 
+    @Test("a generated code lacks the fraud digit, so one press after its reading reports")
+    func generatedCode() throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            try cluster.start(flows: Self.otp)
+            let body = #"{"flow":"otp9","challenge":{"generate":true}}"#
+            for attempt in (0..<40).map({ "va_\($0)" }) {
+                let opened = try cluster.open(attempt, at: 1, body: body)
+                #expect(opened.text.contains(/"digits":"[0-8]{6}"/))
+                #expect(try cluster.open(attempt, at: 1, body: body).body == opened.body)
+                let phone = Phone(cluster, attempt, call: "CA\(attempt)")
+                try phone.post()
+                try phone.press("1")
+                try phone.press("9")
+                #expect(try cluster.attempt(attempt).state == "rejected")
+            }
+        }
+    }
+
     @Test("the end of a keyed code is no confirmation, since it has no pound key")
     func doubledDigit() throws {
         try withCluster(nodes: 1, starts: false) { cluster in

@@ -78,6 +78,7 @@ package struct BodyReader {
         {
             throw .upgradeNotFinished(.four, field: "flow")
         }
+        let salt = saltWithoutSpokenFraudKey(from: salt, for: attempt, in: definition)
         let code = try code(body.challenge, of: attempt, in: definition, salt: salt)
         if let call = body.call, !CallID.isValid(call.utf8) {
             throw .invalid(field: "call", "must be \(CallID.form)")
@@ -159,6 +160,20 @@ package struct BodyReader {
         }
         open.flowLimits = configured.protections.limits
         return Opening(open: open, flow: definition, dial: body.dial, namesFlow: body.flow != nil)
+    }
+
+    /// The first salt whose spoken code lacks the fraud digit, so that pressing this digit can only be a report.
+    ///
+    /// Every release derives the same code from a salt, so choosing the salt needs no feature level.
+    private func saltWithoutSpokenFraudKey(
+        from first: Salt,
+        for attempt: AttemptID,
+        in flow: FlowDefinition
+    ) -> Salt {
+        guard flow.kind == .speak, let fraudKey = flow.fraudKey else { return first }
+        var code = GeneratedCode(salt: first, length: flow.digits, in: flow)
+        while keys.digits(of: code, attempt).contains(fraudKey) { code.salt.low &+= 1 }
+        return code.salt
     }
 
     /// The payer needs a secret, and must be able to report fraud.
