@@ -512,7 +512,7 @@ package final class FrontEnd {
         guard isSweep else { return }
         // These callers have waited in silence since before the majority was known to be lost.
         if replica.isWithoutQuorum(at: now) {
-            replica.endHolds(by: now) { exchanges[$0]?.platform?.received.wantsDocument == true }
+            replica.endHolds(by: now) { exchanges[$0]?.platform.map(calls.canLeave) == true }
         }
         actions += calls.takeDueProbes(health, replica).map(Action.probe)
         for context in calls.takeDue(shutdown, at: now) {

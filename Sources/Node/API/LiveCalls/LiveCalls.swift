@@ -139,14 +139,14 @@ package final class LiveCalls {
 
     // MARK: Holds
 
-    /// Whether a live call should get a hold or leave at once, instead of waiting here for a quorum or for missing entries.
+    /// Whether a live call should leave at once, instead of waiting here for a quorum or for missing entries.
     func shouldMove(_ exchange: Exchange, _ replica: borrowing ReplicaNode, at clocks: Clocks)
         -> Bool
     {
         guard let platform = exchange.platform, platform.received.wantsDocument else {
             return false
         }
-        if replica.isWithoutQuorum(at: clocks.now) { return true }
+        if replica.isWithoutQuorum(at: clocks.now) { return canLeave(platform) }
         guard replica.lag(at: clocks.now) == .behind else { return false }
         let called = platform.received.calledOrigin
         return switch failover.destination(from: called) {
@@ -154,6 +154,20 @@ package final class LiveCalls {
         // A shared load balancer may send the call straight back, and a node that is only behind can serve it.
         case .node(let other): other != called
         case .fallbackURL: isDueForFallback(platform, at: clocks.wall)
+        }
+    }
+
+    /// Whether a hold can lead a live call away from a node without a quorum.
+    ///
+    /// Any other call is better off waiting: a hold loses a PIN, and turns a slip on the fraud digit into a report.
+    func canLeave(_ platform: PlatformCallback) -> Bool {
+        let received = platform.received
+        guard received.wantsDocument else { return false }
+        return switch failover.destination(from: received.calledOrigin) {
+        case .here: false
+        case .node: true
+        case .fallbackURL:
+            platform.provider.traits.hasFallbackURL || origins.isShared(received.calledOrigin)
         }
     }
 
