@@ -416,6 +416,7 @@ package final class FrontEnd {
     package func refuse(_ exchange: Exchange, _ problem: Problem) {
         guard isOpen(exchange) else { return }
         access.record(problem, exchange, at: now)
+        if exchange.route.kind == .openAttempt { metrics.refusedOpen(problem) }
         // An apology has the words of the attempt's flow.
         if problem.denial != nil { exchange.apology = nil }
         respond(exchange, problem.response)

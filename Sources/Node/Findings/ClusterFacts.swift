@@ -27,7 +27,11 @@ package struct ClusterFacts: Sendable {
         package let name: String
         package var isPaused = false
         package var lag: UInt64 = 0
+        /// How many milliseconds the first untried items that it would get have waited; known only in trouble.
+        package var backlogAges: [UInt64] = []
+        /// Items that have failed a try.
         package var retries = 0
+        package var awaitingReload = 0
         package var deadLetters = 0
         package var lastError: String?
 
@@ -37,6 +41,8 @@ package struct ClusterFacts: Sendable {
     /// The node whose view this is; `nil` for `verdict status`, which asks all.
     package var observer: Int?
     package var leader: Int?
+    /// The observer has lacked a leader for no longer than an election takes.
+    package var isElecting = false
     package var level = 1
     package var nodes: [Node] = []
     /// Whether one node hears another, where that is known.

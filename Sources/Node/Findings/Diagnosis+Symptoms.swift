@@ -55,6 +55,18 @@ extension Diagnosis {
                 )
             )
         }
+        if let leader = cluster.leader, cluster.webhooks.contains(where: { $0.awaitingReload > 0 })
+        {
+            found.append(
+                Finding(
+                    .reloadNeeded,
+                    .warning,
+                    "node \(leader) leads, but lacks a flow that another node has used, so that flow's items wait for their webhooks",
+                    remedy: "copy the current files to node \(leader), and reload it",
+                    node: leader
+                )
+            )
+        }
         return found
             + cluster.webhooks.flatMap { webhook in
                 findings(of: webhook, deliveries: sum { $0.deliveries[webhook.name] })
@@ -67,7 +79,14 @@ extension Diagnosis {
         let name = webhook.name
         let waiting = UInt64(clamping: Int128(webhook.lag) + Int128(webhook.retries))
         // The retries of one refused item are no outage.
-        let areMany = Int128(waiting) + Int128(webhook.deadLetters) >= RecentResults.length
+        let areMany =
+            Int128(webhook.backlogAges.count) + Int128(webhook.retries)
+            + Int128(webhook.deadLetters) >= RecentResults.length
+        // A receiver that asks for a long pause fails only once.
+        let isStalled =
+            deliveries.isSilent
+            && webhook.backlogAges.count { $0 >= RecentResults.longestSilenceMilliseconds }
+                >= RecentResults.length
         var found: [Finding] = []
         if webhook.isPaused {
             found.append(
@@ -79,7 +98,7 @@ extension Diagnosis {
                     command: "verdict webhook resume \(name)"
                 )
             )
-        } else if areMany, deliveries.isFailing {
+        } else if areMany, deliveries.isFailing || isStalled {
             found.append(
                 Finding(
                     .outcomesUndelivered,

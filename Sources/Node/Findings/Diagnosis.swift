@@ -61,7 +61,7 @@ package enum Diagnosis {
             return [
                 Finding(
                     .noLeader,
-                    .critical,
+                    cluster.isElecting ? .warning : .critical,
                     "there is no leader",
                     remedy: remedy,
                     command: command

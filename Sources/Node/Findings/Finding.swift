@@ -71,7 +71,7 @@ package struct Finding: Codable, Hashable, Sendable {
         switch FindingCode(rawValue: code) {
         case .nobodyVerifies, .outcomesDisputed, .opensRefused, .checkerFailing,
             .outcomesUndelivered, .webhookPaused, .webhookDeadLetters, .checkerUnreachable,
-            .restartNeeded, .mayMoveOn, nil:
+            .reloadNeeded, .restartNeeded, .mayMoveOn, nil:
             true
         default: false
         }
@@ -120,6 +120,7 @@ package enum FindingCode: String, CaseIterable, Sendable {
     case clockSkew = "clock_skew"
     case avoidsLeading = "avoids_leading"
     case reloadRefused = "reload_refused"
+    case reloadNeeded = "reload_needed"
     case restartNeeded = "restart_needed"
     case mayMoveOn = "may_move_on"
     case configurationDiffers = "configuration_differs"

@@ -15,7 +15,7 @@ package struct RecentResults: Hashable, Sendable {
     /// So many failures without a success are no accident.
     package static let length = 10
     private static let windowMilliseconds: Int64 = 30 * 60_000
-    private static let longestSilenceMilliseconds: Int64 = 10 * 60_000
+    static let longestSilenceMilliseconds: Int64 = 10 * 60_000
 
     /// Both oldest first.
     package private(set) var successes: [Int64]
@@ -59,6 +59,9 @@ package struct RecentResults: Hashable, Sendable {
         let usualSpan = min(last - successes[0], Self.longestSilenceMilliseconds)
         return last < failures[0].time && last + usualSpan <= 0
     }
+
+    /// No success has come for the longest silence that can be usual.
+    var isSilent: Bool { successes.last.map { $0 <= -Self.longestSilenceMilliseconds } ?? true }
 
     var commonestReason: String {
         let reasons = failures.map(\.reason)

@@ -93,11 +93,12 @@ package final class Node {
             configuration,
             budget,
             host: senders,
-            firstContext: senderContext + 1
+            firstContext: senderContext + 1,
+            at: clocks.now
         )
         checkers = Checkers(configuration.checkers, budget, host: senders)
         disputes = DisputeReporter(host.log, lastEntryAtStart: replica.raft.lastEntry)
-        reporter = NodeReporter(configuration, secrets)
+        reporter = NodeReporter(configuration, secrets, since: replica.machine.time)
         members = MembershipWatch(configuration, host.log)
         stop = StopSequence(configuration.timers, host.log)
         replica.useEvidenceKeys(secrets.evidence.keys(for: configuration))
@@ -120,8 +121,8 @@ package final class Node {
         secrets = fresh
         dialer.use(applied.dialing, fresh, budget)
         checkers.use(applied.checkers, budget)
-        webhooks.use(applied, budget)
-        replica.share(webhooks: webhooks.filters)
+        webhooks.use(applied, budget, at: now)
+        replica.share(webhooks: webhooks.stateNames)
         administration.reload(applied)
         reporter.use(applied, fresh)
         frontEnd.reload(applied, fresh)
@@ -174,7 +175,7 @@ package final class Node {
         frontEnd.needsTurn = false
         if isSweep {
             updateLeaderPreference(&replica)
-            if !webhooks.endpoints.isEmpty { replica.share(webhooks: webhooks.filters) }
+            if !webhooks.endpoints.isEmpty { replica.share(webhooks: webhooks.stateNames) }
         }
         steps.removeAll(keepingCapacity: true)
         for step in TurnStep.order(for: replica) {
@@ -218,6 +219,7 @@ package final class Node {
             if replica.turn(at: now, wall: wall) { needsTurn = true }
             let observations = replica.takeObservations()
             if !observations.isEmpty {
+                webhooks.note(observations)
                 reporter.note(observations, at: now, logTime: frontEnd.clocks.logTime(of: replica))
             }
             actions.append(

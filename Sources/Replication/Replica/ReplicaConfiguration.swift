@@ -94,10 +94,8 @@ package struct ReplicaConfiguration: Sendable {
         /// Names of webhook endpoints; a leader registers those that the state lacks.
         package var webhooks: [String] = []
 
-        mutating func add(webhooks filters: [WebhookFilter]) {
-            for filter in filters where !webhooks.contains(filter.name) {
-                webhooks.append(filter.name)
-            }
+        mutating func add(webhooks names: [String]) {
+            for name in names where !webhooks.contains(name) { webhooks.append(name) }
         }
 
         package init() {}

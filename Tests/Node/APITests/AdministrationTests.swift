@@ -65,7 +65,7 @@ struct AdministrationTests {
     @Test("a route about the process is not served in virtual time")
     func serversRoutes() throws {
         try withLeader { cluster in
-            for path in ["/v1/cluster", "/v1/carriers", "/console/"] {
+            for path in ["/v1/carriers", "/console/"] {
                 let response = try cluster.get(path, at: 1)
                 #expect(response.status == 501)
             }

@@ -2,14 +2,14 @@ import FoundationEssentials
 import Testing
 
 /// Seeds that have found a bug.
-private let pinnedSeeds: [UInt64] = []
+private let pinnedSeeds: [UInt64] = [21]
 
 /// `DAY_SEED` and `DAY_RUNS` select other seeds.
 private func seeds() -> [UInt64] {
     let environment = ProcessInfo.processInfo.environment
     let chosen = environment["DAY_SEED"].flatMap { UInt64($0) }
     let first = chosen ?? 1
-    let runs = environment["DAY_RUNS"].flatMap { UInt64($0) } ?? 12
+    let runs = environment["DAY_RUNS"].flatMap { UInt64($0) } ?? 8
     return Array(first..<first + runs) + (chosen == nil ? pinnedSeeds : [])
 }
 

@@ -1,5 +1,6 @@
 @testable import TestSupport
 import API
+import Findings
 import HTTP
 import Testing
 
@@ -19,7 +20,48 @@ extension VirtualCluster {
 
     fileprivate func decide(_ attempt: String, flow: String, at node: Int = 1) throws {
         try #require(try open(attempt, at: node, body: #"{"flow":"\#(flow)"}"#).status == 201)
-        try cancel(attempt)
+        try report(attempt, #"{"event":"cancel"}"#, at: node)
+    }
+
+    /// Opens attempts that expire in ten seconds.
+    fileprivate func openMany(_ count: Int, flow: String, at node: Int) throws {
+        let body = #"{"flow":"\#(flow)","expires_in":10}"#
+        for number in 1...count {
+            let connection = try connect(node)
+            try connection.send(
+                Wire.request(
+                    "PUT",
+                    "/v1/attempts/many_\(number)",
+                    token: document.tokens.ingest,
+                    body: body
+                )
+            )
+            if number % 200 == 0 || number == count {
+                try #require(try connection.answer().status == 201)
+            }
+        }
+    }
+
+    /// Reloads only one follower with the flow `fresh`, and returns it.
+    fileprivate func addFreshFlow(isListed: Bool) throws -> Int {
+        let follower = try leader() % 3 + 1
+        try add(flows: "fresh: { kind: 'confirm' }")
+        for node in numbers where isListed {
+            try edit(configuration(of: node)) { $0.replacing("['app']", with: "['app', 'fresh']") }
+        }
+        try reload(follower)
+        return follower
+    }
+
+    fileprivate func operate(_ path: String, body: String? = nil) throws {
+        let response = try send(
+            "POST",
+            path,
+            at: leader(),
+            token: document.tokens.operate,
+            body: body
+        )
+        try #require(response.status == 200, "\(response.text)")
     }
 
     fileprivate func posted(to port: Int = 2) -> [String] {
@@ -50,8 +92,10 @@ struct WebhookReloadTests {
             try cluster.decide("foreign", flow: "otp")
             try cluster.decide("own", flow: "app")
             #expect(cluster.posted() == ["own"])
-            let waiting = try cluster.webhooks()
-            #expect(waiting.contains(#""retries":5"#) && waiting.contains("reload all nodes"))
+            #expect(try cluster.webhooks().contains(#""retries":5"#))
+            let findings = try cluster.findings(at: followers[0])
+            #expect(findings.map(\.code) == ["reload_needed", "configuration_differs"])
+            #expect(findings.first?.node == leader)
             if leaderDies {
                 cluster.kill(leader)
             } else {
@@ -61,48 +105,82 @@ struct WebhookReloadTests {
         }
     }
 
-    @Test(
-        "a flow that the leader has dropped is not sent, and stops waiting once no node lists it",
-        arguments: [false, true]
-    )
-    func narrowed(followerDies: Bool) throws {
+    @Test("a withdrawn flow delays nothing, and is not sent when a forgotten node leads later")
+    func withdrawn() throws {
         try withCluster(starts: false) { cluster in
             try cluster.start(webhook: "flows: ['app', 'otp']")
-            let last = try cluster.leader() % 3 + 1
+            let forgotten = try cluster.leader() % 3 + 1
             try cluster.reload(
-                cluster.numbers.filter { $0 != last },
+                cluster.numbers.filter { $0 != forgotten },
                 replacing: ", 'otp']",
                 with: "]"
             )
-            try cluster.decide("foreign", flow: "otp")
+            try cluster.openMany(10_400, flow: "otp", at: forgotten)
+            cluster.replicas.run(for: .seconds(11))
             try cluster.decide("own", flow: "app")
-            if followerDies {
-                cluster.kill(last)
-                cluster.replicas.run(for: .seconds(300))
-            } else {
-                try cluster.reload([last], replacing: ", 'otp']", with: "]")
-            }
             #expect(cluster.posted() == ["own"])
-            #expect(try cluster.webhooks().contains(#""retries":0"#))
+            try cluster.operate("/v1/cluster/leader", body: #"{"node":\#(forgotten)}"#)
+            #expect(cluster.posted().count == 1)
         }
     }
 
-    @Test("a dead node's settings keep no outcome of a dropped flow for its return")
-    func narrowedBesideDeadNode() throws {
+    @Test("a new flow's outcome outlasts the only node that knew the flow")
+    func onlyWitnessStops() throws {
         try withCluster(starts: false) { cluster in
-            try cluster.start(webhook: "flows: ['app', 'otp']")
-            cluster.replicas.run(for: .seconds(2))
-            let leader = try cluster.leader()
-            let dead = leader % 3 + 1
-            cluster.kill(dead)
-            let running = cluster.numbers.filter { $0 != dead }
-            try cluster.reload(running, replacing: ", 'otp']", with: "]")
-            for (attempt, flow) in [("foreign", "otp"), ("own", "app")] {
-                _ = try cluster.open(attempt, at: leader, body: #"{"flow":"\#(flow)"}"#)
-                try cluster.report(attempt, #"{"event":"cancel"}"#, at: leader)
-            }
+            try cluster.start(webhook: "flows: ['app']")
+            let follower = try cluster.addFreshFlow(isListed: true)
+            try cluster.openMany(1, flow: "fresh", at: follower)
+            cluster.kill(follower)
+            cluster.replicas.run(for: .seconds(20))
+            for node in cluster.numbers { try cluster.reload(node) }
+            #expect(cluster.posted() == ["many_1"])
+        }
+    }
+
+    @Test("another team's new flow delays nothing, even after a failure, and leaves nothing behind")
+    func otherTeam() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app'], retry_schedule: [20]")
+            try cluster.openMany(10_400, flow: "fresh", at: cluster.addFreshFlow(isListed: false))
+            cluster.replicas.run(for: .seconds(15))
+            cluster.receiver.faults = [.init(failure: .status(400), count: 1)]
+            try cluster.decide("refused", flow: "app")
+            #expect(cluster.posted() == ["refused"])
+            try cluster.decide("own", flow: "app")
+            #expect(cluster.posted() == ["refused", "own"])
+            for node in cluster.numbers { try cluster.reload(node) }
+            #expect(cluster.posted() == ["refused", "own", "refused"])
+            #expect(try cluster.webhooks().contains(#""retries":0,"dead_letters":0"#))
+        }
+    }
+
+    @Test("the last outcomes of another team's retired flow do not wait")
+    func retired() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            try cluster.openMany(20, flow: "otp", at: 1)
+            try cluster.reload(cluster.numbers, replacing: #"otp: { kind: "speak" },"#, with: "")
+            cluster.replicas.run(for: .seconds(11))
+            try cluster.decide("own", flow: "app")
             #expect(cluster.posted() == ["own"])
-            #expect(try cluster.webhooks().contains(#""retries":0"#))
+            #expect(try cluster.webhooks().contains(#""retries":0,"dead_letters":0"#))
+        }
+    }
+
+    @Test("a leader that reads its old files again keeps a waiting outcome as a dead letter")
+    func oldFilesAgain() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.start(webhook: "flows: ['app']")
+            let leader = try cluster.leader()
+            let old = try cluster.settings(of: leader)
+            try cluster.decide("new", flow: "fresh", at: cluster.addFreshFlow(isListed: true))
+            #expect(cluster.posted().isEmpty)
+            try cluster.nodes[leader]?.reload(old, cluster.secrets())
+            #expect(cluster.posted().isEmpty)
+            #expect(try cluster.webhooks().contains(#""retries":0,"dead_letters":1"#))
+            try cluster.reload(leader)
+            try cluster.operate("/v1/webhooks/crm/replay")
+            #expect(cluster.posted() == ["new"])
         }
     }
 

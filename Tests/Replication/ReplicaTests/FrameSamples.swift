@@ -94,12 +94,7 @@ enum FrameSamples {
                     }()
                 )
             ),
-            .message(
-                .webhooks([
-                    WebhookFilter(name: "crm", states: [.verified], flows: FlowFilter(["login"])),
-                    WebhookFilter(name: "alerts/desk", states: [], flows: .all),
-                ])
-            ),
+            .message(.webhooks(["crm", "alerts/desk"])),
             .message(
                 .details(
                     NodeDetails(

@@ -10,6 +10,7 @@ package struct Observation: Hashable, Sendable {
 
     package let index: EntryIndex
     package let time: LogTime
+    package let openedAt: LogTime
     package let flow: String
     package let event: Event
     package let cause: OutcomeCause?
@@ -22,6 +23,7 @@ extension StateMachine {
         let observation = Observation(
             index: deadlinesPassedFor ?? appliedIndex,
             time: time,
+            openedAt: attempts[position].opened.time,
             flow: attempts[position].flow.definition.name,
             event: attempts.read(position, event),
             cause: attempts.read(position, restores.cause(of:))

@@ -30,6 +30,8 @@ package final class RequestMetrics {
     package private(set) var dispositions = Counters<Disposition>()
     package private(set) var refusals = Counters<RefusalKind>()
     package var opened: UInt64 = 0
+    /// By status, for findings: those whose cause may stop all opens.
+    package private(set) var refusedOpens: [String: UInt64] = [:]
     package var polls: UInt64 = 0
     /// Calls that were told to hold on and ask again.
     package var holds: UInt64 = 0
@@ -47,6 +49,10 @@ package final class RequestMetrics {
 
     /// A request that led to no route.
     package func answeredNoRoute(status: Int) { requests.add(nil, status: status) }
+
+    func refusedOpen(_ problem: Problem) {
+        if !problem.isIsolated { refusedOpens["\(problem.status)", default: 0] += 1 }
+    }
 
     package func decided(_ disposition: Disposition) { dispositions.add(disposition) }
 
@@ -73,10 +79,11 @@ package struct RequestCounters {
         values[row * RequestCounters.columns + column] += 1
     }
 
-    /// One route's counts by status; `nil` stands for any that is not listed.
-    package func counts(of route: RouteKind) -> [(status: Int?, count: UInt64)] {
+    /// The requests of one route that got a status below 400.
+    package func successes(of route: RouteKind) -> UInt64 {
         let start = (route.rawValue + 1) * RequestCounters.columns
-        return zip(RequestCounters.statuses + [nil], values[start...]).map { ($0, $1) }
+        return zip(RequestCounters.statuses, values[start...]).filter { $0.0 < 400 }.map(\.1)
+            .reduce(0, +)
     }
 
     /// Calls `body` with every series: `rate()` misses the first event of one that appears with it.

@@ -1,4 +1,4 @@
-internal import Findings
+package import Findings
 internal import HTTP
 internal import Replica
 internal import Verification
@@ -156,7 +156,7 @@ package struct ClusterBody: Hashable, Sendable {
     /// The cluster's name.
     package var cluster = ""
     package var links: [Link] = []
-    var findings: [Finding] = []
+    package internal(set) var findings: [Finding] = []
 
     package init(
         leader: UInt32?,

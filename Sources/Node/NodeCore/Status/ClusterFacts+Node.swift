@@ -17,6 +17,7 @@ extension ClusterFacts {
         self.init()
         observer = Int(body.node)
         leader = body.leader.map { Int($0) }
+        isElecting = !replica.isWithoutQuorum(at: own.frontEnd.clocks.now)
         level = Int(body.level)
         changing = own.changingNode(replica).map { Int($0.number) }
         logTimeLeadMilliseconds = body.dateLeadMilliseconds
@@ -45,7 +46,7 @@ extension ClusterFacts {
         let voters = body.nodes.filter { $0.role != Role.learner.rawValue }
         regionWarnings = RegionLayout(voters: voters.map(\.region)).warnings
         webhooks = own.webhooks.endpoints.map {
-            Webhook(WebhookStatus($0.settings, replica, at: own.frontEnd.clocks))
+            Webhook($0, replica, at: own.frontEnd.clocks)
         }
     }
 }
@@ -71,11 +72,28 @@ extension ClusterFacts.Node {
 }
 
 extension ClusterFacts.Webhook {
-    fileprivate init(_ status: WebhookStatus) {
+    fileprivate init(
+        _ endpoint: WebhookEndpoint,
+        _ replica: borrowing ReplicaNode,
+        at clocks: Clocks
+    ) {
+        let status = WebhookStatus(endpoint.settings, replica, at: clocks)
         self.init(name: status.settings.name)
         isPaused = status.state?.isPaused == true
         lag = status.lag
-        retries = status.state?.retries.count ?? 0
+        backlogAges = endpoint.backlogTimes.map {
+            clocks.log.back(byMilliseconds: $0.milliseconds).milliseconds
+        }
+        for retry in status.state?.retries ?? [] {
+            if retry.awaitsReload {
+                awaitingReload += 1
+            } else if retry.tries > 0 {
+                retries += 1
+            } else {
+                // A reload or a replay has queued it, which is no failure.
+                backlogAges.append(0)
+            }
+        }
         deadLetters = status.state?.deadLetters.count ?? 0
         lastError = status.state?.lastFailure?.reason
     }

@@ -26,11 +26,17 @@ package final class NodeReporter {
     private var checks: [String: SampledResults] = [:]
     private var deliveries: [String: SampledResults] = [:]
     private var flows: [String: RecentResults] = [:]
+    private var lastSuccesses: [String: LogTime] = [:]
+    private let start: LogTime
     private var disputes: [String: (attempt: AttemptID, time: Int64)] = [:]
     private var fingerprints: [String: String] = [:]
     private var nextReportAt = Instant(nanoseconds: 0)
 
-    init(_ configuration: NodeConfiguration, _ secrets: Secrets) { use(configuration, secrets) }
+    /// It will be told of all outcomes after the log time `start`.
+    init(_ configuration: NodeConfiguration, _ secrets: Secrets, since start: LogTime) {
+        self.start = start
+        use(configuration, secrets)
+    }
 
     func use(_ configuration: NodeConfiguration, _ secrets: Secrets) {
         let marks = secrets.fingerprints.map { "\($0) \($1)\n" }.sorted().joined()
@@ -48,10 +54,14 @@ package final class NodeReporter {
             switch observation.event {
             case .decided(.verified, _, _):
                 flows[observation.flow, default: RecentResults()].succeeded(at: time)
+                lastSuccesses[observation.flow] = observation.time
             case .decided:
                 guard let cause = observation.cause, Self.failureCauses.contains(cause) else {
                     continue
                 }
+                // Failures are decided at their expiry, so those of any batch come after all its successes.
+                let lastSuccess = lastSuccesses[observation.flow] ?? start
+                guard observation.openedAt >= lastSuccess else { continue }
                 flows[observation.flow, default: RecentResults()].failed(cause.name, at: time)
             case .disputed(let attempt, _, _): disputes[observation.flow] = (attempt, time)
             case .fraudReported, .openedWithWarning: break
@@ -85,16 +95,12 @@ package final class NodeReporter {
     }
 
     private func sample(_ node: Node, at now: Int64) {
-        var opened: UInt64 = 0
-        var refused: [String: UInt64] = [:]
-        for (status, count) in node.frontEnd.metrics.requests.counts(of: .openAttempt) {
-            if let status, status < 400 {
-                opened += count
-            } else {
-                refused[status.map(String.init) ?? "other"] = count
-            }
-        }
-        opens.sample(successes: opened, failures: refused, at: now)
+        let metrics = node.frontEnd.metrics
+        opens.sample(
+            successes: metrics.requests.successes(of: .openAttempt),
+            failures: metrics.refusedOpens,
+            at: now
+        )
         let checked = exchange(&checks, with: [:])
         for name in node.checkers.current.map(\.name) {
             let counts = node.checkers.statistics[name]?.results ?? [:]

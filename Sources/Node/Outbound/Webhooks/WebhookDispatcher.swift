@@ -35,6 +35,9 @@ package struct WebhookDispatcher {
         case gone
     }
 
+    /// What the leader's settings say of an item; no other node's count.
+    private enum Choice { case send, passOver, awaitReload, deadLetter }
+
     /// Bounds the replicated state: with so many retries pending, a new item that fails holds the next for a minute.
     package static let maxRetries = 10_000
     private static let probeInterval = Duration.seconds(60)
@@ -43,15 +46,17 @@ package struct WebhookDispatcher {
     /// Progress is committed every second, and after so many items.
     private static let commitItems: UInt64 = 1024
     private static let maxRetryAfterSeconds: UInt64 = 86_400
-    /// How often an item that only a peer's settings send is compared again.
-    private static let deferralMilliseconds: UInt64 = 5000
+    /// With so many retries, including those that await a reload, the cursor stops.
+    private static let maxKeptItems = 3 * maxRetries
+    /// Bounds a turn in which thousands of retries are due, but none is sent.
+    private static let maxRetriesPerTurn = 256
 
     /// That of its state, which says what stream it sends.
     package let name: String
     private let stream: FeedStream
-    package let filter: WebhookFilter
+    let filter: WebhookFilter
     private let schedule: [UInt32]
-    private let context: UInt64
+    private var pages: FeedPageReader
     private let initialRequests: RequestWindow
     /// Items that may be sent beyond the committed cursor, which one hanging request holds up until its timeout.
     private let window: UInt64
@@ -84,7 +89,8 @@ package struct WebhookDispatcher {
         /// Set while the last first try has failed.
         var probeAt: Instant?
         var isGone = false
-        var loadAskedAt: Instant?
+        /// Names the settings by which items were last chosen.
+        var settingsReadAt: Instant?
 
         var allowance: Int {
             max(0, min(pace.allowance(at: clock.now), requests.size - inFlight.count))
@@ -93,6 +99,24 @@ package struct WebhookDispatcher {
         mutating func answered(sentAt: Instant, at now: Instant) {
             pace.answered(at: now)
             requests.answered(sentAt: sentAt, inFlight: inFlight.count + 1, at: now)
+        }
+
+        /// Makes the items that await a reload due, once for each leader and each reading of its settings.
+        mutating func follow(settingsReadAt time: Instant) {
+            guard exchange(&settingsReadAt, with: time) != time else { return }
+            for at in state.retries.indices where state.retries[at].awaitsReload {
+                state.retries[at].dueAt.milliseconds = 0
+                nextRetryAt.milliseconds = 0
+            }
+        }
+
+        mutating func giveUp(onUnknownFlowOf sequence: UInt64) {
+            state.deadLetters.append(sequence)
+            state.lastFailure = WebhookState.Failure(
+                reason:
+                    "the leader's settings lack the flow of item \(sequence); add the flow and replay, or discard",
+                at: WallTime(milliseconds: clock.log)
+            )
         }
 
         mutating func schedule(_ sequence: UInt64, tries: UInt32 = 0, at due: UInt64) {
@@ -115,9 +139,9 @@ package struct WebhookDispatcher {
     ) {
         self.name = name
         self.schedule = schedule
-        self.context = context
         stream = FeedStream(ofWebhookState: name)
-        filter = WebhookFilter(name: name, states: states, flows: flows)
+        pages = FeedPageReader(stream, context: context)
+        filter = WebhookFilter(states: states, flows: flows)
         window = UInt64(max(4096, 64 * maxInFlight))
         initialRequests = RequestWindow(maxSize: maxInFlight, timeout: .seconds(timeoutSeconds))
     }
@@ -148,6 +172,7 @@ package struct WebhookDispatcher {
         _ replica: inout ReplicaNode,
         at now: Instant,
         wall: WallTime,
+        flows: KnownFlows = KnownFlows(),
         isUnreachable: Bool = false
     )
         -> [Delivery]
@@ -163,15 +188,16 @@ package struct WebhookDispatcher {
         let time = WallTime(milliseconds: logTime.milliseconds)
         var current = takeSession(in: replica.raft.currentTerm, over: committed, now, time)
         current.clock = (now, time.milliseconds)
+        current.follow(settingsReadAt: flows.readAt)
         if isUnreachable { current.pace.noteOutage() }
         var deliveries: [Delivery] = []
         if !committed.isPaused, !current.isGone, !(isUnreachable && replica.isOutranked) {
             let end = min(committed.cursor + window, replica.machine.feed(stream).count)
             if current.lastWasRetry {
-                sendNew(&current, &replica, now, upTo: end, into: &deliveries)
+                sendNew(&current, &replica, flows, now, upTo: end, into: &deliveries)
             }
-            sendRetries(&current, &replica, now, time, into: &deliveries)
-            sendNew(&current, &replica, now, upTo: end, into: &deliveries)
+            sendRetries(&current, &replica, flows, now, time, into: &deliveries)
+            sendNew(&current, &replica, flows, now, upTo: end, into: &deliveries)
             let hasWork =
                 current.next < end || current.nextRetryAt.milliseconds <= time.milliseconds
             if hasWork, current.allowance == 0 {
@@ -268,6 +294,7 @@ package struct WebhookDispatcher {
     private mutating func sendRetries(
         _ session: inout Session,
         _ replica: inout ReplicaNode,
+        _ flows: KnownFlows,
         _ now: Instant,
         _ time: WallTime,
         into deliveries: inout [Delivery]
@@ -276,6 +303,7 @@ package struct WebhookDispatcher {
             return
         }
         var next = UInt64.max
+        var examined = 0
         var dropped: Set<UInt64> = []
         defer { session.state.retries.removeAll { dropped.contains($0.sequence) } }
         for (place, retry) in session.state.retries.enumerated() {
@@ -285,18 +313,20 @@ package struct WebhookDispatcher {
             }
             if session.inFlight.contains(where: { $0.sequence == retry.sequence }) { continue }
             guard session.allowance > 0 else { return }
-            guard let items = read(retry.sequence..<retry.sequence + 1, &session, &replica, now)
+            examined += 1
+            guard examined <= Self.maxRetriesPerTurn else { return deadline = now }
+            guard
+                let items = pages.items(in: retry.sequence..<retry.sequence + 1, &replica, at: now)
             else { return }
             // The endpoint may have lost the item's flow since its first try.
-            if let item = items.first, filter.allows(item) {
-                deliveries.append(begin(item, isRetry: true, &session))
-            } else if let item = items.first, !peersThatSend(item, replica, now).isEmpty {
-                let due = time.milliseconds + Self.deferralMilliseconds
-                session.state.retries[place].dueAt.milliseconds = due
-                next = min(next, due)
-            } else {
+            let choice = items.first.map { choose($0, isWaiting: retry.tries == 0, flows, session) }
+            switch choice {
+            case .send: deliveries.append(begin(items[0], isRetry: true, &session))
+            case .awaitReload: session.state.retries[place].dueAt = WebhookState.Retry.never
+            case .passOver, .deadLetter, nil:
                 dropped.insert(retry.sequence)
                 session.freeTries[retry.sequence] = nil
+                if choice == .deadLetter { session.giveUp(onUnknownFlowOf: retry.sequence) }
                 if items.isEmpty { session.state.skipped += 1 }
             }
         }
@@ -306,21 +336,24 @@ package struct WebhookDispatcher {
     private mutating func sendNew(
         _ session: inout Session,
         _ replica: inout ReplicaNode,
+        _ flows: KnownFlows,
         _ now: Instant,
         upTo end: UInt64,
         into deliveries: inout [Delivery]
     ) {
         let feed = replica.machine.feed(stream)
-        while session.next < end {
+        while session.next < end, session.state.retries.count < Self.maxKeptItems {
             var capacity = session.allowance
-            if session.state.retries.count >= Self.maxRetries, let probeAt = session.probeAt {
+            if let probeAt = session.probeAt,
+                session.state.retries.count(where: { !$0.awaitsReload }) >= Self.maxRetries
+            {
                 let isProbing = session.inFlight.contains { !$0.isRetry }
                 capacity = probeAt <= now && !isProbing ? min(capacity, 1) : 0
             }
             guard capacity > 0 else { return }
             let page = feed.sequences(ofPage: feed.page(of: session.next))
             let range = page.clamped(to: session.next..<end).prefix(capacity)
-            guard let items = read(range, &session, &replica, now) else { return }
+            guard let items = pages.items(in: range, &replica, at: now) else { return }
             session.state.skipped += UInt64(range.count - items.count)
             session.next = range.upperBound
             for item in items {
@@ -330,39 +363,31 @@ package struct WebhookDispatcher {
                 {
                     continue
                 }
-                if filter.allows(item) {
-                    deliveries.append(begin(item, isRetry: false, &session))
-                } else if let peer = reachablePeerThatSends(item, replica, now) {
-                    postpone(item, for: peer, &session)
+                switch choose(item, isWaiting: false, flows, session) {
+                case .send: deliveries.append(begin(item, isRetry: false, &session))
+                case .awaitReload:
+                    session.schedule(item.sequence, at: WebhookState.Retry.never.milliseconds)
+                case .passOver, .deadLetter: break
                 }
             }
         }
     }
 
-    private func peersThatSend(_ item: FeedItem, _ replica: borrowing ReplicaNode, _ now: Instant)
-        -> [PeerState]
+    private func choose(_ item: FeedItem, isWaiting: Bool, _ flows: KnownFlows, _ session: Session)
+        -> Choice
     {
-        replica.peerStates.filter { $0.webhook(name, at: now)?.allows(item) == true }
-    }
-
-    /// A node that is down cannot be reloaded, so its settings postpone no further item.
-    private func reachablePeerThatSends(
-        _ item: FeedItem,
-        _ replica: borrowing ReplicaNode,
-        _ now: Instant
-    ) -> NodeID? {
-        peersThatSend(item, replica, now).first { replica.isReachable($0, at: now) }?.node
-    }
-
-    /// Nobody knows whose settings are newer, so the item waits among the retries until they agree.
-    private func postpone(_ item: FeedItem, for peer: NodeID, _ session: inout Session) {
-        session.schedule(item.sequence, at: session.clock.log + Self.deferralMilliseconds)
-        session.probeAt = session.clock.now.advanced(by: Self.probeInterval)
-        session.state.lastFailure = WebhookState.Failure(
-            reason:
-                "node \(peer.number) lists other flows or states than the leader, so their items wait; reload all nodes",
-            at: WallTime(milliseconds: session.clock.log)
-        )
+        if filter.allows(item) { return .send }
+        guard filter.allowsState(of: item) else { return .passOver }
+        switch flows.status(of: item.flow, at: session.clock) {
+        case .defined: return .passOver
+        case .newer: return .awaitReload
+        case .retired:
+            guard isWaiting else { return .passOver }
+            // The leader may only have read its old files again, so an operator decides. But too many dead letters
+            // would pause the endpoint.
+            return session.state.deadLetters.count < WebhookState.maxDeadLetters / 2
+                ? .deadLetter : .awaitReload
+        }
     }
 
     private mutating func begin(_ item: FeedItem, isRetry: Bool, _ session: inout Session)
@@ -373,27 +398,6 @@ package struct WebhookDispatcher {
         session.pace.sent(at: session.clock.now)
         session.inFlight.append((lastID, item.sequence, isRetry, session.clock.now))
         return Delivery(id: lastID, item: item)
-    }
-
-    /// The items of a range within one page that are not forgotten; nil while the page is being loaded.
-    private func read(
-        _ range: Range<UInt64>,
-        _ session: inout Session,
-        _ replica: inout ReplicaNode,
-        _ now: Instant
-    )
-        -> [FeedItem]?
-    {
-        let page = replica.machine.feed(stream).page(of: range.lowerBound)
-        guard let key = replica.machine.unloadedFeedPage(page, of: stream) else {
-            session.loadAskedAt = nil
-            return replica.machine.feedItems(page: page, in: range, of: stream)
-        }
-        if session.loadAskedAt.map({ $0.advanced(by: .milliseconds(200)) <= now }) ?? true {
-            session.loadAskedAt = now
-            _ = replica.makeAvailable(key, context: context, at: now)
-        }
-        return nil
     }
 
     /// Proposes the difference to the committed state, so a proposal that is lost is made good by the next one.

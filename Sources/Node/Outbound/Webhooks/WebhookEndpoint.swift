@@ -2,7 +2,7 @@ package import Configuration
 import Raft
 import Replica
 import Telemetry
-import Verification
+package import Verification
 
 /// Carries one endpoint's deliveries from its dispatcher to its client, and their results back.
 package final class WebhookEndpoint {
@@ -22,6 +22,7 @@ package final class WebhookEndpoint {
     /// Nanoseconds of a loop iteration for socket events, and as many for new requests.
     private let budget: UInt64
     private var dispatcher: WebhookDispatcher
+    private var backlog: WebhookBacklog
     /// Nil unless this node leads.
     private var epoch: Epoch?
     private var queue: [WebhookDispatcher.Delivery] = []
@@ -60,10 +61,15 @@ package final class WebhookEndpoint {
             timeoutSeconds: settings.timeoutSeconds,
             context: context
         )
+        backlog = WebhookBacklog(
+            dispatcher.filter,
+            pages: FeedPageReader(settings.stream, context: context)
+        )
     }
 
     var deadline: Instant { dispatcher.deadline }
-    var filter: WebhookFilter { dispatcher.filter }
+    /// When the first untried items were decided, while it is paused or has failed.
+    package var backlogTimes: [LogTime] { backlog.times }
 
     /// Continues the work of this endpoint's older settings.
     func takeOver(from older: WebhookEndpoint) {
@@ -78,10 +84,14 @@ package final class WebhookEndpoint {
         client.expire(at: .distantFuture)
     }
 
-    func dispatch(_ replica: inout ReplicaNode, at now: Instant, wall: WallTime) {
+    func dispatch(_ replica: inout ReplicaNode, flows: KnownFlows, at now: Instant, wall: WallTime)
+    {
         var current: Epoch?
-        if replica.isCurrentLeader, let state = replica.machine.webhook(settings.stateName) {
-            current = Epoch(term: replica.raft.currentTerm, revision: state.revision)
+        if let state = replica.machine.webhook(dispatcher.name) {
+            if replica.isServing { backlog.scan(beyond: state, &replica, at: now) }
+            if replica.isCurrentLeader {
+                current = Epoch(term: replica.raft.currentTerm, revision: state.revision)
+            }
         }
         if current != epoch {
             epoch = current
@@ -108,6 +118,7 @@ package final class WebhookEndpoint {
             &replica,
             at: now,
             wall: wall,
+            flows: flows,
             isUnreachable: client.reachability.isUnreachable
         )
         if !queue.isEmpty { feedOrigin = replica.machine.feed.originText(cluster: cluster) }

@@ -145,15 +145,6 @@ struct PeerSet {
         if let i = index(of: node) { all[i].diagnostics = diagnostics }
     }
 
-    /// Outlasts the peer's restart, but not its loss or its rollback.
-    private static let webhooksLifetime = Duration.seconds(300)
-
-    mutating func received(_ webhooks: [WebhookFilter], from node: NodeID, at now: Instant) {
-        guard let i = index(of: node) else { return }
-        all[i].webhooks = webhooks
-        all[i].webhooksExpireAt = now.advanced(by: Self.webhooksLifetime)
-    }
-
     mutating func received(_ report: ServiceReport, from node: NodeID) {
         guard let i = index(of: node) else { return }
         all[i].services[report.kind] = report

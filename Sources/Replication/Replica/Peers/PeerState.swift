@@ -40,9 +40,6 @@ package struct PeerState: Hashable, Sendable {
     package var details: NodeDetails?
     /// Its last `PeerMessage.diagnostics` on this link.
     package internal(set) var diagnostics: [UInt8]?
-    /// Its last announcement, and when that stops counting.
-    var webhooks: [WebhookFilter] = []
-    var webhooksExpireAt = Instant(nanoseconds: 0)
     /// Its last report on each kind of service.
     package internal(set) var services: [ServiceReport.Kind: ServiceReport] = [:]
 
@@ -52,10 +49,6 @@ package struct PeerState: Hashable, Sendable {
     /// What it has announced since this link came up; an earlier announcement may be another process's.
     var announcedLevel: FeatureLevel? {
         isConnected && reportedAt >= connectedAt ? release?.level : nil
-    }
-
-    package func webhook(_ name: String, at now: Instant) -> WebhookFilter? {
-        now < webhooksExpireAt ? webhooks.first { $0.name == name } : nil
     }
 
     package var vitals: NodeVitals? { report.flatMap(NodeVitals.init(reportedIn:)) }

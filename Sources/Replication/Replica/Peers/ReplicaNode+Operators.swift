@@ -32,8 +32,8 @@ extension ReplicaNode {
         }
     }
 
-    /// Announces this node's webhooks, so that whichever node leads registers them and keeps their items.
-    package mutating func share(webhooks: [WebhookFilter]) {
+    /// Announces this node's webhooks, so that whichever node leads registers them.
+    package mutating func share(webhooks: [String]) {
         configuration.state.add(webhooks: webhooks)
         broadcast(.webhooks(webhooks), fromLevel: .eight)
     }

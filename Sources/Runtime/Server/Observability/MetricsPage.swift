@@ -1,5 +1,6 @@
 import API
 import Configuration
+import Findings
 import HTTP
 import Journal
 import NodeCore
@@ -23,6 +24,7 @@ struct MetricsPage {
         metrics = node.metrics
         text = PrometheusText(continuing: metrics.history.totals, recordsTotals: recordsTotals)
         writeNode()
+        writeFindings()
         writeHTTP(node.http)
         writeDecisions(node.replica)
         writeFeed(node.replica)
@@ -40,6 +42,25 @@ struct MetricsPage {
         writeChecks(senders.checkers)
         writeCredentials()
         writeProcess(.measure())
+    }
+
+    private mutating func writeFindings() {
+        let findings = ClusterBody(seenBy: node.node, node.replica, node.processFacts, for: .all)
+            .findings
+        text.begin(
+            "verdict_findings",
+            .gauge,
+            help: "Findings that this node lists now, except outcomes_disputed."
+        )
+        // Metrics need no token, and a dispute would tell the sender of late digits that they were right.
+        for code in FindingCode.allCases where code != .outcomesDisputed {
+            for severity in Finding.Severity.allCases {
+                text.sample(
+                    [("code", code.rawValue), ("severity", severity.rawValue)],
+                    UInt64(findings.count { $0.code == code.rawValue && $0.severity == severity })
+                )
+            }
+        }
     }
 
     private mutating func writeNode() {

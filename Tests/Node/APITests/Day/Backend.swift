@@ -1,7 +1,7 @@
 @testable import TestSupport
 import HTTP
 
-/// The teams' servers, which retry at the next node as the manual says.
+/// The teams' servers, which retry at any node as the manual says.
 final class Backend {
     struct Item: Decodable {
         let attempt, flow: String
@@ -23,18 +23,20 @@ final class Backend {
         token = day.cluster.document.tokens.ingest
     }
 
+    /// A team uses its new flow wherever that works already.
     func open(
         _ attempt: String,
+        in flow: DayFlow,
         _ body: String,
-        at node: Int,
         resume: @escaping (Response) throws -> Void
     ) throws {
+        let nodes = flow == .fresh ? day.admin.nodes(with: flow) : day.cluster.numbers
         try sendAndRepeat(
             "PUT",
             "/v1/attempts/\(attempt)",
             body,
             key: nil,
-            at: node,
+            to: nodes,
             resume: resume
         )
     }
@@ -45,13 +47,12 @@ final class Backend {
         key: String,
         resume: @escaping (Response) throws -> Void = { _ in }
     ) throws {
-        let node = day.pick(day.cluster.numbers)
         try sendAndRepeat(
             "POST",
             "/v1/attempts/\(attempt)/callbacks",
             body,
             key: key,
-            at: node,
+            to: day.cluster.numbers,
             resume: resume
         )
     }
@@ -74,20 +75,20 @@ final class Backend {
         _ path: String,
         _ body: String,
         key: String?,
-        at node: Int,
+        to nodes: [Int],
         resume: @escaping (Response) throws -> Void
     ) throws {
         let headers = key.map { [("Idempotency-Key", $0)] } ?? []
         let request = { [unowned self] in
             Wire.request(method, path, token: token, headers: headers, body: body)
         }
-        try send(request, to: node) { [unowned self] first in
+        try send(request, to: nodes) { [unowned self] first in
             try resume(first)
             guard first.status < 400, day.traffic.isOrdinary,
                 day.chance(percent: Self.repeatPercent)
             else { return }
             day.agenda.after(day.seconds(0...30)) { [unowned self] in
-                try send(request, to: day.pick(day.cluster.numbers)) { [unowned self] in
+                try send(request, to: nodes) { [unowned self] in
                     day.expect(
                         $0.body == first.body,
                         "a retry gets the same bytes",
@@ -100,13 +101,13 @@ final class Backend {
 
     private func send(
         _ request: @escaping () -> String,
-        to node: Int,
+        to nodes: [Int],
         resume: @escaping (Response) throws -> Void
     ) throws {
-        try day.agenda.send(request(), to: node) { [unowned self] response in
+        try day.agenda.send(request(), to: day.pick(nodes)) { [unowned self] response in
             if let response, response.status != 503 { return try resume(response) }
             day.agenda.after(0.5) { [unowned self] in
-                try send(request, to: node % 3 + 1, resume: resume)
+                try send(request, to: nodes, resume: resume)
             }
         }
     }

@@ -34,10 +34,11 @@ final class DayTraffic {
     func begin(using flow: DayFlow) { flows.append(flow) }
     func stop(using flow: DayFlow) { flows = flows.map { $0 == flow ? .login : $0 } }
 
-    func add(_ flow: DayFlow, _ habit: Person.Habit, isDialled: Bool, at node: Int) throws {
+    func add(_ flow: DayFlow, _ habit: Person.Habit, isDialled: Bool) throws {
+        if flow == .fresh, day.admin.nodes(with: flow).isEmpty { return }
         let person = Person(day, number: people.count, flow, habit, isDialled: isDialled)
         people.append(person)
-        try person.arrive(at: node)
+        try person.arrive()
     }
 
     private func play(_ periods: [Period]) {
@@ -56,7 +57,7 @@ final class DayTraffic {
         for _ in 0..<Int(length / meanGap) {
             day.agenda.after(day.seconds(0...length)) { [unowned self] in
                 let flow = day.pick(flows)
-                try addAnywhere(flow, habit(in: flow), isDialled: day.chance(percent: 50))
+                try add(flow, habit(in: flow), isDialled: day.chance(percent: 50))
             }
         }
     }
@@ -66,7 +67,7 @@ final class DayTraffic {
         let flow = day.pick(flows)
         let isDialled = day.chance(percent: 50)
         for _ in 0..<day.pick([30, 60, 100]) {
-            try addAnywhere(
+            try add(
                 flow,
                 day.chance(percent: 15) ? .doesNotAnswer : habit(in: flow),
                 isDialled: isDialled
@@ -77,11 +78,5 @@ final class DayTraffic {
     private func habit(in flow: DayFlow) -> Person.Habit {
         let fitting = habits.filter { $0.fits(flow) }
         return fitting.isEmpty || day.chance(percent: 60) ? .passes : day.pick(fitting)
-    }
-
-    /// A team uses its new flow wherever that works already.
-    private func addAnywhere(_ flow: DayFlow, _ habit: Person.Habit, isDialled: Bool) throws {
-        let nodes = day.admin.nodes(with: flow)
-        if !nodes.isEmpty { try add(flow, habit, isDialled: isDialled, at: day.pick(nodes)) }
     }
 }

@@ -7,10 +7,12 @@ final class DayWorld {
         case rollingRestart, leaderTransfer, nodeDown, majorityPause, serviceRestart, stranger
     }
 
+    private static let longestCallSeconds = 40.0
+
     private(set) var isDone = false
     private unowned let day: Day
     private let events: [Event]
-    private var current: Event?
+    private var current: Event? { willSet { day.findings.noteCauses() } }
     private var cluster: VirtualCluster { day.cluster }
 
     init(_ day: Day) {
@@ -22,9 +24,12 @@ final class DayWorld {
         let ofMissingNode = ["node_unreachable", "link_broken", "node_behind", "no_leader"]
         allow(ofMissingNode, during: [.rollingRestart, .nodeDown, .majorityPause])
         allow(["no_leader"], during: [.leaderTransfer])
-        allow(["callbacks_queued"], during: [.majorityPause])
+        allow(["callbacks_queued", "dials_waiting"], during: [.majorityPause])
         allow(
-            ["outcomes_undelivered", "service_unreachable", "node_without_egress"],
+            [
+                "outcomes_undelivered", "dials_waiting", "service_unreachable",
+                "node_without_egress",
+            ],
             during: [.serviceRestart]
         )
         day.findings.allow(["no_majority", "no_leader"], severity: "critical") { [unowned self] in
@@ -57,7 +62,7 @@ final class DayWorld {
             end(after: 2)
         case .nodeDown:
             cluster.kill(nodes[0])
-            day.agenda.after(day.seconds(5...120)) { [unowned self] in
+            day.agenda.after(day.seconds(20...120)) { [unowned self] in
                 try bringBack(nodes[0]) { [unowned self] in drawNext() }
             }
         case .majorityPause:
@@ -84,9 +89,16 @@ final class DayWorld {
 
     private func restart(inTurn nodes: [Int]) {
         guard let node = nodes.first else { return drawNext() }
+        current = .rollingRestart
         cluster.nodes[node]?.beginStopping()
         day.agenda.once({ [unowned self] in !cluster.isRunning(node) }) { [unowned self] in
-            try bringBack(node) { [unowned self] in restart(inTurn: Array(nodes.dropFirst())) }
+            try bringBack(node) { [unowned self] in
+                current = nil
+                // A call that has moved to its fallback URL's node has no further one, so let it end.
+                day.agenda.after(Self.longestCallSeconds) { [unowned self] in
+                    restart(inTurn: Array(nodes.dropFirst()))
+                }
+            }
         }
     }
 

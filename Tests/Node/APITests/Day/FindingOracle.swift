@@ -30,11 +30,16 @@ final class FindingOracle {
         allowances.append(Allowance(codes: codes, severity: severity, hasCause: hasCause))
     }
 
+    /// Call it before a short cause ends.
+    func noteCauses() {
+        for at in allowances.indices where allowances[at].hasCause() {
+            allowances[at].until = day.agenda.now + Self.lingerSeconds
+        }
+    }
+
     func start() {
         day.agenda.every(1) { [unowned self] in
-            for at in allowances.indices where allowances[at].hasCause() {
-                allowances[at].until = day.agenda.now + Self.lingerSeconds
-            }
+            noteCauses()
             let node = day.pick(day.cluster.numbers)
             let request = Wire.request(
                 "GET",
@@ -63,12 +68,5 @@ final class FindingOracle {
             finding.severity == .critical
             ? "critical means that callers or backends fail now" : "a warning ends with its cause"
         day.expect(false, promise, "\(finding.code) at node \(node): \(finding.text)")
-    }
-}
-
-extension VirtualCluster {
-    func findings(in response: Response) throws -> [Finding] {
-        struct Body: Decodable { let findings: [Finding] }
-        return try (decode(response) as Body).findings
     }
 }

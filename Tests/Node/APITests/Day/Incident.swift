@@ -23,7 +23,7 @@ enum Incident: CaseIterable {
         try day.admin.edit { $0.webhooks[.bank] = [.pin] }
         try day.admin.tidyUp()
         day.agenda.every(Self.gapSeconds) { [unowned day] in
-            try day.traffic.add(.pin, .passes, isDialled: true, at: day.pick(day.cluster.numbers))
+            try day.traffic.add(.pin, .passes, isDialled: true)
         }
         try day.agenda.run(for: Self.phaseSeconds)
         day.note("the incident \(self) begins")

@@ -56,11 +56,11 @@ final class Person {
 
     // MARK: The open
 
-    func arrive(at node: Int) throws {
+    func arrive() throws {
         let dial = isDialled ? #","dial":{"to":"+1500\#(5_000_000 + number)"}"# : ""
         let members =
             #""flow":"\#(flow)","subject":"s\#(number)","targets":{"verified":"\#(Phone.verifiedTarget)"}\#(challenge())"#
-        try day.backend.open(attempt, "{\(members)\(dial)}", at: node) { [unowned self] response in
+        try day.backend.open(attempt, in: flow, "{\(members)\(dial)}") { [unowned self] response in
             guard response.status < 400 else {
                 return day.expect(
                     !day.traffic.isOrdinary,
@@ -73,7 +73,7 @@ final class Person {
             guard habit == .asksAgainAndAgain else { return }
             for count in 1...Self.furtherRequests {
                 day.agenda.after(Double(count)) { [unowned self] in
-                    try day.backend.open("\(attempt)_\(count)", "{\(members)}", at: node) { _ in }
+                    try day.backend.open("\(attempt)_\(count)", in: flow, "{\(members)}") { _ in }
                 }
             }
         }

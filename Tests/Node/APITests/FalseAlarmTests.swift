@@ -1,0 +1,130 @@
+@testable import TestSupport
+import Findings
+import HTTP
+import Testing
+
+extension VirtualCluster {
+    fileprivate func criticalCodes() throws -> [String] {
+        try findings().filter { $0.severity == .critical }.map(\.code)
+    }
+
+    fileprivate func cancelNew(_ numbers: Range<Int>, in flow: String) throws {
+        for number in numbers {
+            _ = try open("\(flow)_\(number)", at: 1, body: #"{"flow":"\#(flow)"}"#)
+            try cancel("\(flow)_\(number)")
+        }
+    }
+}
+
+@Suite("a harmless event is not critical, and the fault that resembles it is")
+struct FalseAlarmTests {
+    @Test("attempts that expire after the last success of their batch")
+    func closingTime() throws {
+        try withCluster { cluster in
+            for number in 0..<100 { try cluster.begin("va_\(number)", #""expires_in":30,"#) }
+            for number in 0..<88 {
+                try Phone(cluster, "va_\(number)", call: "CA\(number)").post(
+                    "?step=1",
+                    ["Digits": VirtualCluster.digits]
+                )
+            }
+            cluster.replicas.run(for: .seconds(60))
+            #expect(try cluster.criticalCodes() == [])
+            for number in 100..<110 { try cluster.begin("va_\(number)", #""expires_in":30,"#) }
+            cluster.replicas.run(for: .seconds(31))
+            #expect(try cluster.criticalCodes() == ["nobody_verifies"])
+        }
+    }
+
+    @Test(
+        "refusals of one subject, number or ID",
+        arguments: [
+            #"{"flow":"once","subject":"ann"}"#, #"{"flow":"app","dial":{"to":"+15005550006"}}"#,
+            #"{"flow":"app","dial":{"to":"+442079460000"}}"#, #"{"flow":"app","dial":{"to":"12"}}"#,
+            nil,
+        ]
+    )
+    func isolatedRefusals(body: String?) throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.configure([cluster.carrier(201, #"{"sid":"CA1"}"#)])
+            try cluster.start(
+                flows: "once: { kind: 'confirm', max_attempts: { count: 1, seconds: 600 } }"
+            )
+            for number in 0..<20 {
+                let attempt = body == nil ? "va_0" : "va_\(number)"
+                let response = try cluster.open(
+                    attempt,
+                    at: 1,
+                    body: body ?? #"{"subject":"\#(number)"}"#
+                )
+                #expect(number < 5 || response.status >= 400)
+                cluster.replicas.run(for: .seconds(1))
+            }
+            #expect(try cluster.criticalCodes() == [])
+            for _ in 0..<10 { _ = try cluster.open("other", at: 2, body: #"{"flow":"gone"}"#) }
+            #expect(try cluster.criticalCodes() == ["opens_refused"])
+        }
+    }
+
+    @Test("opens without a token", arguments: [nil, "a-revoked-token"])
+    func stranger(token: String?) throws {
+        try withCluster { cluster in
+            for _ in 0..<10 {
+                _ = try cluster.send("PUT", "/v1/attempts/va_1", at: 2, token: token)
+            }
+            #expect(try cluster.criticalCodes() == (token == nil ? [] : ["opens_refused"]))
+        }
+    }
+
+    @Test("other flows' outcomes behind a paused webhook")
+    func pausedWebhook() throws {
+        try withCluster(starts: false) { cluster in
+            try cluster.configureWebhook("flows: ['app']")
+            try cluster.startAll()
+            _ = try cluster.send(
+                "POST",
+                "/v1/webhooks/crm/pause",
+                at: 1,
+                token: cluster.document.tokens.operate
+            )
+            try cluster.cancelNew(0..<9, in: "app")
+            try cluster.cancelNew(0..<50, in: "otp")
+            #expect(try cluster.criticalCodes() == [])
+            try cluster.cancelNew(9..<10, in: "app")
+            #expect(try cluster.criticalCodes() == ["webhook_paused"])
+        }
+    }
+
+    @Test("the first ten minutes of a pause that a receiver has asked for")
+    func retryAfter() throws {
+        try withCluster(nodes: 1, starts: false) { cluster in
+            cluster.receiver.handle = { $0.answer(429, headers: [("Retry-After", "3600")]) }
+            try cluster.configureWebhook()
+            try cluster.startAll()
+            try cluster.cancelNew(0..<1, in: "app")
+            cluster.replicas.run(for: .seconds(2))
+            try cluster.cancelNew(1..<11, in: "app")
+            cluster.replicas.run(for: .seconds(590))
+            #expect(try cluster.criticalCodes() == [])
+            cluster.replicas.run(for: .seconds(10))
+            #expect(try cluster.criticalCodes() == ["outcomes_undelivered"])
+        }
+    }
+
+    @Test("an election")
+    func election() throws {
+        try withCluster(timers: "") { cluster in
+            cluster.replicas.latency = .milliseconds(40)
+            cluster.replicas.run(for: .seconds(5))
+            let leader = try cluster.leader()
+            cluster.kill(leader)
+            var seen: [Finding] = []
+            for _ in 0..<100 {
+                seen += try cluster.findings(in: cluster.get("/v1/cluster", at: leader % 3 + 1))
+                cluster.replicas.run(for: .milliseconds(20))
+            }
+            #expect(seen.contains { $0.code == "no_leader" })
+            #expect(!seen.contains { $0.severity == .critical })
+        }
+    }
+}
